@@ -170,6 +170,21 @@ static int copy_layers(const struct confine_spec *spec, const int *layers, size_
     return failed;
 }
 
+/* Init has the server's handlers until it reaps, and the payload may be running before that. */
+static void hold_signals(void)
+{
+    sigset_t all;
+    sigfillset(&all);
+    sigprocmask(SIG_SETMASK, &all, NULL);
+}
+
+void confine_release_signals(void)
+{
+    sigset_t none;
+    sigemptyset(&none);
+    sigprocmask(SIG_SETMASK, &none, NULL);
+}
+
 CONFINE_EXPORT int confine_enter(const void *bytes, size_t len, const int *layer_fds,
                                  size_t layer_count, int cgroup_procs_fd, char *text, size_t size)
 {
@@ -181,6 +196,7 @@ CONFINE_EXPORT int confine_enter(const void *bytes, size_t len, const int *layer
         return -1;
     }
     memcpy(&entered, spec, sizeof entered);
+    hold_signals();
     confine_limits_share();
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     put_text("/proc/self/oom_score_adj", "1000");
@@ -228,9 +244,7 @@ static void drop_handlers(void)
     struct sigaction action = {.sa_handler = SIG_DFL};
     for (int signal = 1; signal < NSIG; signal++)
         (void)sigaction(signal, &action, NULL);
-    sigset_t none;
-    sigemptyset(&none);
-    sigprocmask(SIG_SETMASK, &none, NULL);
+    confine_release_signals();
 }
 
 /* Reaps what ends until the payload has; looks at the disk now and then. */

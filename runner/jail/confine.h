@@ -101,7 +101,8 @@ int confine_after_fork(void);
 /* In init. `layer_fds` are folders (O_PATH suffices) whose trees are copied into the project
  * folder, in order, later ones over earlier ones; modification times and execute bits are kept,
  * special files are refused. They are closed on the way. `cgroup_procs_fd` is an open cgroup.procs,
- * or -1; it is closed too. Takes the working folder to the project.
+ * or -1; it is closed too. Takes the working folder to the project. All signals are blocked until
+ * confine_payload() or confine_init_reap().
  *
  * The copy fails with a sentence that ends in "(project too large)" when it does not fit the
  * limits: that is the project's fault; everything else is the cluster's. */

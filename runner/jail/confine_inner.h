@@ -39,6 +39,9 @@ void confine_limits_catch(void);
 unsigned confine_limits_look(struct confine_end *end);
 void confine_limits_end(const struct confine_spec *spec, struct confine_end *end);
 
+/* Unblocks the signals that confine_enter() has blocked. */
+void confine_release_signals(void);
+
 /* Returns NULL, or what is wrong with the bytes; static. */
 const char *confine_check(const void *spec, size_t len);
 

@@ -2,7 +2,7 @@
 
 argv: the shared object, the spec's descriptor, layer descriptors.
 stdin: a JSON list of jobs, each {"code": ..., "bare": bool, "cgroup": fd}; all run at once, or one after
-the other where they are "alone".
+the other where they are "alone". With "late_init", init begins to reap only when the payload has ended.
 stdout: one JSON list of {"status": [kind, value], "out": text, "error": text, "ms": float,
 "seen": [flags, bytes, inodes] of struct confine_end}.
 """
@@ -54,6 +54,8 @@ def init(job, status_fd):
     child = os.fork()
     if child == 0:
         payload(job)
+    if job.get("late_init"):
+        os.waitid(os.P_PID, child, os.WEXITED | os.WNOWAIT)
     lib.confine_init_reap(child, status_fd)
 
 

@@ -274,6 +274,21 @@ static void init_cannot_be_stopped_and_the_rest_goes_with_the_payload(void **unu
         "end\n");
 }
 
+static void init_takes_no_signal_before_it_reaps(void **unused)
+{
+    (void)unused;
+    need_tier_a();
+    struct confine_spec confine = job_limits();
+    owned_json *results = jobs_run("[{\"late_init\": true, \"code\": \"import os, signal\\n"
+                                   "os.kill(1, signal.SIGINT)\\n"
+                                   "print(signal.pthread_sigmask(signal.SIG_BLOCK, []))\"}]",
+                                   &confine, NULL);
+    const json_t *first = json_array_get(results, 0);
+    const json_t *status = json_object_get(first, "status");
+    assert_string_equal(json_in_str(first, "out", ""), "set()\n");
+    assert_string_equal(json_string_value(json_array_get(status, 0)), "exit");
+}
+
 /* Where the machine's /proc is partly hidden, as in a plain container, the kernel gives no new one.
  */
 static void without_a_proc_a_job_runs_as_nobody(void **unused)
@@ -447,6 +462,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(a_project_that_does_not_fit_says_so),
         cmocka_unit_test(what_reaches_into_the_kernel_is_denied),
         cmocka_unit_test(init_cannot_be_stopped_and_the_rest_goes_with_the_payload),
+        cmocka_unit_test(init_takes_no_signal_before_it_reaps),
         cmocka_unit_test(without_a_proc_a_job_runs_as_nobody),
         cmocka_unit_test(codes_and_signals_are_told_apart),
         cmocka_unit_test(a_fork_bomb_is_bounded_and_ends_with_its_init),
