@@ -22,6 +22,11 @@ def block_around(lines: list[str], at: int) -> tuple[int, int]:
     return first, end
 
 
+def has_long_text(lines: list[str]) -> bool:
+    """In a block that begins within a text, the code up to the next text looks like one."""
+    return any("'''" in line or '"""' in line for line in lines)
+
+
 class Statements:
     """Takes the place of getstatementrange_ast() where tracebacks are written. `find` is that function."""
 
@@ -34,7 +39,8 @@ class Statements:
             try:
                 first, end = block_around(source.lines, lineno)
                 _, start, stop = self.find(lineno - first, source[first:end])
-                return None, start + first, stop + first
+                if not has_long_text(source.lines[start + first:stop + first]):
+                    return None, start + first, stop + first
             except Exception:  # a line of a text, perhaps, that looks like a statement
                 pass
         return self.find(lineno, source, astnode=astnode)

@@ -59,3 +59,9 @@ def test_a_text_that_looks_like_statements(excerpt: types.ModuleType) -> None:
     code = "def one():\n    text = '''\nx = 1\n'''\n    return (text,\n            1)\n"
     text = source.Source(code + "\n# the rest\n" * 200)
     assert excerpt.Statements(source.getstatementrange_ast)(4, text)[1:] == (4, 6)
+
+
+def test_code_between_two_texts(excerpt: types.ModuleType) -> None:
+    code = "def one():\n    text = '''\n'''\n    print(text)\n    return '''\nwords\n'''\n"
+    text = source.Source(code + "\n# the rest\n" * 200)
+    assert excerpt.Statements(source.getstatementrange_ast)(3, text)[1:] == (3, 4)
