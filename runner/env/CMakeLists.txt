@@ -35,4 +35,5 @@ add_dependencies(env_core describe_zip)
 testmesh_room(env SOURCES env.c env_store.c env_disk.c env_same.c build.c build_command.c build_egress.c build_sift.c build_watch.c python.c probe.c helper.c
     pyc.c lend.c size.c USES env_core egress jail)
 testmesh_embed(env pyc_py pyc.py)
+testmesh_embed(env plugins_py plugins.py)
 testmesh_embed(env sift_py sift.py)

@@ -10,6 +10,7 @@
 #include "runner/env/build_inner.h"
 #include "runner/env/requirements.h"
 
+#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -18,6 +19,7 @@
 
 #define PINS_MAX    (REQUIREMENTS_MAX_BYTES + ((size_t)512 << 10))
 #define FILE_MAX    ((uint64_t)2 << 30)
+#define PLUGINS_MAX ((uint64_t)64 << 20) /* of their byte code */
 #define BUILD_NICE  5
 #define OWN_WALL_MS 120000 /* of a step that works on what is installed */
 
@@ -40,6 +42,8 @@ static const char *step_name(enum build_step step)
         return "take";
     case BUILD_LOOK:
         return "look";
+    case BUILD_PLUGINS:
+        return "plugins";
     case BUILD_COMPILE:
         return "compile";
     case BUILD_SEAL:
@@ -182,7 +186,7 @@ static bool is_ours(enum build_step step)
     return step == BUILD_TAKE || step == BUILD_LOOK || step == BUILD_SEAL;
 }
 
-static bool installs(enum build_step step) { return step < BUILD_TAKE; }
+bool build_installs(const struct build *self) { return self->step < BUILD_TAKE; }
 
 /* A file of more than it may have; a jail says so by its exit code, as a shell would. */
 static bool met_file_limit(const struct supervise_verdict *verdict)
@@ -216,13 +220,15 @@ static bool is_good(struct build *self, const struct child_result *result, const
         return true;
     if (self->step == BUILD_COMPILE) /* a file that is no Python 3 ends it with 1: no harm */
         return true;
+    if (self->step == BUILD_PLUGINS) /* pytest rewrites them in each process, then */
+        return true;
     if (self->step == BUILD_TAKE) /* it is installed, then */
         return true;
     if (!is_ours(self->step) && verdict->kind == SUPERVISE_EXITED && verdict->code < 125) {
         fail_by_words(self, output);
     } else if (verdict->kind == SUPERVISE_LIMITED) {
         fail_by_limit(self, result);
-    } else if (installs(self->step) && met_file_limit(verdict)) {
+    } else if (build_installs(self) && met_file_limit(verdict)) {
         buf_puts(&self->message, "installing the requirements: a file is too large");
         fail(self, ENV_BLAME_PROJECT, "package-too-large");
     } else {
@@ -294,6 +300,24 @@ static void take_installed(struct build *self, enum build_step by)
         next(self, BUILD_LOOK);
 }
 
+/* Without jails pytest can keep its byte code itself, and another node's environment has it. */
+static bool needs_rewriting(const struct build *self)
+{
+    owned_mem char *path = mem_printf("%s/" BUILD_REWRITTEN, self->spec.dir);
+    return self->spec.config->runtime_dir != NULL && !self->was_rewritten && !file_exists(path);
+}
+
+/* Other builds have had their turns meanwhile: what they compiled is looked for again. */
+static void take_plugins(struct build *self, const struct supervise_verdict *verdict)
+{
+    owned_mem char *made = mem_printf("%s/" BUILD_REWRITTEN, self->spec.work);
+    owned_mem char *path = mem_printf("%s/" BUILD_REWRITTEN, self->spec.dir);
+    self->was_rewritten = true;
+    if (verdict->kind == SUPERVISE_EXITED && verdict->code == 0)
+        (void)rename(made, path);
+    take_installed(self, self->installed_by);
+}
+
 static void take_look(struct build *self, const struct buf *text)
 {
     struct err err = ERR_INIT;
@@ -304,6 +328,9 @@ static void take_look(struct build *self, const struct buf *text)
                !requirements_cover(self->spec.requirements, json_in_str(found, "installed", "?"))) {
         give_turn(self);
         next(self, BUILD_RESOLVE);
+    } else if (json_in_int(found, "plugins", 0) > 0 && needs_rewriting(self)) {
+        give_turn(self);
+        next(self, BUILD_PLUGINS);
     } else if (json_in_int(found, "misses", 0) > 0) {
         next(self, BUILD_COMPILE);
     } else {
@@ -373,6 +400,9 @@ static void on_step(void *arg, struct child_result *result)
     case BUILD_LOOK:
         take_look(self, &result->out);
         break;
+    case BUILD_PLUGINS:
+        take_plugins(self, &result->verdict);
+        break;
     case BUILD_COMPILE:
         next(self, BUILD_SEAL);
         break;
@@ -384,18 +414,28 @@ static void on_step(void *arg, struct child_result *result)
 
 static bool has_gate(const struct build *self)
 {
-    return installs(self->step) && self->spec.config->egress != NULL;
+    return build_installs(self) && self->spec.config->egress != NULL;
 }
 
 static bool is_on_host_network(const struct build *self)
 {
-    return installs(self->step) && !has_gate(self);
+    return build_installs(self) && !has_gate(self);
+}
+
+static int create_rewritten(const struct build *self, int *fd_owned, struct err *err)
+{
+    owned_mem char *path = mem_printf("%s/" BUILD_REWRITTEN, self->spec.work);
+    *fd_owned = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0644);
+    return *fd_owned >= 0 ? 0 : err_set(err, ERR_IO, "create %s: %m", path);
 }
 
 static int start_step(struct build *self, struct err *err)
 {
     struct build_command command;
-    int rc = build_command_init(&command, self, err);
+    owned_fd int rewritten = -1;
+    int rc = self->step == BUILD_PLUGINS ? create_rewritten(self, &rewritten, err) : 0;
+    if (rc == 0)
+        rc = build_command_init(&command, self, err);
     if (rc != 0)
         return rc;
     uint64_t now = clock_mono_ms();
@@ -406,12 +446,16 @@ static int start_step(struct build *self, struct err *err)
         .envp = command.envp,
         .out = {.kind = CHILD_COLLECT, .head_bytes = PINS_MAX, .tail_bytes = ENV_LOG_BYTES},
         .err = {.kind = CHILD_COLLECT, .head_bytes = ENV_LOG_BYTES, .tail_bytes = ENV_LOG_BYTES},
-        .limits = {.wall_ms = installs(self->step) ? left_ms : OWN_WALL_MS,
+        .limits = {.wall_ms = build_installs(self) ? left_ms : OWN_WALL_MS,
                    .output_bytes = (uint64_t)64 << 20,
                    .memory_bytes = (uint64_t)4 << 30,
                    .file_bytes = most < FILE_MAX ? most : FILE_MAX},
         .nice = BUILD_NICE,
     };
+    if (rewritten >= 0) {
+        child.out = (struct child_stream){.kind = CHILD_FD, .fd = rewritten};
+        child.limits.file_bytes = PLUGINS_MAX;
+    }
     const struct env_config *config = self->spec.config;
     owned_fd int gate = -1;
     self->reached = (struct build_reached){.refusal_count = 0};
@@ -433,7 +477,7 @@ static int start_step(struct build *self, struct err *err)
     build_command_fini(&command);
     if (self->child == NULL)
         build_gate_close(self);
-    else if (installs(self->step))
+    else if (build_installs(self))
         build_watch(self);
     return self->child != NULL ? 0 : (int)err->code;
 }
@@ -472,6 +516,7 @@ static int prepare(struct build *self, enum build_step step, struct err *err)
         return rc == 0 ? build_inputs_write(self, err) : rc;
     case BUILD_TAKE:
     case BUILD_LOOK:
+    case BUILD_PLUGINS:
     case BUILD_COMPILE:
     case BUILD_SEAL:
         break;

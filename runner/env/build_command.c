@@ -17,6 +17,7 @@
 #define OUT_JAIL   "/out"
 #define UV_JAIL    "/opt/uv/uv"
 
+extern const unsigned char plugins_py[];
 extern const unsigned char sift_py[];
 
 #define SYSTEM_CERTIFICATES "/etc/ssl/certs/ca-certificates.crt"
@@ -91,10 +92,11 @@ static struct seen look(struct build_command *self, const struct build *build)
 static void bind_all(struct build_command *self, const struct build *build)
 {
     const struct build_spec *spec = &build->spec;
-    bind_path(self,
-              &(struct jail_bind){tree(build), ENV_ROOT, build->step != BUILD_COMPILE, false});
+    bind_path(self, &(struct jail_bind){tree(build), ENV_ROOT, build_installs(build), false});
     for (size_t i = 0; i < spec->python->bind_count; i++)
         bind_path(self, &(struct jail_bind){.source = spec->python->binds[i]});
+    if (build->step == BUILD_PLUGINS)
+        return;
     bind_path(self, &(struct jail_bind){.source = keep(self, mem_printf("%s/in", spec->work)),
                                         .target = IN_JAIL});
     if (build->step == BUILD_COMPILE) {
@@ -227,6 +229,13 @@ static void take_compile(struct build_command *self, const struct build *build,
              NULL});
 }
 
+static void take_plugins(struct build_command *self, const struct build *build)
+{
+    var(self, "LANG=C.UTF-8");
+    args(self, (const char *const[]){build->spec.python->executable, "-I", "-S", "-c",
+                                     (const char *)plugins_py, ENV_ROOT, NULL});
+}
+
 /* Only what was installed without running anything may feed what all share, and only where jails
  * keep builds away from it. */
 static const char *pyc_cache(const struct build *build, bool to_feed)
@@ -280,6 +289,10 @@ int build_command_init(struct build_command *self, const struct build *build, st
     struct seen seen = look(self, build);
     if (is_jailed(build))
         bind_all(self, build);
+    if (build->step == BUILD_PLUGINS) {
+        take_plugins(self, build);
+        return 0;
+    }
     take_vars(self, build, build->step == BUILD_COMPILE ? "/tmp" : seen.temp);
     if (build->step == BUILD_COMPILE)
         take_compile(self, build, &seen);

@@ -17,6 +17,7 @@ enum build_step {
     BUILD_SIFT,
     BUILD_TAKE,
     BUILD_LOOK,
+    BUILD_PLUGINS,
     BUILD_COMPILE,
     BUILD_SEAL,
 };
@@ -38,6 +39,7 @@ struct build {
     enum build_step installed_by;
     bool is_direct; /* wheels without a resolver: the requirements are pins themselves */
     bool was_taken; /* another node's was looked for */
+    bool was_rewritten; /* BUILD_PLUGINS has run, whatever came of it */
     int share;      /* held while this one installs what others may take; or -1 */
     struct build *next_waiting; /* for the turn */
     bool is_waiting;
@@ -62,6 +64,8 @@ struct build {
 
 #define BUILD_TAKEN    "taken" /* what BUILD_TAKE says when there was something to take */
 #define BUILD_LEFT_OUT "left-out" /* in the work folder: a text for the marker; may be absent */
+/* What BUILD_PLUGINS prints: in the work folder, and in the environment when it is whole. */
+#define BUILD_REWRITTEN ".rewritten"
 
 #define BUILD_ARGS_MAX  40
 #define BUILD_VARS_MAX  (ENV_SETTINGS_MAX + 16)
@@ -78,6 +82,9 @@ struct build_command {
     char *texts[BUILD_ARGS_MAX + BUILD_VARS_MAX]; /* owned, what the above point to */
     size_t text_count;
 };
+
+/* Whether the step is an installer's, which writes to the environment and reaches an index. */
+bool build_installs(const struct build *self);
 
 /* Where what this build installs may be taken from and given to; `shared` is "" for nowhere. */
 struct lend_place build_lend(const struct build *self);

@@ -31,6 +31,9 @@
  * one step does it all, without a shared cache. Then:
  *
  *   look      links the byte code that is known already (pyc.h)
+ *   plugins   only where pytest has some, and in a jail: rewrites their asserts (plugins.py). That
+ *             runs the environment's pytest, so it has no network and no folder to write to, and
+ *             no other build waits for it. If it fails, the environment does without
  *   compile   what is not known, by a bare `python -I -S` that sees the environment read-only,
  *             without network and cache: a package's .pth file would run there, and does not
  *   seal      owner and modes, size, pytest's version; then the marker

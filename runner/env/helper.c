@@ -18,6 +18,7 @@
 
 #define INSTALLED_MAX ((size_t)256 << 10)
 #define LEFT_OUT_MAX  ((size_t)256 << 10)
+#define ENTRY_POINTS_MAX ((size_t)256 << 10)
 
 struct sealed {
     uint64_t bytes;
@@ -147,8 +148,20 @@ static int seal_and_say(const char *dir, const char *work, const struct lend_pla
     return rc;
 }
 
-/* The names of what was installed, a line each: pins.h. */
-static int list_installed(const char *dir, struct buf *out, struct err *err)
+/* `info` is the folder of a package's metadata. A stranger may have put a link or a pipe there. */
+static bool has_plugin(const char *info)
+{
+    owned_mem char *path = mem_printf("%s/entry_points.txt", info);
+    owned_buf text = BUF_INIT;
+    struct err ignored = ERR_INIT;
+    struct stat file;
+    return lstat(path, &file) == 0 && S_ISREG(file.st_mode) &&
+           file_read(path, ENTRY_POINTS_MAX, &text, &ignored) == 0 &&
+           strstr(buf_str(&text), "[pytest11]") != NULL;
+}
+
+/* The names of what was installed, a line each: pins.h. Counts those that extend pytest. */
+static int list_installed(const char *dir, struct buf *out, uint64_t *plugins, struct err *err)
 {
     owned_mem char *lib = mem_printf("%s/lib", dir);
     FTS *walk = fts_open((char *[]){lib, NULL}, FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV, NULL);
@@ -158,8 +171,10 @@ static int list_installed(const char *dir, struct buf *out, struct err *err)
         if (entry->fts_info != FTS_D || entry->fts_level < 3)
             continue;
         const char *dot = strrchr(entry->fts_name, '.');
-        if (dot != NULL && strcmp(dot, ".dist-info") == 0)
+        if (dot != NULL && strcmp(dot, ".dist-info") == 0) {
             buf_printf(out, "%s\n", entry->fts_name);
+            *plugins += has_plugin(entry->fts_path);
+        }
         (void)fts_set(walk, entry, FTS_SKIP);
     }
     fts_close(walk);
@@ -171,10 +186,11 @@ static const char *or_null(const char *text) { return *text != '\0' ? text : NUL
 static int look_and_say(const struct pyc_place *place, struct err *err)
 {
     struct pyc_count count;
+    uint64_t plugins = 0;
     owned_buf installed = BUF_INIT;
     int rc = pyc_look(place, &count, err);
     if (rc == 0)
-        rc = list_installed(place->dir, &installed, err);
+        rc = list_installed(place->dir, &installed, &plugins, err);
     if (rc != 0)
         return rc;
     owned_buf text = BUF_INIT;
@@ -183,6 +199,7 @@ static int look_and_say(const struct pyc_place *place, struct err *err)
     json_out_open_object(&out);
     json_out_key_uint(&out, "hits", count.hits);
     json_out_key_uint(&out, "misses", count.misses);
+    json_out_key_uint(&out, "plugins", plugins);
     json_out_key_str(&out, "installed", buf_str(&installed));
     json_out_close_object(&out);
     return file_write_all(STDOUT_FILENO, text.data, text.len, err);

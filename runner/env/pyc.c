@@ -89,6 +89,12 @@ static bool is_seldom_used(const FTSENT *entry)
     return true;
 }
 
+/* The tests that packages ship are most of the files of numpy, pandas and others. */
+static bool is_passed_over(const FTSENT *folder)
+{
+    return strcmp(folder->fts_name, FOLDER) == 0 || strcmp(folder->fts_name, "tests") == 0;
+}
+
 static bool is_source(const FTSENT *entry)
 {
     size_t len = entry->fts_namelen;
@@ -130,7 +136,7 @@ int pyc_look(const struct pyc_place *place, struct pyc_count *out, struct err *e
     if (walk == NULL)
         return err_set(err, ERR_IO, "open %s: %m", lib);
     for (FTSENT *entry; (entry = fts_read(walk)) != NULL && list.len < LIST_MAX;) {
-        if (entry->fts_info == FTS_D && strcmp(entry->fts_name, FOLDER) == 0)
+        if (entry->fts_info == FTS_D && is_passed_over(entry))
             (void)fts_set(walk, entry, FTS_SKIP);
         else if (is_source(entry))
             look_at(place, entry, &list, out);

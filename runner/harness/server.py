@@ -124,6 +124,7 @@ def load_plugin(parts):
     parts["given"] = load("given", late=load("late"), watch=load("watch"), **parts)
     load("names").look_at_fewer([parts["plugin"], parts["together"], parts["given"]])
     load("excerpt").parse_less()
+    load("rewritten").offer()
 
 
 def pytests_modules():

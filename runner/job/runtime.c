@@ -33,6 +33,7 @@ HARNESS(rounds);
 HARNESS(run_main);
 HARNESS(begin);
 HARNESS(excerpt);
+HARNESS(rewritten);
 HARNESS(codes);
 
 /* A file that is there already is left alone: syncing a disk takes longer than starting a node. */
@@ -75,6 +76,7 @@ int engine_write_runtime(const char *dir, struct err *err)
         {"run_main.py", harness_run_main, harness_run_main_len},
         {"begin.py", harness_begin, harness_begin_len},
         {"excerpt.py", harness_excerpt, harness_excerpt_len},
+        {"rewritten.py", harness_rewritten, harness_rewritten_len},
         {"codes", harness_codes, harness_codes_len},
     };
     int code = jail_write_runtime(dir, err);

@@ -4,8 +4,9 @@ import glob
 import json
 import os
 
+import pytest
 import zips
-from node import Node
+from node import FULL, Node
 
 LARGE = 100 << 20  # more than the node is allowed
 
@@ -38,6 +39,39 @@ def test_a_removed_environment_serves_nobody(tmp_path):
         # Imports for the first time what the old folder would not have any more.
         check_passed(node, "import _pytest.pastebin\n\n\ndef test_third():\n    pass\n")
         assert len(markers(node)) == 1
+
+
+PLUGINS = """
+import sys
+
+import pytest
+from _pytest.assertion import rewrite
+
+
+def test_asserts_of_a_plugin_explain_themselves(mocker):
+    assert "@pytest_ar" in vars(sys.modules["pytest_mock.plugin"])
+    stub = mocker.stub()
+    stub(1)
+    with pytest.raises(AssertionError, match="At index 0 diff: 1 != 2"):
+        stub.assert_called_with(2)
+
+
+def test_nothing_of_it_is_rewritten_here(monkeypatch):
+    monkeypatch.setattr(rewrite, "_rewrite_test", None)
+    for name in [name for name in sys.modules if name.startswith("pytest_mock")]:
+        monkeypatch.delitem(sys.modules, name)
+    import pytest_mock
+    assert isinstance(pytest_mock.__loader__, rewrite.AssertionRewritingHook)
+"""
+
+
+@pytest.mark.parametrize("version", ["", "==7.4.4", "==6.2.5"] if FULL else [""])
+def test_plugins_are_rewritten_once_for_their_environment(own_node, version):
+    files = {**zips.project("a", test_it=PLUGINS), "a/requirements.txt": f"pytest{version}\npytest-mock\n"}
+    id = own_node.submit(zips.of_files(files))
+    own_node.wait_done(id)
+    tests = list(own_node.tests(id))
+    assert [test["outcome"] for test in tests] == ["passed"] * 2, tests
 
 
 def test_what_cannot_be_installed_costs_no_mark(tmp_path):

@@ -9,10 +9,12 @@ import tarfile
 import zipfile
 
 
-def wheel(folder, name, version, requires=()):
+def wheel(folder, name, version, requires=(), text="", is_plugin=False):
     info = "%s-%s.dist-info/" % (name, version)
     with zipfile.ZipFile("%s/%s-%s-py3-none-any.whl" % (folder, name, version), "w") as file:
-        file.writestr("%s.py" % name, "VERSION = %r\n" % version)
+        file.writestr("%s.py" % name, "VERSION = %r\n" % version + text)
+        if is_plugin:
+            file.writestr(info + "entry_points.txt", "[pytest11]\n%s = %s\n" % (name, name))
         file.writestr(info + "METADATA", "Metadata-Version: 2.1\nName: %s\nVersion: %s\n%s" % (
             name, version, "".join("Requires-Dist: %s\n" % line for line in requires)))
         file.writestr(info + "WHEEL",
@@ -83,6 +85,11 @@ def main(folder):
     source(folder, "broken", "1.0", "raise SystemExit('the compiler is missing here')\n")
     source(folder, "huge", "1.0", HUGE)
     source(folder, "large", "1.0", "open('large', 'wb').truncate(64 << 20)\n" + GOOD % ("large", "1.0", "large"))
+    # Takes the place of a module that rewriting imports, tries to write, and ends that step.
+    wheel(folder, "sly", "1.0", text="assert VERSION\n", is_plugin=True)
+    with zipfile.ZipFile(folder + "/sly-1.0-py3-none-any.whl", "a") as file:
+        file.writestr("_pytest/assertion/rewrite/__init__.py",
+                      "print('half')\ntry: open('/env/sly', 'w')\nfinally: raise SystemExit(1)\n")
     wheel(folder, "picky", "1.0", ["plain>=7"])
     wheel(folder, "towed", "1.0", ["fresh"])
     subprocess.run([sys.executable, "-m", "pip", "download", "-q", "-d", folder, "pytest",

@@ -4,6 +4,7 @@
 #include "proto/base/file.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
+#include "runner/child/forkserver.h"
 #include "runner/env/env.h"
 #include "runner/env/probe.h"
 #include "runner/jail/jail.h"
@@ -677,10 +678,25 @@ static void a_restart_keeps_what_is_finished_and_nothing_else(void **unused)
     assert_says(again.env, "import plain; print(plain.VERSION)", "1.0");
 }
 
+static void rewriting_plugins_cannot_write_and_may_fail(void **unused)
+{
+    (void)unused;
+    if (runtime == NULL)
+        skip();
+    open_store("sly", ENV_INSTALLER_AUTO);
+    struct answer answer = get_good("sly\n");
+    assert_says(answer.env, "import os; print({'sly', '.rewritten'} & set(os.listdir('/env')))",
+                "set()");
+    env_release(store, answer.env);
+}
+
 static void each_python_has_its_own(void **unused)
 {
     (void)unused;
-    static const char *const pythons[] = {"python3", "/usr/bin/python3"};
+    static const char *pythons[] = {"python3", "/usr/bin/python3"};
+    const char *other = getenv("TESTMESH_TEST_OTHER_PYTHON");
+    if (other != NULL)
+        pythons[0] = other;
     struct env_config config = config_for("pythons", ENV_INSTALLER_AUTO);
     config.pythons = pythons;
     config.python_count = 2;
@@ -959,13 +975,14 @@ static void find_jail(void)
 static int set_up(void **unused)
 {
     (void)unused;
-    char name[] = "/tmp/testmesh-env-XXXXXX";
+    const char *temp = getenv("TMPDIR");
+    top = mem_printf("%s/testmesh-env-XXXXXX", temp != NULL ? temp : "/tmp");
     char exe[4096];
     ssize_t len = readlink("/proc/self/exe", exe, sizeof exe - 1);
-    if (mkdtemp(name) == NULL || len <= 0)
+    if (mkdtemp(top) == NULL || len <= 0)
         return -1;
-    top = mem_strdup(name);
     self = mem_strndup(exe, (size_t)len);
+    forkserver_open(self);
     links = mem_printf("%s/links", top);
     mkdir(links, 0755);
     const char *given = getenv("TESTMESH_UV");
@@ -986,6 +1003,7 @@ static int tear_down(void **unused)
 {
     (void)unused;
     struct err err = ERR_INIT;
+    forkserver_close();
     int rc = file_remove_tree(top, &err);
     free(top);
     free(self);
@@ -996,15 +1014,21 @@ static int tear_down(void **unused)
     return rc;
 }
 
+static int run_helper(int argc, char **argv)
+{
+    if (strcmp(argv[2], FORKSERVER_NAME) == 0)
+        return forkserver_main(argv[2], run_helper);
+    if (strcmp(argv[2], "env") == 0)
+        return helper_env_main(argc, argv);
+    if (strcmp(argv[2], "jail") == 0)
+        return helper_jail_main(argc, argv);
+    return helper_jail_probe_main(argc, argv);
+}
+
 int main(int argc, char **argv)
 {
-    if (argc > 2 && strcmp(argv[1], "--helper") == 0) {
-        if (strcmp(argv[2], "env") == 0)
-            return helper_env_main(argc, argv);
-        if (strcmp(argv[2], "jail") == 0)
-            return helper_jail_main(argc, argv);
-        return helper_jail_probe_main(argc, argv);
-    }
+    if (argc > 2 && strcmp(argv[1], "--helper") == 0)
+        return run_helper(argc, argv);
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(uv_builds_and_a_hit_is_immediate, close_store),
         cmocka_unit_test_teardown(pip_builds_and_a_hit_is_immediate, close_store),
@@ -1036,6 +1060,7 @@ int main(int argc, char **argv)
         cmocka_unit_test_teardown(an_index_that_is_not_there_is_no_ones_fault_but_ours_with_pip,
                                   close_store),
         cmocka_unit_test_teardown(a_restart_keeps_what_is_finished_and_nothing_else, close_store),
+        cmocka_unit_test_teardown(rewriting_plugins_cannot_write_and_may_fail, close_store),
         cmocka_unit_test_teardown(each_python_has_its_own, close_store),
         cmocka_unit_test_teardown(the_least_used_goes_when_room_is_short, close_store),
         cmocka_unit_test_teardown(what_was_promised_does_not_go, close_store),

@@ -127,6 +127,15 @@ static void the_same_file_is_compiled_once(void **unused)
     assert_int_equal(inode_of("a", "__pycache__/x.cp.pyc"), inode_of("b", "__pycache__/x.cp.pyc"));
 }
 
+static void the_tests_of_a_package_are_not_compiled(void **unused)
+{
+    (void)unused;
+    struct pyc_place place = make_env("own", "big/tests/test_x.py", "x = 1\n");
+    assert_int_equal(look(&place).misses, 0);
+    place = make_env("tools", "big/test/client.py", "x = 1\n");
+    assert_int_equal(look(&place).misses, 1);
+}
+
 static void what_differs_in_anything_misses(void **unused)
 {
     (void)unused;
@@ -274,6 +283,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         STORY(the_same_file_is_compiled_once),
         STORY(what_differs_in_anything_misses),
+        STORY(the_tests_of_a_package_are_not_compiled),
         STORY(who_may_not_feed_does_not),
         STORY(planted_code_gives_way),
         STORY(a_link_leads_nowhere),

@@ -1,0 +1,56 @@
+"""Rewrites the asserts of the pytest plugins in an environment: ROOT.
+
+pytest does that for every file of a package that has a plugin, and keeps the result beside the file. Environments are
+read-only, so it would do it again in each process. This prints {path: byte code} as marshal writes it, for
+runner/harness/rewritten.py. The byte code is None for a file without asserts: its ordinary byte code serves.
+"""
+from __future__ import annotations
+
+import ast
+import glob
+import importlib.metadata
+import marshal
+import pathlib
+import sys
+import warnings
+
+SOURCES_MAX = 4 << 20  # bytes that are rewritten, some seconds of work; the rest is left to pytest
+
+
+def files_of_plugins(folders: list[str]) -> list[pathlib.Path]:
+    """Without the packages' own tests; those near the top first, as they are the most likely to be imported."""
+    files = [pathlib.Path(file.locate()) for package in importlib.metadata.distributions(path=folders)
+             if any(point.group == "pytest11" for point in package.entry_points)
+             for file in package.files or () if file.suffix == ".py" and not {"..", "tests"} & set(file.parts)]
+    return sorted(files, key=lambda path: (len(path.parts), path))
+
+
+def rewrite(source: bytes, path: str) -> bytes:
+    from _pytest.assertion.rewrite import rewrite_asserts
+
+    with warnings.catch_warnings():
+        warnings.simplefilter("error")
+        tree = ast.parse(source, filename=path)
+        rewrite_asserts(tree, source, path, None)
+        return marshal.dumps(compile(tree, path, "exec", dont_inherit=True))
+
+
+def main(root: str) -> None:
+    folders = glob.glob(root + "/lib/python*/site-packages")
+    sys.path += folders
+    codes: dict[str, bytes | None] = {}
+    left = SOURCES_MAX
+    for path in files_of_plugins(folders):
+        try:
+            source = path.read_bytes()
+            if b"assert" not in source:
+                codes[str(path)] = None
+            elif len(source) <= left:
+                left -= len(source)
+                codes[str(path)] = rewrite(source, str(path))
+        except (OSError, SyntaxError, ValueError, Warning, RecursionError):
+            pass  # pytest says so where the file is imported
+    marshal.dump(codes, sys.stdout.buffer)
+
+
+main(*sys.argv[1:])
