@@ -161,6 +161,7 @@ static int open_engine(struct node *self, struct err *err)
                                    .isolation =
                                        self->is_sandboxed ? ENGINE_JAILED : ENGINE_UNSANDBOXED,
                                    .fork_server = self->options.fork_server,
+                                   .servers_max = self->slots.servers,
                                    .uid_first = (unsigned)self->options.uid_base,
                                    .helper = self->program};
     self->engine = engine_new(self->base, &config, err);

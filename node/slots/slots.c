@@ -7,6 +7,11 @@
 
 #define SLOTS_PER_CORE 8
 
+/* One for so much memory of the machine, of which it takes less than a tenth. */
+#define SERVER_BYTES  ((uint64_t)512 << 20)
+#define SERVERS_LEAST 8
+#define SERVERS_MOST  32
+
 static unsigned at_most(uint64_t a, uint64_t b) { return (unsigned)(a < b ? a : b); }
 
 /* The least is safe whatever the modules do: a core and a GiB of memory for each. */
@@ -14,6 +19,8 @@ void slots_init(struct slots *self, unsigned fixed, unsigned nodes)
 {
     *self = (struct slots){.pace = {.least = fixed, .most = fixed, .slots = fixed}};
     gauge_open(&self->gauge);
+    unsigned servers = at_most(self->gauge.memory_bytes / nodes / SERVER_BYTES, SERVERS_MOST);
+    self->servers = servers > SERVERS_LEAST ? servers : SERVERS_LEAST;
     if (fixed)
         return;
     unsigned cores = (self->gauge.cores + nodes - 1) / nodes;

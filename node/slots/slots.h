@@ -13,6 +13,7 @@ struct event_base;
 struct slots {
     struct pace pace;
     struct gauge gauge;
+    unsigned servers; /* how many environments may keep their warm Python server */
     struct host *host;
     struct engine *engine;
     struct event *timer; /* NULL: the number is fixed, or nothing is started */
