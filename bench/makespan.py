@@ -29,7 +29,7 @@ def files(scale):
 def evaluate(node, data):
     started = time.perf_counter()
     id = node.submit(data)
-    node.wait_until(lambda: node.evaluation(id)["status"] == "done", "done", 600, pause=0.01)
+    node.wait_done(id, 600)
     seconds = time.perf_counter() - started
     assert node.evaluation(id)["_run_info"]["%passed"] == 100
     return seconds

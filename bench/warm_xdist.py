@@ -17,9 +17,8 @@ def evaluate(node, data):
     """(seconds, counts) from the first byte of the upload to the last mark."""
     started = time.perf_counter()
     id = node.submit(data)
-    node.wait_until(lambda: node.evaluation(id)["status"] == "done", "done", 1800, pause=0.02)
+    results = node.wait_done(id, 1800)["module_results"]
     seconds = time.perf_counter() - started
-    results = node.evaluation(id)["module_results"]
     assert not any(m["cached"] for rows in results.values() for m in rows.values())
     return seconds, rivals.counts_of_node(node, id)
 

@@ -242,7 +242,7 @@ class Node:
             document = self.get_json(f"/evaluation/{id}?wait={ANSWER_S}")
             return document if document["status"] in ("done", "cancelled", "failed") else None
 
-        return self.wait_until(done, f"evaluation {id} done", timeout)
+        return self.wait_until(done, f"evaluation {id} done", timeout, pause=0.001)
 
     def tests(self, id, limit=1000, **filters):
         """All items of /evaluation/<id>/tests, page after page."""
