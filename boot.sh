@@ -378,7 +378,10 @@ verb_test() {
         say "0 passed, 1 failed, 0 skipped"
         exit 1
     fi
-    python3 tests/run.py "$@" </dev/null
+    # Debian's Python is built with optimisations that a version manager's usually lacks.
+    local python=/usr/bin/python3
+    [[ " $* " != *' --full '* && -f /etc/debian_version ]] || python=python3
+    "$python" tests/run.py "$@" </dev/null
 }
 
 # What is new since the first release keeps the rules; clang-tidy reads how each file is compiled.

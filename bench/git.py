@@ -86,7 +86,7 @@ def once(projects, folder):
         names = make_repositories(server, projects)
         theirs = clone_all(server, names, folder + "/clones")
         with Node(folder + "/node", "--slots", "1", *server.node_options(),
-                  env=server.node_env()) as node:
+                  env=server.node_env(installs=True)) as node:
             node.wait_done(node.submit(zips.of_files(zips.project("warm", test_a=zips.passing(1)))))
             ours, accepted = fetch_all(node, server, names, len(projects))
     return ours, theirs, accepted

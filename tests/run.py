@@ -8,13 +8,15 @@
     python3 tests/run.py --list
 
 Each cmocka function, each fuzzer and each pytest test counts as one. Failures are shown in full, and
-the last line is "N passed, N failed, N skipped". Logs of everything are kept in build/test-logs.
+the last line is "N passed, N failed, N skipped". Logs of everything, and the folders of failed tests, are kept
+in build/test-logs.
 
 Tests run beside each other on a machine that has few cores. One that fails runs again when all others have
 ended; if it passes alone it has passed, and the end names it. Crashes, leaks and time limits stay failures.
 """
 
 import argparse
+import atexit
 import concurrent.futures
 import glob
 import hashlib
@@ -32,6 +34,8 @@ import time
 import typing
 import xml.etree.ElementTree as xml
 
+import surroundings
+
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 BUILD = os.path.join(ROOT, "build")
 LOGS = os.path.join(BUILD, "test-logs")
@@ -39,12 +43,12 @@ PROGRAM_S = 900  # one cmocka program; the slowest builds environments, 300 s on
 PYTEST_S = 30 * 60
 PYTEST_FULL_S = 6 * 3600
 FUZZ_S = 1  # after all seeds
+FUZZ_RUNS = 3000  # or so many inputs, where that is sooner; not with --full
 FUZZ_FULL_S = 60
 FUZZ_MEMORY_MB = 2048
 FUZZ_SHOWN = 4000  # the end says it all; before it stand thousands of lines of progress
-LANES = 4  # jobs beside each other, which wait more than they work; each lane has its own users (tests/lib/node.py)
+LANES = 5  # jobs beside each other, which wait more than they work; each lane has its own users (tests/lib/node.py)
 VENV = threading.Lock()
-REMOVING = concurrent.futures.ThreadPoolExecutor(1)  # folders of tests: thousands of files each, nobody waits for it
 RUNNING = set()  # process groups; they end with us
 SLOWEST = 10  # that the end names
 AGAIN_MAX = 20  # tests that may run again, alone: with more, something is broken
@@ -108,6 +112,7 @@ def stop(number, frame):
     """Who ends us ends the tests: they are in sessions of their own."""
     for pid in list(RUNNING):
         kill_group(pid)
+    surroundings.remove_temporary_folder()
     os._exit(128 + number)
 
 
@@ -179,13 +184,13 @@ def suite_programs(kind, seconds):
 
 # ---- fuzzers ----
 
-def run_fuzzer(path, seconds):
+def run_fuzzer(path, seconds, runs):
     name = os.path.basename(path)
     result = Result(name)
     seeds = glob.glob(os.path.join(ROOT, "tests", "fuzz", "*", name[len("fuzz_"):]))
     begin = time.monotonic()
     with tempfile.TemporaryDirectory() as found:
-        argv = [path, f"-max_total_time={seconds}", "-timeout=10", "-print_final_stats=1",
+        argv = [path, f"-max_total_time={seconds}", f"-runs={runs}", "-timeout=10", "-print_final_stats=1",
                 f"-rss_limit_mb={FUZZ_MEMORY_MB}", f"-artifact_prefix={LOGS}/{name}-", found]
         code, output, result.cpu_seconds = run_command(argv + seeds, name + ".log", seconds + 60)
     result.seconds = time.monotonic() - begin
@@ -204,7 +209,7 @@ def suite_fuzz(options):
     def run(name):
         path = os.path.join(options.fuzz, "fuzz", name)
         if os.path.exists(path):
-            return run_fuzzer(path, seconds)
+            return run_fuzzer(path, seconds, -1 if options.full else FUZZ_RUNS)
         missing = Result(name)
         missing.fail(name, f"{path} has not been built")
         return missing
@@ -257,11 +262,9 @@ def pytest_environment(options):
             if not name.startswith(("PYTEST_", "PYTHON"))}
     # Some tests know the program and the folder of the test programs by other names.
     program = os.path.abspath(os.path.join(options.release, "testmesh"))
-    kept.update(TESTMESH_BIN=program, TESTMESH_PROGRAM=program, PYTHONDONTWRITEBYTECODE="1")
+    kept.update(TESTMESH_BIN=program, TESTMESH_PROGRAM=program)
     for name in ("TESTMESH_BUILD_DEBUG", "TESTMESH_BUILD_DIR", "TESTMESH_BUILD"):
         kept[name] = os.path.abspath(options.debug)
-    # python3 may be a version manager's script, which takes longer than what a node asks it.
-    kept["PATH"] = os.path.dirname(os.path.realpath(sys.executable)) + ":" + kept.get("PATH", "")
     # Tests give a node no variable of ours; it finds uv as a user's node would, on PATH.
     if os.environ.get("TESTMESH_UV"):
         kept["PATH"] = os.path.dirname(os.environ["TESTMESH_UV"]) + ":" + kept.get("PATH", "")
@@ -309,7 +312,7 @@ def run_pytest(name, files, options, lane=0):
     except (OSError, subprocess.CalledProcessError) as error:
         result.fail(name, f"the environment for pytest cannot be made: {error}")
         return result
-    folder = tempfile.mkdtemp(prefix="testmesh-")  # stays where a test fails
+    folder = tempfile.mkdtemp(prefix="")
     argv = [python, "-m", "pytest", "-q", "-ra", "-p", "no:cacheprovider", "-o",
             "python_files=test_*.py check_*.py", "-o", "junit_family=xunit1", "--rootdir", ROOT,
             "--import-mode=importlib", "--continue-on-collection-errors",
@@ -326,8 +329,10 @@ def run_pytest(name, files, options, lane=0):
         result.fail(name, "takes too long\n" + cut(output))
     elif code != 0 and result.failed == 0:
         result.fail(name, f"pytest ended with {code}\n" + cut(output))
-    if not result.failures:
-        REMOVING.submit(subprocess.run, ["rm", "-rf", folder], stderr=subprocess.DEVNULL)
+    if result.failures:
+        surroundings.keep(folder, os.path.join(LOGS, name))
+    else:
+        surroundings.remove(folder)
     return result
 
 
@@ -345,28 +350,29 @@ def wanted_files(name, pattern, options):
 
 
 # Seconds, about, of those that take more than a few.
-SLOW = {"test_releases.py": 400, "test_stress.py": 400, "test_class.py": 300, "test_corpus.py": 300,
-        "test_docker.py": 260, "test_job.py": 210, "test_upgrade.py": 200, "test_faults.py": 190,
-        "test_attacks.py": 190, "test_editable.py": 180, "test_session.py": 180, "test_mesh.py": 160,
-        "test_egress.py": 100, "test_everyday.py": 90, "test_members.py": 90, "test_loop.py": 90,
-        "test_mesh_api.py": 80, "test_pages_front.py": 80, "test_eval.py": 70, "test_intake.py": 70,
-        "test_script.py": 70, "test_pages.py": 70, "test_pages_large.py": 70, "test_git.py": 60, "test_crash.py": 60,
-        "test_boot.py": 60, "test_causes.py": 60, "test_plugin.py": 60, "test_backup.py": 60, "test_seeds.py": 50,
-        "test_job_given.py": 50, "test_git_status.py": 50, "test_pythons.py": 50, "test_stress_tester.py": 50,
-        "test_events_many.py": 50, "test_small_disk.py": 45, "test_front.py": 40, "test_git_clones.py": 40,
-        "test_evidence.py": 40, "test_bad_input.py": 40, "test_git_links.py": 40, "test_turns.py": 40,
-        "test_environments.py": 35, "test_execute_attacks.py": 30, "test_api.py": 30, "test_git_token.py": 30,
-        "test_execute.py": 30}
+SLOW = {"test_releases.py": 400, "test_docker.py": 260, "test_stress.py": 180, "test_job.py": 175, "test_class.py": 165,
+        "test_editable.py": 150, "test_mesh.py": 145, "test_session.py": 105, "test_attacks.py": 100,
+        "test_corpus.py": 100, "test_faults.py": 80, "test_job_given.py": 70, "test_egress.py": 65,
+        "test_pages_front.py": 60, "test_mesh_api.py": 60, "test_rerun.py": 60, "test_backup.py": 55, "test_git.py": 55,
+        "test_everyday.py": 55, "test_intake.py": 50, "test_upgrade.py": 45, "test_script.py": 45, "test_loop.py": 45,
+        "test_git_status.py": 40, "test_pages.py": 40, "test_causes.py": 40, "test_answers.py": 40,
+        "test_events.py": 40, "test_turns.py": 40, "test_crash.py": 35, "test_plugin.py": 35, "test_front.py": 35,
+        "test_boot.py": 30, "test_members.py": 30, "test_eval.py": 30, "test_git_clones.py": 30, "test_pythons.py": 25,
+        "test_pages_large.py": 25, "test_small_disk.py": 25, "test_cli.py": 20, "test_api.py": 20, "test_delete.py": 20}
 
 
 # Small files, those of a row in one process: most of what each costs alone is the start of pytest, and of what its
-# tests share. All rows but the last leave the node of tests/e2e/conftest.py as it was, the last runs no project.
+# tests share. They leave the node of tests/e2e/conftest.py as it was, or do not use it.
 TOGETHER = [["test_api.py", "test_bad_input.py", "test_diff.py", "test_events.py", "test_examples.py",
              "test_execute.py", "test_export.py", "test_grading.py", "test_openapi.py", "test_repro.py",
              "test_worksheet.py"],
             ["test_answers.py", "test_eval.py", "test_live_logs.py", "test_matrix.py", "test_preview.py",
              "test_uploads.py"],
+            ["test_pages.py", "test_pages_before.py", "test_pages_form.py", "test_pages_large.py",
+             "test_pages_rooms.py"],
             ["test_rerun.py", "test_stress_tester.py"],
+            ["test_calls.py", "test_operator.py", "test_own_node.py", "test_saved_files.py", "test_words.py"],
+            ["test_cli.py", "test_cli_exec.py", "test_cli_mesh.py", "test_intake_names.py", "test_package.py"],
             ["test_begin.py", "test_describe.py", "test_describe_build.py", "test_describe_lists.py",
              "test_describe_reader.py", "test_describe_settings.py", "test_excerpt.py", "test_names.py",
              "test_problems.py", "test_sift.py", "test_source.py"]]
@@ -507,6 +513,9 @@ def main(argv):
     if options.list:
         print("\n".join(SUITES))
         return 0
+    surroundings.put_python_first()
+    surroundings.make_temporary_folder(may_be_in_memory=not options.full)
+    atexit.register(surroundings.remove_temporary_folder)
     for number in (signal.SIGINT, signal.SIGTERM):
         signal.signal(number, stop)
     if options.full:

@@ -150,7 +150,7 @@ def open_node(arguments, folder, server):
         options.append("--no-fork-server")
     if server:
         options += server.node_options()
-    return Node(folder, *options, env=server.node_env() if server else None)
+    return Node(folder, *options, env=server.node_env(installs=True) if server else None)
 
 
 def main():

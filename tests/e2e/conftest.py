@@ -7,6 +7,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(
 
 import wrong  # noqa: E402
 import zips  # noqa: E402
+from browser import Browser  # noqa: E402
 from node import Node  # noqa: E402
 
 
@@ -37,3 +38,16 @@ def examples(node):
 def search(node):
     """A finished search that found something."""
     return node.stress(wrong.WRONG[0].request("py"))
+
+
+@pytest.fixture(scope="session")
+def started_browser():
+    with Browser() as started:
+        yield started
+
+
+@pytest.fixture
+def chromium(started_browser):
+    """A browser without pages."""
+    yield started_browser
+    started_browser.close_pages()

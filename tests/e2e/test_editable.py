@@ -164,7 +164,7 @@ def env_without_uv():
 @pytest.fixture(scope="module", params=installer_modes())
 def installing_node(request, tmp_path_factory):
     env = env_without_uv() if request.param == "pip" else {}
-    with Node(tmp_path_factory.mktemp("editable"), "--module-timeout", "20s", env=env) as running:
+    with Node(tmp_path_factory.mktemp("editable"), "--module-timeout", "20s", env=env, is_warm=True) as running:
         assert running.get_json("/nodes")["nodes"][0]["installer"].startswith(request.param)
         yield running
 

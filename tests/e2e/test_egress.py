@@ -80,7 +80,7 @@ def node(request, index, tmp_path_factory):
         check_uv()
     else:
         options = ["--uv", "/nonexistent/uv"]
-    with Node(tmp_path_factory.mktemp("node"), *options,
+    with Node(tmp_path_factory.mktemp("node"), *options, is_warm=True,
               env={"PIP_EXTRA_INDEX_URL": index.url, "PIP_FIND_LINKS": None}) as running:
         assert f"installer  {request.param} " in running.tail()
         yield running
@@ -143,11 +143,11 @@ def test_an_index_whose_files_lie_elsewhere(index, tmp_path, installer):
         index.add("xegresselsewhere", link=f"http://{files.host}")
         files.files.update(index.files)
         env = {"PIP_EXTRA_INDEX_URL": index.url, "PIP_FIND_LINKS": None}
-        with Node(tmp_path / "a", *options, env=env) as node:
+        with Node(tmp_path / "a", *options, env=env, is_warm=True) as node:
             project = failed_by_cluster(node, "xegresselsewhere", "egress-host")
             assert not project or files.host in project["message"], project
             assert not project or "--index-host" in project["message"], project
-        with Node(tmp_path / "b", "--index-host", files.host, *options, env=env) as node:
+        with Node(tmp_path / "b", "--index-host", files.host, *options, env=env, is_warm=True) as node:
             (project,) = run(node, {"a": "xegresselsewhere"}).values()
             assert project["passed"] == 1, project
 

@@ -52,7 +52,7 @@ def start(who, folder, server, odd):
     os.chown(home, ANY_UID, ANY_UID)
     os.chmod(server.bundle(), 0o644)
     return Node(home, *options(server, odd), program=program, uid=ANY_UID,
-                env={"HOME": home, **server.node_env()})
+                env={"HOME": home, **server.node_env(installs=True)})
 
 
 def submit(node, *urls):

@@ -51,7 +51,7 @@ def test_a_class_as_it_arrives(mesh: Mesh, seed: int) -> None:
 
 @pytest.mark.parametrize("platform", downloads.PLATFORMS)
 def test_a_download_of(mesh: Mesh, platform: str) -> None:
-    """Twelve students, four of them with an archive or folders of their own."""
-    pupils = everyday.make(12, seed=2)
+    """Four of the students have an archive or folders of their own."""
+    pupils = everyday.make(12, seed=2) if FULL else everyday.make(7, seed=2, every=2)
     wrong = compare(graded(mesh, pupils, platform), pupils)
     assert not wrong, f"\n{wrong}"

@@ -157,6 +157,7 @@ def test_one_that_hangs_is_killed_at_its_limit(odd, make, tmp_path):
             began = time.monotonic()
             assert node.get("/healthz").status == 200
             took.append(time.monotonic() - began)
+            time.sleep(0.1)
         print(f"/healthz: median {sorted(took)[len(took) // 2] * 1e3:.1f} ms, most "
               f"{max(took) * 1e3:.1f} ms of {len(took)}")
         assert sorted(took)[len(took) * 9 // 10] < 1

@@ -82,7 +82,7 @@ def test_jailed_code_reaches_neither_the_mesh_nor_its_key(tmp_path):
     key_file = new_key(str(tmp_path / "cluster.key"))
     with open(key_file) as file:
         key = file.read().strip()
-    with Node(tmp_path / "n", "--key-file", key_file, "--mesh", f"127.0.0.1:{port}") as node:
+    with Node(tmp_path / "n", "--key-file", key_file, "--mesh", f"127.0.0.1:{port}", is_warm=True) as node:
         # From outside the jail both are there: else the attack would prove nothing.
         socket.create_connection(("127.0.0.1", port), timeout=5).close()
         before = counted(node)

@@ -34,12 +34,6 @@ def started() -> Iterator[Browser]:
         yield chromium
 
 
-@pytest.fixture(name="chromium")
-def fixture_chromium(started: Browser) -> Iterator[Browser]:
-    yield started
-    started.close_pages()
-
-
 @pytest.fixture(name="run", scope="module")
 def fixture_run(node: Node) -> str:
     """The address of a class's run."""

@@ -1,22 +1,14 @@
 """What was before: earlier marks of a project, and what changed between two runs."""
 from __future__ import annotations
 
-from collections.abc import Iterator
 
 import calculators
-import pytest
 import zips
 from browser import Browser
 from node import Node
 
 HARDER = calculators.TESTS.replace("== 2\n", "== 3\n")
 NAME = ("name", None, None, b"week-3")
-
-
-@pytest.fixture(name="chromium")
-def fixture_chromium() -> Iterator[Browser]:
-    with Browser() as chromium:
-        yield chromium
 
 
 def test_earlier_marks_and_what_has_changed(chromium: Browser, own_node: Node) -> None:

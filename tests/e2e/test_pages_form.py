@@ -2,22 +2,14 @@
 from __future__ import annotations
 
 import pathlib
-from collections.abc import Iterator
 from typing import Any
 
-import pytest
 import zips
 from browser import Browser
 from node import Node
 
 HOSTILE = "<img src=x onerror=alert(1)>"
 TEST = "def test_a():\n    pass\n"
-
-
-@pytest.fixture(name="chromium")
-def fixture_chromium() -> Iterator[Browser]:
-    with Browser() as chromium:
-        yield chromium
 
 
 def choose(page: Any, folder: pathlib.Path, files: dict[str, Any]) -> None:

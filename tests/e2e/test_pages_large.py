@@ -3,16 +3,15 @@ from __future__ import annotations
 
 import json
 import pathlib
-from collections.abc import Iterator
 from typing import Any
 
 import calculators
-import pytest
 import zips
 from browser import Browser
 from node import FULL, Node
 
-STUDENTS, TESTS, MANY = 300, 40, 10_000 if FULL else 4_000
+STUDENTS, TESTS, MANY = 300, 40, 10_000 if FULL else 1_000
+EVERY = 20 if FULL else 5  # which of the many fail
 ROWS_MS = 2500  # ten times the goal: other tests run beside this one
 FIRST_ROW = """
 new MutationObserver((changes, self) => {
@@ -23,12 +22,6 @@ new MutationObserver((changes, self) => {
 """
 AFTER_DATA = """() => performance.getEntriesByName('rows')[0].startTime
   - performance.getEntriesByType('resource').find(entry => entry.name.includes('/matrix')).responseEnd"""
-
-
-@pytest.fixture(name="chromium")
-def fixture_chromium() -> Iterator[Browser]:
-    with Browser() as chromium:
-        yield chromium
 
 
 def large_class(document: dict[str, Any], letters: dict[str, Any]) -> None:
@@ -64,9 +57,9 @@ def test_the_first_rows_of_a_large_class(chromium: Browser, node: Node) -> None:
 
 def test_a_project_with_many_tests_opens_and_scrolls(chromium: Browser, node: Node, tmp_path: pathlib.Path) -> None:
     text = (f"import pytest\n\n@pytest.mark.parametrize('n', range({MANY}))\n"
-            "def test_n(n):\n    assert n % 20, 'a multiple of 20'\n")
+            f"def test_n(n):\n    assert n % {EVERY}, 'a multiple'\n")
     id = node.submit(zips.of_files(zips.project("large", test_many=text)))
-    assert node.wait_done(id)["projects"]["large"]["failed"] == MANY // 20
+    assert node.wait_done(id)["projects"]["large"]["failed"] == MANY // EVERY
     page = chromium.open(f"http://{node.address}/run/{id}/large")
     page.locator(".failures li").nth(199).wait_for()  # the first 200 failures are shown
     page.locator(".failures li").nth(199).scroll_into_view_if_needed()

@@ -2,7 +2,6 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator
 from typing import Any
 
 import pytest
@@ -10,12 +9,6 @@ from browser import Browser
 from node import Node
 
 PASSWORD = "a long enough password 7"
-
-
-@pytest.fixture(name="chromium")
-def fixture_chromium() -> Iterator[Browser]:
-    with Browser() as chromium:
-        yield chromium
 
 
 def log_in(page: Any, password: str) -> None:

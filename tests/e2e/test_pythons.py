@@ -10,6 +10,7 @@ import zips
 from node import Node
 
 SYSTEM = "/usr/bin/python3"
+OTHER = os.environ.get("TESTMESH_TEST_OTHER_PYTHON") or shutil.which("python3")
 
 
 def facts_of(python):
@@ -21,10 +22,9 @@ def facts_of(python):
 
 def both():
     """The system's, and a version manager's, which is another one first on PATH."""
-    other = shutil.which("python3")
-    if not os.path.exists(SYSTEM) or not other:
+    if not os.path.exists(SYSTEM) or not OTHER:
         pytest.skip("there is no second Python here")
-    system, managed = facts_of(SYSTEM), facts_of(other)
+    system, managed = facts_of(SYSTEM), facts_of(OTHER)
     if system[0] == managed[0]:
         pytest.skip("both Pythons have one version")
     return system[0], managed[0], managed[1]
@@ -57,7 +57,7 @@ def check_passed(document, *names):
 def test_one_python(tmp_path, which):
     system, managed, path = both()
     version, python = (system, SYSTEM) if which == "system" else (managed, path)
-    with Node(tmp_path, "--python", python) as node:
+    with Node(tmp_path, "--python", python, is_warm=True) as node:
         assert version in node.tail()
         check_passed(node.wait_done(node.submit(zips.of_files(saying("any", version)))), "any")
 
@@ -65,14 +65,14 @@ def test_one_python(tmp_path, which):
 def test_the_command_of_a_version_manager(tmp_path):
     """It may be a shell script: what it starts is what counts."""
     _, managed, _ = both()
-    with Node(tmp_path, "--python", shutil.which("python3")) as node:
+    with Node(tmp_path, "--python", OTHER) as node:
         check_passed(node.wait_done(node.submit(zips.of_files(saying("any", managed)))), "any")
 
 
 def test_requires_python_chooses(tmp_path):
     """The first that satisfies it; where none does the first of all, as a person would try."""
     system, managed, path = both()
-    with Node(tmp_path, "--python", SYSTEM, "--python", path) as node:
+    with Node(tmp_path, "--python", SYSTEM, "--python", path, is_warm=True) as node:
         files = {**saying("old", system, f"=={system}"), **saying("new", managed, f"=={managed}"),
                  **saying("any", system), **saying("none", system, ">=3.99")}
         document = node.wait_done(node.submit(zips.of_files(files)))

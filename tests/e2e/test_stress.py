@@ -40,7 +40,8 @@ def fails_at(seed: int) -> dict[str, object]:
 @pytest.mark.parametrize("language", ["py", "cpp"])
 @pytest.mark.parametrize("wrong", WRONG, ids=[wrong.name for wrong in WRONG])
 def test_a_classic_mistake_is_found(node: Node, wrong: Wrong, language: str) -> None:
-    said = node.stress(wrong.request(language))
+    # Later batches would search beside the one that counts; test_four_nodes_find_the_same_seeds has them.
+    said = node.stress(wrong.request(language, rounds=1000 if FULL else wrong.first_seed + 5))
     example = said["counterexample"]
     assert (said["status"], said["verdict"], said["program"]) == ("done", "different", "tested"), said
     assert (example["first_seed"], said["rounds"]) == (wrong.first_seed, wrong.first_seed)
@@ -189,7 +190,8 @@ def mesh(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Mesh]:
 
 def test_four_nodes_find_the_same_seeds(mesh: Mesh) -> None:
     some = WRONG if FULL else WRONG[::3]
-    ids = [post(mesh[number % 4], wrong.request("py")).json()["id"] for number, wrong in enumerate(some)]
+    ids = [post(mesh[number % 4], wrong.request("py", rounds=1000 if FULL else 64)).json()["id"]
+           for number, wrong in enumerate(some)]
     for number, (id, wrong) in enumerate(zip(ids, some)):
         for node in (mesh[number % 4], mesh[(number + 1) % 4]):
             said = node.get_json(f"/stress/{id}?wait=120")

@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 
-PROGRAM = shutil.which("chromium")
+PROGRAM = shutil.which("chromium-headless-shell") or shutil.which("chromium")
 WAIT_MS = 60_000  # a busy machine; nothing waits longer than it must
 
 

@@ -140,10 +140,11 @@ class GitServer:
 
         if os.path.exists(self.authority):
             return
-        openssl("req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", "ca.key", "-out", "ca.pem",
+        new_key = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes"]
+        openssl("req", "-x509", *new_key, "-keyout", "ca.key", "-out", "ca.pem",
                 "-days", "2", "-subj", "/CN=testmesh test authority",
                 "-addext", "basicConstraints=critical,CA:TRUE")
-        openssl("req", "-newkey", "rsa:2048", "-nodes", "-keyout", "server.key", "-out", "server.csr",
+        openssl("req", *new_key, "-keyout", "server.key", "-out", "server.csr",
                 "-subj", f"/CN={HOST}")
         with open(os.path.join(self.folder, "server.ext"), "w", encoding="ascii") as file:
             file.write(f"subjectAltName=DNS:{HOST}\n")
@@ -244,8 +245,9 @@ class GitServer:
         return ["--git-host", f"{HOST}:{self.port}", "--git-allow-address", "127.0.0.1/32",
                 "--git-allow-address", "::1"]
 
-    def node_env(self):
-        return {"SSL_CERT_FILE": self.bundle(), "SSL_CERT_DIR": None}
+    def node_env(self, installs=False):
+        """Reading all authorities costs more than a small clone: only a node that `installs` packages gets them."""
+        return {"SSL_CERT_FILE": self.bundle() if installs else self.authority, "SSL_CERT_DIR": None}
 
     def url(self, name, more=""):
         return f"https://{HOST}:{self.port}/{name}{more}"

@@ -39,7 +39,7 @@ def environment(version: str) -> pathlib.Path:
     path.parent.mkdir(exist_ok=True)
     with open(path.parent / "lock", "w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        if not (path / "ready").exists():
+        if not (path / "ready").exists() or (path / "bin/python").resolve() != pathlib.Path(sys.executable).resolve():
             shutil.rmtree(path, ignore_errors=True)
             subprocess.run([sys.executable, "-m", "venv", "--without-pip", str(path)], check=True)
             subprocess.run([sys.executable, "-m", "pip", "--python", str(path / "bin/python"), "install",

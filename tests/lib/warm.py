@@ -7,7 +7,8 @@ import shutil
 import subprocess
 from typing import Callable
 
-BUILD = pathlib.Path(__file__).resolve().parents[2] / "build"
+# Under tests/run.py beside the folders of the nodes: links do not cross file systems.
+FOLDER = pathlib.Path(os.environ.get("TESTMESH_TEST_FOLDER") or pathlib.Path(__file__).resolve().parents[2] / "build")
 
 
 def mark_of(program: str) -> str:
@@ -20,7 +21,7 @@ def mark_of(program: str) -> str:
 def plant(data: str, program: str, build: Callable[[pathlib.Path], str]) -> None:
     """Gives a new data folder the environment. `build` runs a node below the folder that it is told until it has
     made the environment, and returns the node's data folder."""
-    place, mark = BUILD / "test-envs" / "node", mark_of(program)
+    place, mark = FOLDER / "test-envs" / "node", mark_of(program)
     place.mkdir(parents=True, exist_ok=True)
     with open(place / "lock", "w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)

@@ -1,5 +1,6 @@
 /* Turns between submitters, in simulated time and over many seeds. */
 #define SIM_EVALS_MAX 128
+#include "tests/lib/rounds.h"
 #include "tests/unit/loadbalance/sim.h"
 
 #include <setjmp.h>
@@ -8,7 +9,7 @@
 
 #include <cmocka.h>
 
-#define SEEDS     6
+#define SEEDS     rounds(2, 6)
 #define NODES     3
 #define SLOTS     2
 #define OTHERS    100
