@@ -15,7 +15,7 @@ from node import Node, environment
 from rivals import corpus, sandbox
 
 ABOUT = "the corpus on a new node with empty caches / venv + pip + pytest per project"
-GOAL = 0.3
+GOAL = 0.08
 
 
 def by_hand(project, python, folder):

@@ -10,6 +10,7 @@ add_subdirectory(eval)
 add_subdirectory(host)
 add_subdirectory(space)
 add_subdirectory(calls)
+add_subdirectory(parcels)
 add_subdirectory(accounts)
 add_subdirectory(api)
 add_subdirectory(slots)
@@ -30,7 +31,7 @@ testmesh_room(node_options
 # The daemon: everything above, put together.
 testmesh_room(node
     SOURCES address.c assemble.c early.c git_policy.c lag.c machine.c node.c repair.c session.c way_out.c
-    USES node_options api slots)
+    USES node_options api parcels slots)
 
 # The sample projects travel in the program, for `testmesh dev`.
 file(GLOB_RECURSE samples CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR} LIST_DIRECTORIES false

@@ -306,6 +306,16 @@ static void open_calls(struct node *self)
                                                       .memory_bytes = options->call_memory_bytes});
 }
 
+static void open_parcels(struct node *self)
+{
+    self->parcels =
+        parcels_new(&(struct parcels_config){.base = self->base,
+                                             .host = self->host,
+                                             .store = self->store,
+                                             .envs = self->envs,
+                                             .patience_ms = self->options.env_timeout_ms / 2});
+}
+
 static int read_proxies(struct node *self, struct err *err)
 {
     const struct opt_list *list = &self->options.trusted_proxy;
@@ -450,6 +460,7 @@ int node_assemble(struct node *self, struct err *err)
         auth_sign_with(self->auth, host_secrets(self->host).keys);
     open_space(self);
     open_calls(self);
+    open_parcels(self);
     self->aside = aside_start(self->base, err);
     if (!self->aside)
         return err->code;
@@ -468,6 +479,7 @@ void node_dismantle(struct node *self)
         host_stop(self->host);
     if (self->store)
         store_flush(self->store);
+    parcels_free(self->parcels);
     space_free(self->space);
     engine_free(steal_ptr(&self->engine)); /* environments are given back after it */
     worker_stop(self->aside);

@@ -10,6 +10,7 @@
 #include "node/lag.h"
 #include "node/options.h"
 #include "node/repair.h"
+#include "node/parcels/parcels.h"
 #include "node/slots/slots.h"
 #include "node/way_out.h"
 #include "runner/jail/jail.h"
@@ -43,6 +44,7 @@ struct node {
     struct host *host;
     struct space *space;
     struct call_host *calls;
+    struct parcels *parcels;
     struct git_policy git;
     struct git_network *proxies; /* --trusted-proxy */
     struct api *api;

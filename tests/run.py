@@ -352,13 +352,14 @@ def wanted_files(name, pattern, options):
 # Seconds, about, of those that take more than a few.
 SLOW = {"test_releases.py": 400, "test_docker.py": 260, "test_stress.py": 180, "test_job.py": 175, "test_class.py": 165,
         "test_editable.py": 150, "test_mesh.py": 145, "test_session.py": 105, "test_attacks.py": 100,
-        "test_corpus.py": 100, "test_faults.py": 80, "test_job_given.py": 70, "test_egress.py": 65,
-        "test_pages_front.py": 60, "test_mesh_api.py": 60, "test_rerun.py": 60, "test_backup.py": 55, "test_git.py": 55,
-        "test_everyday.py": 55, "test_intake.py": 50, "test_upgrade.py": 45, "test_script.py": 45, "test_loop.py": 45,
-        "test_git_status.py": 40, "test_pages.py": 40, "test_causes.py": 40, "test_answers.py": 40,
-        "test_events.py": 40, "test_turns.py": 40, "test_crash.py": 35, "test_plugin.py": 35, "test_front.py": 35,
-        "test_boot.py": 30, "test_members.py": 30, "test_eval.py": 30, "test_git_clones.py": 30, "test_pythons.py": 25,
-        "test_pages_large.py": 25, "test_small_disk.py": 25, "test_cli.py": 20, "test_api.py": 20, "test_delete.py": 20}
+        "test_corpus.py": 100, "test_parcels.py": 80, "test_faults.py": 80, "test_job_given.py": 70,
+        "test_egress.py": 65, "test_pages_front.py": 60, "test_mesh_api.py": 60, "test_rerun.py": 60,
+        "test_backup.py": 55, "test_git.py": 55, "test_everyday.py": 55, "test_intake.py": 50, "test_upgrade.py": 45,
+        "test_script.py": 45, "test_loop.py": 45, "test_git_status.py": 40, "test_pages.py": 40, "test_causes.py": 40,
+        "test_answers.py": 40, "test_events.py": 40, "test_turns.py": 40, "test_crash.py": 35, "test_plugin.py": 35,
+        "test_front.py": 35, "test_boot.py": 30, "test_members.py": 30, "test_eval.py": 30, "test_git_clones.py": 30,
+        "test_pythons.py": 25, "test_pages_large.py": 25, "test_small_disk.py": 25, "test_cli.py": 20,
+        "test_api.py": 20, "test_delete.py": 20}
 
 
 # Small files, those of a row in one process: most of what each costs alone is the start of pytest, and of what its

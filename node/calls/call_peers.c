@@ -8,13 +8,6 @@
 
 /* ---- who there is ---------------------------------------------------------------------------- */
 
-static bool takes_calls(const struct swim_view *view)
-{
-    const struct wire_member *member = &view->member;
-    return !view->is_self && view->is_compatible && member->st == WIRE_STATE_ALIVE &&
-           (member->feat & WIRE_FEATURE_CALLS) && !(member->flags & WIRE_FLAG_DRAINING);
-}
-
 struct calls_peer *call_list_peers(const struct call_host *host, size_t *count)
 {
     const struct swim *swim = host_members(host->config.host);
@@ -23,7 +16,7 @@ struct calls_peer *call_list_peers(const struct call_host *host, size_t *count)
     for (size_t i = 0; i < swim_count(swim); i++) {
         struct swim_view view;
         swim_at(swim, i, &view);
-        if (takes_calls(&view))
+        if (host_peer_serves(&view, WIRE_FEATURE_CALLS))
             peers[(*count)++] = (struct calls_peer){.node = id_node_short(&view.member.node),
                                                     .slots = view.member.caps.slots};
     }

@@ -283,7 +283,7 @@ static struct mesh *make_mesh(struct host *self, const struct wire_addr *addr, u
                                        .addr = *addr,
                                        .http = http_port,
                                        .pv = WIRE_VERSIONS,
-                                       .feat = WIRE_FEATURE_CALLS,
+                                       .feat = WIRE_FEATURE_CALLS | WIRE_FEATURE_PARCELS,
                                        .caps = {.slots = (uint16_t)self->config.slots},
                                        .name = self->config.name,
                                        .address = self->address},

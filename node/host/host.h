@@ -112,9 +112,9 @@ void host_live_fini(struct host_live *self);
 typedef void host_final_fn(void *arg, uint64_t id);
 void host_on_final(struct host *self, host_final_fn *fn, void *arg);
 
-/* A blob of an evaluation's document. */
+/* A blob of an evaluation's document, or a parcel. */
 struct host_wanted {
-    uint64_t eval;
+    uint64_t eval;     /* 0: of none */
     uint64_t executor; /* who made it; 0: not known */
     const struct hash *hash;
     const char *ext;
@@ -138,18 +138,28 @@ struct host_peek {
 typedef void host_printed_fn(void *arg, bool is_running, const struct capture_piece *piece);
 void host_peek(struct host *self, const struct host_peek *what, host_printed_fn *done, void *arg);
 
-/* ---- scripts --------------------------------------------------------------------------------- */
+/* ---- scripts and environments ---------------------------------------------------------------- */
 
-/* What peers say of scripts, in which the mesh has no part (node/calls/). */
+enum host_topic {
+    HOST_CALLS,   /* CALL and RETURN: node/calls/ */
+    HOST_PARCELS, /* SEEK and PARCEL: node/parcels/ */
+    HOST_TOPICS
+};
+
+/* What peers say of a topic in which the mesh has no part. */
 struct host_talk {
-    /* CALL or RETURN; `msg` is borrowed. */
+    /* `msg` is borrowed. */
     void (*hear)(void *arg, uint64_t peer, const struct wire_msg *msg);
-    /* What is under way between us may be lost. */
+    /* What is under way between us may be lost. May be NULL. */
     void (*lost)(void *arg, uint64_t peer);
 };
 
 /* Borrows `talk` for ever; NULL takes it away. */
-void host_on_talk(struct host *self, const struct host_talk *talk, void *arg);
+void host_on_talk(struct host *self, enum host_topic topic, const struct host_talk *talk,
+                  void *arg);
+
+/* Whether a member is another node that can be asked for this now. */
+bool host_peer_serves(const struct swim_view *view, enum wire_feature feature);
 
 /* Sends a message to a member. Errors: ERR_NOT_FOUND; as of net_send_frame(). */
 int host_send(struct host *self, uint64_t peer, const struct wire_msg *msg) ERR_CHECKED;

@@ -142,8 +142,8 @@ struct host {
     void *on_facts_arg;
     host_exit_fn *on_exit;
     void *on_exit_arg;
-    const struct host_talk *talk;
-    void *talk_arg;
+    const struct host_talk *talk[HOST_TOPICS];
+    void *talk_arg[HOST_TOPICS];
     void (*on_left)(void *arg);
     void *on_left_arg;
 };

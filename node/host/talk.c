@@ -5,10 +5,17 @@
 
 #include <inttypes.h>
 
-void host_on_talk(struct host *self, const struct host_talk *talk, void *arg)
+void host_on_talk(struct host *self, enum host_topic topic, const struct host_talk *talk, void *arg)
 {
-    self->talk = talk;
-    self->talk_arg = arg;
+    self->talk[topic] = talk;
+    self->talk_arg[topic] = arg;
+}
+
+bool host_peer_serves(const struct swim_view *view, enum wire_feature feature)
+{
+    const struct wire_member *member = &view->member;
+    return !view->is_self && view->is_compatible && member->st == WIRE_STATE_ALIVE &&
+           (member->feat & feature) && !(member->flags & WIRE_FLAG_DRAINING);
 }
 
 bool host_hear_talk(struct host *self, uint64_t peer, const void *bytes, size_t len)
@@ -16,19 +23,22 @@ bool host_hear_talk(struct host *self, uint64_t peer, const void *bytes, size_t 
     enum wire_kind kind = wire_peek(bytes, len);
     struct err err = ERR_INIT;
     owned_wire_msg msg = {0};
-    if (kind != WIRE_CALL && kind != WIRE_RETURN && kind != WIRE_PEEK && kind != WIRE_OUTPUT)
+    enum host_topic topic = kind == WIRE_SEEK || kind == WIRE_PARCEL ? HOST_PARCELS : HOST_CALLS;
+    if (topic != HOST_PARCELS && kind != WIRE_CALL && kind != WIRE_RETURN && kind != WIRE_PEEK &&
+        kind != WIRE_OUTPUT)
         return false;
     if (wire_decode(bytes, len, &msg, &err))
         log_warn("talk_unreadable", "node=%016" PRIx64 " %s", peer, err.text);
-    else if (!host_hear_peek(self, peer, &msg) && self->talk && !self->is_gone)
-        self->talk->hear(self->talk_arg, peer, &msg);
+    else if (!host_hear_peek(self, peer, &msg) && self->talk[topic] && !self->is_gone)
+        self->talk[topic]->hear(self->talk_arg[topic], peer, &msg);
     return true;
 }
 
 void host_lose_talk(struct host *self, uint64_t peer)
 {
-    if (self->talk)
-        self->talk->lost(self->talk_arg, peer);
+    for (size_t topic = 0; topic < HOST_TOPICS; topic++)
+        if (self->talk[topic] && self->talk[topic]->lost)
+            self->talk[topic]->lost(self->talk_arg[topic], peer);
 }
 
 int host_send(struct host *self, uint64_t peer, const struct wire_msg *msg)

@@ -116,10 +116,16 @@ static int copy_file(const char *from, const char *to, struct copied *copied, st
     return rc;
 }
 
+static bool is_left_out(const char *name)
+{
+    const char *dot = strrchr(name, '.');
+    return dot &&
+           (strcmp(dot + 1, STORE_EXT_SECRET) == 0 || strcmp(dot + 1, STORE_EXT_PARCEL) == 0);
+}
+
 /* Folders of files, as evals/ and blobs/ are. */
 static int copy_folders(const char *from, const char *to, struct copied *copied, struct err *err)
 {
-    static const char sealed[] = "." STORE_EXT_SECRET;
     owned_names folders = {0};
     list_folder(from, &folders);
     for (size_t i = 0; i < folders.count; i++) {
@@ -135,10 +141,7 @@ static int copy_folders(const char *from, const char *to, struct copied *copied,
         for (size_t f = 0; f < files.count; f++) {
             owned_mem char *path = mem_printf("%s/%s", source, files.list[f]);
             owned_mem char *copy = mem_printf("%s/%s", target, files.list[f]);
-            size_t len = strlen(files.list[f]);
-            bool is_secret = len >= sizeof sealed &&
-                             strcmp(files.list[f] + len + 1 - sizeof sealed, sealed) == 0;
-            if (!is_secret && copy_file(path, copy, copied, err))
+            if (!is_left_out(files.list[f]) && copy_file(path, copy, copied, err))
                 return err->code;
         }
     }

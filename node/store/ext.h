@@ -7,8 +7,10 @@
 #define STORE_EXT_OUTPUT "log"    /* what a module printed */
 #define STORE_EXT_SET_UP "txt"    /* what a project's set-up said */
 #define STORE_EXT_SECRET "sealed" /* node/eval/secret.h */
+#define STORE_EXT_PARCEL "env"    /* an environment for other nodes: node/parcels/ */
 
 #define STORE_EXTS                                                                                 \
-    STORE_EXT_BUNDLE, STORE_EXT_CASES, STORE_EXT_OUTPUT, STORE_EXT_SET_UP, STORE_EXT_SECRET
+    STORE_EXT_BUNDLE, STORE_EXT_CASES, STORE_EXT_OUTPUT, STORE_EXT_SET_UP, STORE_EXT_SECRET,       \
+        STORE_EXT_PARCEL
 
 #endif

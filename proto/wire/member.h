@@ -54,6 +54,7 @@ enum wire_flag {
 
 enum wire_feature {
     WIRE_FEATURE_CALLS = 1, /* runs scripts for others: CALL */
+    WIRE_FEATURE_PARCELS = 2, /* gives others its environments: SEEK */
 };
 
 struct wire_caps {

@@ -91,6 +91,8 @@ enum wire_kind {
     WIRE_RETURN = 81,
     WIRE_PEEK = 84,
     WIRE_OUTPUT = 85,
+    WIRE_SEEK = 88,
+    WIRE_PARCEL = 89,
 };
 
 /* "PING", …; "UNKNOWN" for a number that is none; static. */
@@ -509,6 +511,25 @@ struct wire_output {
     struct wire_bytes bytes; /* at most WIRE_PRINTED_MAX */
 };
 
+/* ---- environments ---------------------------------------------------------------------------- */
+
+struct wire_seek {
+    struct hash name; /* runner/env/parcel.h */
+};
+
+enum wire_parcel_state {
+    WIRE_PARCEL_NONE,
+    WIRE_PARCEL_SOUGHT, /* the sender looks for it, too */
+    WIRE_PARCEL_COMING, /* it is being installed, fetched or packed there */
+    WIRE_PARCEL_READY,
+};
+
+struct wire_parcel {
+    struct hash name;
+    uint8_t state;    /* enum wire_parcel_state; a later one counts as NONE */
+    struct hash blob; /* where it is READY */
+};
+
 /* ---- any of them ----------------------------------------------------------------------------- */
 
 struct wire_chunk;
@@ -566,6 +587,8 @@ struct wire_msg {
         struct wire_return returned; /* RETURN */
         struct wire_peek peek;
         struct wire_output output;
+        struct wire_seek seek;
+        struct wire_parcel parcel;
     };
     struct wire_memory memory; /* zero in one to be encoded */
 };

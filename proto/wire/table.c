@@ -214,6 +214,9 @@ FIELDS(output, U32(wire_output, rid), BOOL(wire_output, is_running), U64(wire_ou
        U64(wire_output, left_out), U64(wire_output, next),
        BYTES(wire_output, bytes, WIRE_PRINTED_MAX));
 
+FIELDS(seek, HASH(wire_seek, name));
+FIELDS(parcel, HASH(wire_parcel, name), U8(wire_parcel, state), HASH(wire_parcel, blob));
+
 /* `least_`: without these elements a message says nothing. */
 #define MESSAGE(kind_, struct_, fields_, least_)                                                   \
     {                                                                                              \
@@ -266,6 +269,8 @@ static const struct shape shapes[] = {
     MESSAGE(RETURN, wire_return, returned, 2),
     MESSAGE(PEEK, wire_peek, peek, 4),
     MESSAGE(OUTPUT, wire_output, output, 2),
+    MESSAGE(SEEK, wire_seek, seek, 1),
+    MESSAGE(PARCEL, wire_parcel, parcel, 3),
 };
 
 const struct shape shape_load = {.name = "load",

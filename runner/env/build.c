@@ -8,6 +8,7 @@
 #include "proto/base/mem.h"
 #include "runner/env/blame.h"
 #include "runner/env/build_inner.h"
+#include "runner/env/parcel.h"
 #include "runner/env/requirements.h"
 
 #include <fcntl.h>
@@ -40,6 +41,10 @@ static const char *step_name(enum build_step step)
         return "sift";
     case BUILD_TAKE:
         return "take";
+    case BUILD_SEEK:
+        return "seek";
+    case BUILD_UNPACK:
+        return "unpack";
     case BUILD_LOOK:
         return "look";
     case BUILD_PLUGINS:
@@ -110,6 +115,7 @@ static void build_free(struct build *self)
     buf_fini(&self->pins);
     buf_fini(&self->log);
     buf_fini(&self->message);
+    free(self->parcel);
     free(self->scratch);
     free(self);
 }
@@ -180,10 +186,10 @@ static void fail_by_words(struct build *self, const char *output)
     fail(self, blame.is_cluster ? ENV_BLAME_CLUSTER : ENV_BLAME_PROJECT, blame.reason);
 }
 
-/* Whether the step is a helper of ours, on the host. */
-static bool is_ours(enum build_step step)
+bool build_is_ours(const struct build *self)
 {
-    return step == BUILD_TAKE || step == BUILD_LOOK || step == BUILD_SEAL;
+    enum build_step step = self->step;
+    return step == BUILD_TAKE || step == BUILD_UNPACK || step == BUILD_LOOK || step == BUILD_SEAL;
 }
 
 bool build_installs(const struct build *self) { return self->step < BUILD_TAKE; }
@@ -212,19 +218,24 @@ static void fail_by_limit(struct build *self, const struct child_result *result)
     fail(self, blame.is_cluster ? ENV_BLAME_CLUSTER : ENV_BLAME_PROJECT, blame.reason);
 }
 
+static bool ended_well(const struct supervise_verdict *verdict)
+{
+    return verdict->kind == SUPERVISE_EXITED && verdict->code == 0;
+}
+
 /* Whether the step did what it was for; when it did not, the build is over or goes another way. */
 static bool is_good(struct build *self, const struct child_result *result, const char *output)
 {
     const struct supervise_verdict *verdict = &result->verdict;
-    if (verdict->kind == SUPERVISE_EXITED && verdict->code == 0)
+    if (ended_well(verdict))
         return true;
     if (self->step == BUILD_COMPILE) /* a file that is no Python 3 ends it with 1: no harm */
         return true;
     if (self->step == BUILD_PLUGINS) /* pytest rewrites them in each process, then */
         return true;
-    if (self->step == BUILD_TAKE) /* it is installed, then */
+    if (self->step == BUILD_TAKE || self->step == BUILD_UNPACK) /* it is installed, then */
         return true;
-    if (!is_ours(self->step) && verdict->kind == SUPERVISE_EXITED && verdict->code < 125) {
+    if (!build_is_ours(self) && verdict->kind == SUPERVISE_EXITED && verdict->code < 125) {
         fail_by_words(self, output);
     } else if (verdict->kind == SUPERVISE_LIMITED) {
         fail_by_limit(self, result);
@@ -238,15 +249,32 @@ static bool is_good(struct build *self, const struct child_result *result, const
     return false;
 }
 
-/* How to get the packages that were chosen: another node of this machine may have them. */
+/* Without jails, the path of this node's folder is part of an environment. */
+static bool has_peers(const struct build *self)
+{
+    const struct env_config *config = self->spec.config;
+    return config->runtime_dir != NULL && config->peers != NULL &&
+           config->peers->exist(config->peers->arg);
+}
+
+bool build_is_portable(const struct build *self)
+{
+    bool has_wheels = self->step == BUILD_WHEELS || self->step == BUILD_UNPACK ||
+                      (self->step >= BUILD_LOOK && self->installed_by == BUILD_WHEELS);
+    return has_wheels && self->spec.config->runtime_dir != NULL && *self->spec.content != '\0';
+}
+
+/* How to get the packages that were chosen: another node of this machine may have them, or one of
+ * the mesh. Only one node of a machine asks the mesh. */
 static enum build_step install_step(struct build *self)
 {
     struct lend_place place = build_lend(self);
+    enum build_step own = *place.content != '\0' && has_peers(self) ? BUILD_SEEK : BUILD_WHEELS;
     if (*place.shared == '\0' || self->was_taken)
-        return BUILD_WHEELS;
+        return own;
     self->was_taken = true;
     self->share = lend_begin(&place);
-    return self->share >= 0 ? BUILD_WHEELS : BUILD_TAKE;
+    return self->share >= 0 ? own : BUILD_TAKE;
 }
 
 /* What the resolver chose is a stranger's text like any other. */
@@ -300,6 +328,37 @@ static void take_installed(struct build *self, enum build_step by)
         next(self, BUILD_LOOK);
 }
 
+/* The time that other nodes took is not the project's. */
+static void on_parcel(void *arg, const struct env_parcel *parcel)
+{
+    struct build *self = arg;
+    self->deadline_ms += clock_mono_ms() - self->sought_ms;
+    if (parcel != NULL) {
+        self->parcel = mem_strdup(parcel->path);
+        self->parcel_hash = parcel->hash;
+    }
+    next(self, parcel != NULL ? BUILD_UNPACK : BUILD_WHEELS);
+}
+
+static void seek(struct build *self)
+{
+    const struct env_peers *peers = self->spec.config->peers;
+    struct hash name = parcel_name(self->spec.content);
+    self->sought_ms = clock_mono_ms();
+    peers->seek(peers->arg, &name, on_parcel, self);
+}
+
+static void take_unpacked(struct build *self, const struct child_result *result)
+{
+    if (ended_well(&result->verdict)) {
+        take_installed(self, BUILD_WHEELS);
+        return;
+    }
+    log_warn("env_not_unpacked", "%s %s", result->text, buf_str(&result->err));
+    free(steal_ptr(&self->parcel));
+    next(self, BUILD_WHEELS);
+}
+
 /* Without jails pytest can keep its byte code itself, and another node's environment has it. */
 static bool needs_rewriting(const struct build *self)
 {
@@ -313,7 +372,7 @@ static void take_plugins(struct build *self, const struct supervise_verdict *ver
     owned_mem char *made = mem_printf("%s/" BUILD_REWRITTEN, self->spec.work);
     owned_mem char *path = mem_printf("%s/" BUILD_REWRITTEN, self->spec.dir);
     self->was_rewritten = true;
-    if (verdict->kind == SUPERVISE_EXITED && verdict->code == 0)
+    if (ended_well(verdict))
         (void)rename(made, path);
     take_installed(self, self->installed_by);
 }
@@ -331,7 +390,7 @@ static void take_look(struct build *self, const struct buf *text)
     } else if (json_in_int(found, "plugins", 0) > 0 && needs_rewriting(self)) {
         give_turn(self);
         next(self, BUILD_PLUGINS);
-    } else if (json_in_int(found, "misses", 0) > 0) {
+    } else if (json_in_int(found, "misses", 0) > 0 && self->parcel == NULL) {
         next(self, BUILD_COMPILE);
     } else {
         give_turn(self);
@@ -356,6 +415,7 @@ static void take_seal(struct build *self, const struct buf *text)
     } else {
         snprintf(self->result.pytest_version, sizeof self->result.pytest_version, "%s", pytest);
         self->result.bytes = (uint64_t)json_in_int(sealed, "bytes", 0);
+        self->result.is_portable = build_is_portable(self);
         self->result.is_done = true;
         finish(self);
     }
@@ -396,6 +456,11 @@ static void on_step(void *arg, struct child_result *result)
             take_installed(self, BUILD_WHEELS);
         else
             next(self, BUILD_WHEELS);
+        break;
+    case BUILD_SEEK:
+        break;
+    case BUILD_UNPACK:
+        take_unpacked(self, result);
         break;
     case BUILD_LOOK:
         take_look(self, &result->out);
@@ -459,7 +524,7 @@ static int start_step(struct build *self, struct err *err)
     const struct env_config *config = self->spec.config;
     owned_fd int gate = -1;
     self->reached = (struct build_reached){.refusal_count = 0};
-    if (config->runtime_dir == NULL || is_ours(self->step)) {
+    if (config->runtime_dir == NULL || build_is_ours(self)) {
         self->child = child_start(self->base, &child, on_step, self, err);
     } else if (!has_gate(self) || build_gate_open(self, &gate, err) == 0) {
         struct jail_spec jail = {.runtime_dir = config->runtime_dir,
@@ -505,6 +570,7 @@ static int prepare(struct build *self, enum build_step step, struct err *err)
         if (rc == 0)
             rc = set_aside(self, self->scratch, err);
         return rc == 0 ? build_tree_make(self, self->scratch, err) : rc;
+    case BUILD_UNPACK:
     case BUILD_BUILDS: /* nothing of the step before is left */
         rc = set_aside(self, spec->dir, err);
         return rc == 0 ? build_tree_make(self, spec->dir, err) : rc;
@@ -515,6 +581,7 @@ static int prepare(struct build *self, enum build_step step, struct err *err)
             rc = build_tree_make(self, spec->dir, err);
         return rc == 0 ? build_inputs_write(self, err) : rc;
     case BUILD_TAKE:
+    case BUILD_SEEK:
     case BUILD_LOOK:
     case BUILD_PLUGINS:
     case BUILD_COMPILE:
@@ -527,6 +594,10 @@ static int prepare(struct build *self, enum build_step step, struct err *err)
 static int begin(struct build *self, enum build_step step, struct err *err)
 {
     self->step = step;
+    if (step == BUILD_SEEK) {
+        seek(self);
+        return 0;
+    }
     int rc = prepare(self, step, err);
     return rc == 0 ? start_step(self, err) : rc;
 }
@@ -544,7 +615,8 @@ static enum build_step first_step(struct build *self)
     bool has_hashes = strstr(wanted, " --hash=") != NULL; /* which a resolver would lose */
     if (self->spec.uv == NULL)
         return BUILD_PIP;
-    self->is_direct = !has_hashes && requirements_are_pins(wanted);
+    /* Peers know an environment by all its packages, and pins may lack some. */
+    self->is_direct = !has_hashes && requirements_are_pins(wanted) && !has_peers(self);
     return self->is_direct || has_hashes ? install_step(self) : BUILD_RESOLVE;
 }
 
@@ -571,6 +643,9 @@ struct build *build_start(struct event_base *base, const struct build_spec *spec
 
 void build_drop(struct build *self_owned)
 {
+    const struct env_peers *peers = self_owned->spec.config->peers;
+    if (peers != NULL)
+        peers->forget(peers->arg, self_owned);
     if (self_owned->child != NULL)
         child_drop(self_owned->child);
     build_unwatch(self_owned);

@@ -44,6 +44,7 @@ struct build_spec {
 struct build_result {
     bool is_done;      /* the marker is there */
     bool is_elsewhere; /* it is not: what `chosen` found serves as well */
+    bool is_portable;  /* as build_is_portable() at its end */
     char pytest_version[64];
     uint64_t bytes;
     const char *left_out; /* as message is: env.h */
@@ -59,6 +60,10 @@ typedef void build_done_fn(void *arg, const struct build_result *result);
  * (NULL): ERR_IO, ERR_NOT_FOUND, ERR_UNAVAILABLE; nothing runs then. */
 struct build *build_start(struct event_base *base, const struct build_spec *spec,
                           build_done_fn *done, void *arg, struct err *err) ERR_CHECKED;
+
+/* Whether it is on its way to an environment that other machines can use (parcel.h), and waits for
+ * no other node. */
+bool build_is_portable(const struct build *self);
 
 /* Kills it and forgets it; `done` is not called. */
 void build_drop(struct build *self_owned);

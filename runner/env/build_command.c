@@ -262,12 +262,20 @@ static void take_helper(struct build_command *self, const struct build *build)
                                          place.shared, place.content, spec->dir, NULL});
         return;
     }
+    if (build->step == BUILD_UNPACK) {
+        char hex[HASH_HEX];
+        const char *hash = keep(self, mem_strdup(hash_hex(&build->parcel_hash, hex)));
+        const char *most =
+            keep(self, mem_printf("%llu", (unsigned long long)spec->config->build_max_bytes));
+        args(self, (const char *const[]){spec->config->self, "--helper", "env", "unpack",
+                                         build->parcel, hash, spec->dir, most, NULL});
+        return;
+    }
     if (build->step == BUILD_SEAL) {
         args(self, (const char *const[]){spec->config->self, "--helper", "env", "seal", spec->dir,
                                          spec->work, pyc_cache(build, true), python->tag,
-                                         place.content,
-                                         build->installed_by == BUILD_WHEELS ? place.shared : "",
-                                         NULL});
+                                         place.content, place.shared,
+                                         build_is_portable(build) ? BUILD_PORTABLE : "", NULL});
         return;
     }
     const char *salt = keep(self, mem_printf("%s %s", python->abi, python->version));
@@ -280,7 +288,7 @@ int build_command_init(struct build_command *self, const struct build *build, st
 {
     memset(self, 0, sizeof *self);
     const struct build_spec *spec = &build->spec;
-    if (build->step == BUILD_TAKE || build->step == BUILD_LOOK || build->step == BUILD_SEAL) {
+    if (build_is_ours(build)) {
         if (spec->config->self == NULL)
             return err_set(err, ERR_INVALID, "the store does not know its own program");
         take_helper(self, build);

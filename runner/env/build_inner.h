@@ -16,6 +16,8 @@ enum build_step {
     BUILD_PIP,
     BUILD_SIFT,
     BUILD_TAKE,
+    BUILD_SEEK, /* the only one without a child */
+    BUILD_UNPACK,
     BUILD_LOOK,
     BUILD_PLUGINS,
     BUILD_COMPILE,
@@ -49,6 +51,9 @@ struct build {
     struct egress_client *gate; /* NULL unless a step runs behind one */
     struct build_reached reached;
     uint64_t deadline_ms;
+    uint64_t sought_ms; /* when BUILD_SEEK began */
+    char *parcel;       /* the file that the environment is unpacked from; or NULL */
+    struct hash parcel_hash;
     struct buf pins; /* what the resolver chose */
     /* What became of the lists when they could not be installed as they are: build_sift.c */
     char *requirements; /* NULL: they are the request's */
@@ -63,6 +68,7 @@ struct build {
 };
 
 #define BUILD_TAKEN    "taken" /* what BUILD_TAKE says when there was something to take */
+#define BUILD_PORTABLE "portable" /* what BUILD_SEAL is told of such an environment */
 #define BUILD_LEFT_OUT "left-out" /* in the work folder: a text for the marker; may be absent */
 /* What BUILD_PLUGINS prints: in the work folder, and in the environment when it is whole. */
 #define BUILD_REWRITTEN ".rewritten"
@@ -85,6 +91,9 @@ struct build_command {
 
 /* Whether the step is an installer's, which writes to the environment and reaches an index. */
 bool build_installs(const struct build *self);
+
+/* Whether the step is a helper of ours, on the host. */
+bool build_is_ours(const struct build *self);
 
 /* Where what this build installs may be taken from and given to; `shared` is "" for nowhere. */
 struct lend_place build_lend(const struct build *self);

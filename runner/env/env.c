@@ -56,6 +56,7 @@ static void on_built(void *arg, const struct build_result *result)
         env_same_take(self, entry);
     } else if (result->is_done) {
         entry->bytes = result->bytes;
+        entry->is_portable = result->is_portable;
         snprintf(entry->pytest, sizeof entry->pytest, "%s", result->pytest_version);
         entry->left_out = mem_strdup(result->left_out);
         env_entry_fill(self, entry, entry->python);

@@ -19,6 +19,8 @@
  *
  *   resolve   which versions: those that plain `pip install` would choose. A source-only package
  *             may be asked for its metadata, which runs its code: with a cache that is thrown away
+ *   seek      in a mesh: whether another node has these packages, or is installing them. If so,
+ *   unpack    its parcel (parcel.h) takes the place of wheels and compile
  *   wheels    those versions, all of them from wheels: no stranger's code runs, so this step may
  *             use the cache that all share
  *   builds    only where a chosen version has no wheel; with the cache that is thrown away
@@ -26,9 +28,9 @@
  *             which of its lines go together (sift.py). Then it begins anew with those
  *
  * (`--no-build` alone would take an older version that has a wheel, and install something else
- * than the user has at home. Where every requirement is one exact version, wheels come first, and
- * the resolver only when something that has no version came along, or when that failed.) With pip
- * one step does it all, without a shared cache. Then:
+ * than the user has at home. Where every requirement is one exact version and there are no peers,
+ * wheels come first, and the resolver only when something that has no version came along, or when
+ * that failed.) With pip one step does it all, without a shared cache. Then:
  *
  *   look      links the byte code that is known already (pyc.h)
  *   plugins   only where pytest has some, and in a jail: rewrites their asserts (plugins.py). That
@@ -52,6 +54,7 @@
 
 #include "proto/base/buf.h"
 #include "proto/base/err.h"
+#include "proto/base/hash.h"
 #include "proto/base/histogram.h"
 #include "runner/env/describe.h"
 #include "runner/env/python.h"
@@ -75,6 +78,24 @@ struct egress;
 
 enum env_installer { ENV_INSTALLER_AUTO, ENV_INSTALLER_UV, ENV_INSTALLER_PIP };
 
+/* A packed environment that has come from another node. */
+struct env_parcel {
+    const char *path; /* stays for some minutes */
+    struct hash hash;
+};
+
+/* `parcel` is borrowed; NULL: there is none, the build installs. */
+typedef void env_parcel_fn(void *build, const struct env_parcel *parcel);
+
+/* Other nodes, which may have installed the same packages. */
+struct env_peers {
+    bool (*exist)(void *arg);
+    /* `done` is called once, from the loop, unless the build is forgotten. */
+    void (*seek)(void *arg, const struct hash *name, env_parcel_fn *done, void *build);
+    void (*forget)(void *arg, const void *build);
+    void *arg;
+};
+
 struct env_config {
     const char *dir; /* data/envs; made when absent */
     const char *const *pythons;
@@ -94,6 +115,7 @@ struct env_config {
     unsigned builds_max;         /* at once, 0: 4; they wait for the network */
     const char *shared;          /* a folder in which nodes of this user share what they installed
                                     (lend.h); NULL: none. Not without jails */
+    const struct env_peers *peers; /* borrowed; NULL: none. See env_store_set_peers() */
     bool allow_urls;             /* name @ https://… */
     struct egress *egress;       /* the way out of those who install in a jail; NULL: the machine's
                                     network. Borrowed for the life of the store */
@@ -193,6 +215,25 @@ void env_store_each_idle(const struct env_store *self, env_idle_fn *fn, void *ar
 
 /* Deletes such an environment; harmless where it is in use or gone. Not from within `fn`. */
 void env_store_evict(struct env_store *self, const char *key);
+
+/* From now on builds ask these; NULL: nobody. Borrows. */
+void env_store_set_peers(struct env_store *self, const struct env_peers *peers);
+
+/* Whether the parcel of this name can be made here: now, or when a build has ended well. */
+enum env_presence { ENV_ABSENT, ENV_COMING, ENV_PRESENT };
+enum env_presence env_store_presence(const struct env_store *self, const struct hash *name);
+
+/* `hash` is that of the file; NULL: `err` says why it is not whole, and the caller removes it. */
+typedef void env_packed_fn(void *arg, const struct hash *hash, const struct err *err);
+
+/* Packs a parcel into the file `path`. `done` is called once, from the loop, and the handle is gone
+ * then. Errors (NULL): ERR_NOT_FOUND it is not ENV_PRESENT, ERR_IO. */
+struct env_packing *env_pack_start(struct env_store *self, const struct hash *name,
+                                   const char *path, env_packed_fn *done, void *arg,
+                                   struct err *err) ERR_CHECKED;
+
+/* `done` will not be called. Before env_store_free(). */
+void env_pack_cancel(struct env_packing *packing_owned);
 
 /* What the banner and `doctor` tell; borrowed for the life of the store. */
 const struct python *env_store_pythons(const struct env_store *self, size_t *count);

@@ -107,6 +107,7 @@ static bool read_marker(struct entry *entry)
         return false;
     snprintf(entry->pytest, sizeof entry->pytest, "%s", pytest);
     entry->bytes = (uint64_t)json_in_int(marker, "bytes", 0);
+    entry->is_portable = json_is_true(json_object_get(marker, "portable"));
     entry->left_out = mem_strdup(json_in_str(marker, "left_out", ""));
     snprintf(entry->content, sizeof entry->content, "%s", json_in_str(marker, "content", ""));
     entry->last_used_ms = (uint64_t)info.st_mtim.tv_sec * 1000;

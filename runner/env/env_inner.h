@@ -28,6 +28,7 @@ struct entry {
     char *texts[4];
     char pytest[64];
     char *left_out; /* READY */
+    bool is_portable; /* READY: its own folder may go to other machines */
     uint64_t bytes;
     unsigned used;         /* by how many */
     uint64_t last_used_ms; /* wall clock, kept in the marker's time */

@@ -5,6 +5,7 @@
 #include "proto/base/mem.h"
 #include "runner/env/build_inner.h"
 #include "runner/env/env.h"
+#include "runner/env/parcel.h"
 #include "runner/env/pyc.h"
 #include "runner/env/lend.h"
 #include "runner/env/size.h"
@@ -117,7 +118,7 @@ static void give(const struct lend_place *place, const char *dir)
 }
 
 static int seal_and_say(const char *dir, const char *work, const struct lend_place *place,
-                        struct err *err)
+                        bool is_portable, struct err *err)
 {
     owned_mem char *notes = mem_printf("%s/" BUILD_LEFT_OUT, work);
     owned_buf left_out = BUF_INIT;
@@ -138,10 +139,11 @@ static int seal_and_say(const char *dir, const char *work, const struct lend_pla
     json_out_key_uint(&out, "files", sealed.files);
     json_out_key_str(&out, "left_out", buf_str(&left_out));
     json_out_key_str(&out, "content", place->content);
+    json_out_key_bool(&out, "portable", is_portable);
     json_out_close_object(&out);
     owned_mem char *marker = mem_printf("%s/" ENV_MARKER, dir);
     rc = file_replace(marker, text.data, text.len, 0644, err);
-    if (rc == 0)
+    if (rc == 0 && is_portable)
         give(place, dir);
     if (rc == 0)
         rc = file_write_all(STDOUT_FILENO, text.data, text.len, err);
@@ -205,6 +207,14 @@ static int look_and_say(const struct pyc_place *place, struct err *err)
     return file_write_all(STDOUT_FILENO, text.data, text.len, err);
 }
 
+static int pack_and_say(const char *dir, const char *path, struct err *err)
+{
+    struct hash hash;
+    char hex[HASH_HEX];
+    int rc = parcel_pack(dir, path, &hash, err);
+    return rc == 0 ? file_write_all(STDOUT_FILENO, hash_hex(&hash, hex), HASH_HEX - 1, err) : rc;
+}
+
 static int say_size(uint64_t bytes, struct err *err)
 {
     owned_buf text = BUF_INIT;
@@ -237,13 +247,20 @@ static int run(int argc, char **argv, struct err *err)
                                                 .tag = rest[4],
                                                 .salt = rest[5]},
                             err);
-    if (strcmp(verb, "seal") == 0 && count == 6) {
+    if (strcmp(verb, "seal") == 0 && count == 7) {
         rc = pyc_take(
             &(struct pyc_place){
                 .dir = rest[0], .work = rest[1], .cache = or_null(rest[2]), .tag = rest[3]},
             err);
-        return rc == 0 ? seal_and_say(rest[0], rest[1], &(struct lend_place){rest[5], rest[4]}, err) : rc;
+        return rc == 0 ? seal_and_say(rest[0], rest[1], &(struct lend_place){rest[5], rest[4]},
+                                      strcmp(rest[6], BUILD_PORTABLE) == 0, err)
+                       : rc;
     }
+    if (strcmp(verb, "pack") == 0 && count == 2)
+        return pack_and_say(rest[0], rest[1], err);
+    struct hash hash;
+    if (strcmp(verb, "unpack") == 0 && count == 4 && hash_from_hex(&hash, rest[1]) == 0)
+        return parcel_unpack(rest[0], &hash, rest[2], strtoull(rest[3], NULL, 10), err);
     if (strcmp(verb, "trim") == 0 && count >= 2) {
         rc = file_exists(rest[0]) ? pyc_trim(rest[0], strtoull(rest[1], NULL, 10), err) : 0;
         return rc == 0 && count > 2 ? lend_trim(rest[2], err) : rc;
@@ -258,7 +275,8 @@ static int run(int argc, char **argv, struct err *err)
         return err_set(
             err, ERR_INVALID,
             "usage: env look DIR ROOT WORK CACHE TAG SALT "
-            "| env seal DIR WORK CACHE TAG CONTENT SHARED | env take SHARED CONTENT DIR "
+            "| env seal DIR WORK CACHE TAG CONTENT SHARED PORTABLE | env take SHARED CONTENT DIR "
+            "| env pack DIR FILE | env unpack FILE HASH DIR LIMIT "
             "| env trim CACHE BYTES [SHARED] | env remove PATH... | env size|watch LIMIT PATH...");
     for (int i = 0; i < count && rc == 0; i++)
         rc = file_remove_tree(rest[i], err);

@@ -13,6 +13,7 @@ import http.server
 import io
 import tarfile
 import threading
+import zipfile
 
 BACKEND = '''
 import base64, hashlib, os, pprint, zipfile
@@ -127,6 +128,23 @@ class Index:
     def add(self, name, code="", link=None):
         self.files[f"/files/{name}-1.0.tar.gz"] = source_package(name, code)
         self.links[name] = link
+
+    def add_wheel(self, name):
+        """With a command of that name. Its metadata is served by itself, as on PyPI: a resolver needs no more."""
+        info = f"{name}-1.0.dist-info/"
+        files = {f"{name}.py": "def main():\n    print(__name__)\n",
+                 info + "METADATA": f"Metadata-Version: 2.1\nName: {name}\nVersion: 1.0\n",
+                 info + "WHEEL": "Wheel-Version: 1.0\nRoot-Is-Purelib: true\nTag: py3-none-any\n",
+                 info + "entry_points.txt": f"[console_scripts]\n{name} = {name}:main\n"}
+        out = io.BytesIO()
+        with zipfile.ZipFile(out, "w") as wheel:
+            for path, text in files.items():
+                wheel.writestr(path, text)
+            wheel.writestr(info + "RECORD", "".join(path + ",,\n" for path in [*files, info + "RECORD"]))
+        file = f"{name}-1.0-py3-none-any.whl"
+        self.files[f"/files/{file}"] = out.getvalue()
+        self.files[f"/files/{file}.metadata"] = files[info + "METADATA"].encode()
+        self.files[f"/simple/{name}/"] = f'<a href="/files/{file}" data-core-metadata="true">{file}</a>\n'.encode()
 
     def page(self, path):
         if path in self.files:

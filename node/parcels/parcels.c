@@ -1,0 +1,233 @@
+#include "node/parcels/parcels.h"
+
+#include "node/parcels/offers.h"
+#include "node/parcels/seek.h"
+#include "node/store/ext.h"
+#include "proto/base/clock.h"
+#include "proto/base/log.h"
+#include "proto/base/mem.h"
+
+#include <string.h>
+
+/* A build that waits for a parcel. */
+struct want {
+    struct parcels *parcels;
+    struct hash name;
+    struct seek seek;
+    bool is_fetching;
+    struct hash blob; /* that is fetched */
+    uint64_t until_ms;
+    struct event *tick;
+    env_parcel_fn *done;
+    void *build;
+    LIST_ENTRY(want) link;
+};
+
+struct parcels {
+    struct parcels_config config;
+    struct env_peers peers;
+    struct offers offers;
+    LIST_HEAD(, want) wants;
+};
+
+/* ---- peers ---- */
+
+/* In a large mesh all nodes ask the same few for one name: those of the most weight for it. */
+static size_t list_peers(const struct parcels *self, uint64_t name, uint64_t out[SEEK_PEERS_MAX])
+{
+    const struct swim *swim = host_members(self->config.host);
+    size_t count = 0;
+    for (size_t i = 0; i < swim_count(swim); i++) {
+        struct swim_view view;
+        swim_at(swim, i, &view);
+        if (!host_peer_serves(&view, WIRE_FEATURE_PARCELS))
+            continue;
+        uint64_t node = id_node_short(&view.member.node);
+        for (size_t at = 0; at < count; at++) {
+            uint64_t other = out[at];
+            if (hash_weight(name, node) > hash_weight(name, other)) {
+                out[at] = node;
+                node = other;
+            }
+        }
+        if (count < SEEK_PEERS_MAX)
+            out[count++] = node;
+    }
+    return count;
+}
+
+/* What cannot be sent is silence to whoever waits for it. */
+static void tell(const struct parcels *self, uint64_t peer, const struct wire_msg *msg)
+{
+    (void)!host_send(self->config.host, peer, msg);
+}
+
+/* ---- one want ---- */
+
+static void ask(const struct want *self)
+{
+    for (size_t i = 0; i < self->seek.peer_count; i++)
+        tell(self->parcels, self->seek.peers[i],
+             &(struct wire_msg){.kind = WIRE_SEEK, .seek = {.name = self->name}});
+}
+
+static void want_free(struct want *self)
+{
+    LIST_REMOVE(self, link);
+    host_forget(self->parcels->config.host, self);
+    event_free(self->tick);
+    free(self);
+}
+
+static void end(struct want *self, const struct env_parcel *parcel)
+{
+    env_parcel_fn *done = self->done;
+    void *build = self->build;
+    want_free(self);
+    done(build, parcel);
+}
+
+static void on_fetched(void *arg, bool is_here)
+{
+    struct want *self = arg;
+    if (!is_here) {
+        end(self, NULL);
+        return;
+    }
+    struct parcels *parcels = self->parcels;
+    owned_mem char *path = store_blob_path(parcels->config.store, &self->blob, STORE_EXT_PARCEL);
+    char hex[HASH_HEX];
+    log_info("env_fetched", "parcel=%.12s", hash_hex(&self->name, hex));
+    offers_add(&parcels->offers, &self->name, &self->blob);
+    end(self, &(struct env_parcel){.path = path, .hash = self->blob});
+}
+
+/* May free it. */
+static void step(struct want *self, uint64_t peer, const struct wire_parcel *said)
+{
+    struct seek_event event = {.now_ms = clock_mono_ms(), .peer = peer, .state = said->state};
+    switch (self->is_fetching ? SEEK_WAIT : seek_step(&self->seek, &event)) {
+    case SEEK_WAIT:
+        break;
+    case SEEK_ASK:
+        ask(self);
+        break;
+    case SEEK_FETCH:
+        self->is_fetching = true;
+        self->blob = said->blob;
+        host_blob(
+            self->parcels->config.host,
+            &(struct host_wanted){.executor = peer, .hash = &self->blob, .ext = STORE_EXT_PARCEL},
+            on_fetched, self);
+        break;
+    case SEEK_INSTALL:
+        end(self, NULL);
+        break;
+    }
+}
+
+static void on_tick(evutil_socket_t fd, short what, void *arg)
+{
+    (void)fd;
+    (void)what;
+    struct want *self = arg;
+    if (clock_mono_ms() >= self->until_ms)
+        end(self, NULL);
+    else
+        step(self, 0, &(struct wire_parcel){.state = WIRE_PARCEL_NONE});
+}
+
+/* ---- what peers say ---- */
+
+/* Should two builds want the same, the older one hears nothing, and installs. */
+static struct want *find(const struct parcels *self, const struct hash *name)
+{
+    struct want *want = LIST_FIRST(&self->wants);
+    while (want && memcmp(&want->name, name, sizeof *name) != 0)
+        want = LIST_NEXT(want, link);
+    return want;
+}
+
+static void answer(struct parcels *self, uint64_t peer, const struct hash *name)
+{
+    struct want *want = find(self, name);
+    struct wire_msg msg = {.kind = WIRE_PARCEL, .parcel = offers_answer(&self->offers, name)};
+    if (want && msg.parcel.state == WIRE_PARCEL_NONE)
+        msg.parcel.state = want->is_fetching ? WIRE_PARCEL_COMING : WIRE_PARCEL_SOUGHT;
+    tell(self, peer, &msg);
+    if (want)
+        step(want, peer, &(struct wire_parcel){.state = WIRE_PARCEL_SOUGHT});
+}
+
+static void hear(void *arg, uint64_t peer, const struct wire_msg *msg)
+{
+    if (msg->kind == WIRE_SEEK) {
+        answer(arg, peer, &msg->seek.name);
+        return;
+    }
+    struct want *want = find(arg, &msg->parcel.name);
+    if (want)
+        step(want, peer, &msg->parcel);
+}
+
+/* ---- what builds ask ---- */
+
+static bool has_peers(void *arg)
+{
+    uint64_t peers[SEEK_PEERS_MAX];
+    return list_peers(arg, 0, peers) > 0;
+}
+
+static void seek_parcel(void *arg, const struct hash *name, env_parcel_fn *done, void *build)
+{
+    struct parcels *self = arg;
+    uint64_t peers[SEEK_PEERS_MAX];
+    size_t count = list_peers(self, hash_short(name), peers);
+    uint64_t now_ms = clock_mono_ms();
+    struct want *want = mem_new(sizeof *want);
+    *want = (struct want){.parcels = self,
+                          .name = *name,
+                          .until_ms = now_ms + self->config.patience_ms,
+                          .tick = event_new(self->config.base, -1, EV_PERSIST, on_tick, want),
+                          .done = done,
+                          .build = build};
+    LIST_INSERT_HEAD(&self->wants, want, link);
+    event_add(want->tick, &(struct timeval){.tv_usec = SEEK_TICK_MS * 1000L});
+    seek_init(&want->seek, host_self(self->config.host), peers, count, now_ms);
+    ask(want);
+}
+
+/* With NULL, those of all builds. */
+static void forget(void *arg, const void *build)
+{
+    struct parcels *self = arg;
+    for (struct want *want = LIST_FIRST(&self->wants), *next; want; want = next) {
+        next = LIST_NEXT(want, link);
+        if (!build || want->build == build)
+            want_free(want);
+    }
+}
+
+struct parcels *parcels_new(const struct parcels_config *config)
+{
+    static const struct host_talk talk = {.hear = hear};
+    struct parcels *self = mem_new(sizeof *self);
+    *self = (struct parcels){
+        .config = *config,
+        .peers = {.exist = has_peers, .seek = seek_parcel, .forget = forget, .arg = self}};
+    offers_open(&self->offers, config->base, config->store, config->envs);
+    host_on_talk(config->host, HOST_PARCELS, &talk, self);
+    env_store_set_peers(config->envs, &self->peers);
+    return self;
+}
+
+void parcels_free(struct parcels *self_owned)
+{
+    if (!self_owned)
+        return;
+    env_store_set_peers(self_owned->config.envs, NULL);
+    host_on_talk(self_owned->config.host, HOST_PARCELS, NULL, NULL);
+    forget(self_owned, NULL);
+    offers_close(&self_owned->offers);
+    free(self_owned);
+}
