@@ -18,6 +18,9 @@ program=${TESTMESH_PROGRAM:-$root/build/release/testmesh}
 key_file=$state/cluster.key
 front=$state/front
 jobs=${TESTMESH_JOBS:-$(nproc)}
+# Of tests and checks. Debian's is built with optimisations that a version manager's usually lacks.
+python=python3
+[[ ! -f /etc/debian_version ]] || python=/usr/bin/python3
 
 say() { printf '%s\n' "$*"; }
 step() { printf '==> %s\n' "$*"; }
@@ -378,9 +381,7 @@ verb_test() {
         say "0 passed, 1 failed, 0 skipped"
         exit 1
     fi
-    # Debian's Python is built with optimisations that a version manager's usually lacks.
-    local python=/usr/bin/python3
-    [[ " $* " != *' --full '* && -f /etc/debian_version ]] || python=python3
+    [[ " $* " != *' --full '* ]] || python=python3
     "$python" tests/run.py "$@" </dev/null
 }
 
@@ -391,7 +392,7 @@ verb_lint() {
         tail -n 20 "$state/lint.log" >&2
         die "the debug build cannot be configured; all it said is in $state/lint.log"
     }
-    python3 tests/lint.py "$@" </dev/null
+    "$python" tests/lint.py "$@" </dev/null
 }
 
 # A Debian package, and a wheel with all libraries in it.
