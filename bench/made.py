@@ -32,10 +32,11 @@ SUMMARY = re.compile(r"(\d+) (passed|failed|error)s?\b")
 LIMIT_S = 900
 
 
-def evaluate(node: Node, data: bytes) -> tuple[float, Counts]:
+def evaluate(node: Node, data: bytes, tests: Files | None = None) -> tuple[float, Counts]:
     """From the first byte of an upload to the last result."""
+    fields = [("tests", "tests.zip", "application/zip", zips.of_files(tests))] if tests else []
     started = time.perf_counter()
-    evaluation = node.submit(data)
+    evaluation = node.submit(data, fields=fields)
     while node.get_json(f"/evaluation/{evaluation}?wait=30")["status"] != "done":
         assert time.perf_counter() - started < LIMIT_S, node.tail()
     seconds = time.perf_counter() - started
@@ -89,15 +90,17 @@ def measure(sides: Mapping[str, Side], rounds: int) -> dict[str, float]:
     return {name: statistics.median(values) for name, values in times.items()}
 
 
-def compare(projects: Mapping[str, Files], width: int, rounds: int, options: List[str]) -> float:
-    """The time of a node with `options` over that of plain pytest, `width` projects at a time."""
+def compare(projects: Mapping[str, Files], width: int, rounds: int, options: List[str],
+            tests: Files | None = None) -> float:
+    """The time of a node with `options` over that of plain pytest, `width` projects at a time. `tests` are
+    those of an instructor."""
     pinned = {name: {"requirements.txt": plain_venv.PYTEST + "\n", **files} for name, files in projects.items()}
     data = zips.of_files({f"{name}/{path}": text for name, files in pinned.items() for path, text in files.items()})
     with plain_venv.made([]) as (folder, python):
         os.chmod(folder, 0o755)
-        write(f"{folder}/plain", pinned)
+        write(f"{folder}/plain", {name: {**files, **(tests or {})} for name, files in pinned.items()})
         # The interpreter itself: a version manager's script would cost each start some 30 ms.
         with Node(f"{folder}/node", "--python", sys.executable, *options) as node:
-            best = measure({"node": lambda: evaluate(node, data),
+            best = measure({"node": lambda: evaluate(node, data, tests),
                             "pytest": lambda: run_plain(python, f"{folder}/plain", sorted(pinned), width)}, rounds)
     return best["node"] / best["pytest"]

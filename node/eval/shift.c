@@ -1,8 +1,8 @@
 /* shift: what one slot does: modules of one project, those that were started in it in one turn of
- * the loop. The project's own share a session; the instructor's run each by itself, as do the
- * batches of a search. */
+ * the loop. The modules of one suite share a session; the batches of a search run each by itself. */
 #include "node/eval/internal.h"
 
+#include "node/eval/suite.h"
 #include "proto/base/clock.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
@@ -10,12 +10,6 @@
 
 #include <event2/event.h>
 #include <inttypes.h>
-#include <string.h>
-#include <strings.h>
-
-/* What importing a module of the instructor's may take, where one test may not take longer: large
- * libraries need some of it on a slow machine. */
-#define IMPORT_MS 60000
 
 struct shift {
     struct shift *next_one; /* of the executor */
@@ -25,10 +19,10 @@ struct shift {
     struct attempt **modules; /* NULL once it is over */
     size_t count;
     size_t capacity;
-    size_t own;  /* so many are the project's own, and stand first */
-    size_t next; /* to begin */
+    size_t first; /* of the session */
+    size_t next;  /* to begin */
     bool has_begun;
-    struct session *session; /* of the own ones, or … */
+    struct session *session; /* from `first` up to `next`, or … */
     struct job *job;         /* … the one before `next` */
     struct event *soon;
 };
@@ -38,43 +32,6 @@ static struct attempt *take(struct shift *self, size_t module)
     struct attempt *attempt = self->modules[module];
     self->modules[module] = NULL;
     return attempt;
-}
-
-/* The points of whole modules are shared out over the class (marks.h); those of functions and
- * markers are for the job to find. Returns an owned list that borrows from `grading`. */
-static struct job_points *list_points(const struct doc_grading *grading, size_t *count)
-{
-    struct job_points *points = mem_new_array(grading->point_count + 1, sizeof *points);
-    *count = 0;
-    for (size_t i = 0; i < grading->point_count; i++) {
-        const char *what = grading->points[i].what;
-        size_t len = strlen(what);
-        bool is_marker = what[0] == '@';
-        if (!is_marker && len > 3 && strcasecmp(what + len - 3, ".py") == 0)
-            continue;
-        points[(*count)++] = (struct job_points){.test = is_marker ? NULL : what,
-                                                 .marker = is_marker ? what + 1 : NULL,
-                                                 .milli = grading->points[i].milli};
-    }
-    return points;
-}
-
-#define FILES_MAX 1000 /* of a list that goes with each job */
-
-/* Returns an owned list of all that came with the tests; an empty one, which stands for the folder
- * of tests, where that is much. */
-static const char **list_files(const struct doc_grading *grading, size_t *count)
-{
-    const char **files =
-        mem_new_array(grading->module_count + grading->file_count + 1, sizeof *files);
-    *count = 0;
-    if (grading->module_count + grading->file_count > FILES_MAX)
-        return files;
-    for (size_t i = 0; i < grading->module_count; i++)
-        files[(*count)++] = grading->modules[i];
-    for (size_t i = 0; i < grading->file_count; i++)
-        files[(*count)++] = grading->files[i];
-    return files;
 }
 
 /* What all modules of the project have in common. */
@@ -107,7 +64,7 @@ static void tell_turn(struct attempt *attempt)
         executor->config.events->begun(executor->config.arg, &attempt->work);
 }
 
-/* ---- modules of the instructor's and batches, each by itself --------------------------------- */
+/* ---- batches, each by itself ----------------------------------------------------------------- */
 
 static void on_job_progress(void *arg, struct job *job, const struct job_counts *counts)
 {
@@ -127,30 +84,11 @@ static void on_job_done(void *arg, struct job *job, struct job_result *result)
 
 static const struct job_callbacks alone = {.progress = on_job_progress, .done = on_job_done};
 
-static struct job *start_given(struct shift *self, const struct doc *doc,
-                               const struct attempt *attempt, struct err *err)
-{
-    const struct doc_grading *grading = doc->req->grading;
-    struct job_spec spec = spec_of(self, doc, true);
-    struct job_given given = {0};
-    owned_mem struct job_points *points = list_points(grading, &given.point_count);
-    owned_mem const char **files = list_files(grading, &given.file_count);
-    given.points = points;
-    given.files = files;
-    given.test_timeout_ms = grading->test_timeout_ms;
-    given.import_ms = given.test_timeout_ms > IMPORT_MS ? given.test_timeout_ms : IMPORT_MS;
-    given.has_settings = grading->has_settings;
-    spec.module = path_of(doc, attempt);
-    spec.given = &given;
-    return engine_start(self->project->owner->config.engine, &spec, &alone, self, err);
-}
-
-static void run_alone(struct shift *self, const struct doc *doc)
+static void run_batch(struct shift *self, const struct doc *doc)
 {
     struct err err = ERR_INIT;
     struct attempt *attempt = self->modules[self->next++];
-    self->job = doc->req->search ? batch_start(attempt, doc, &alone, self, &err)
-                                 : start_given(self, doc, attempt, &err);
+    self->job = batch_start(attempt, doc, &alone, self, &err);
     if (self->job) {
         tell_turn(attempt);
         return;
@@ -160,12 +98,12 @@ static void run_alone(struct shift *self, const struct doc *doc)
     event_active(self->soon, 0, 0);
 }
 
-/* ---- the project's own, in one session ------------------------------------------------------- */
+/* ---- a suite, in one session ----------------------------------------------------------------- */
 
 static void on_turn(void *arg, size_t module)
 {
     const struct shift *self = arg;
-    tell_turn(self->modules[module]);
+    tell_turn(self->modules[self->first + module]);
 }
 
 static void on_waits(void *arg, size_t module)
@@ -173,24 +111,27 @@ static void on_waits(void *arg, size_t module)
     const struct shift *self = arg;
     const struct executor *executor = self->project->owner;
     if (executor->config.events->waits)
-        executor->config.events->waits(executor->config.arg, &self->modules[module]->work);
+        executor->config.events->waits(executor->config.arg,
+                                       &self->modules[self->first + module]->work);
 }
 
 static void on_progress(void *arg, size_t module, const struct job_counts *counts)
 {
     const struct shift *self = arg;
-    if (self->modules[module])
-        attempt_progress(self->modules[module], counts);
+    if (self->modules[self->first + module])
+        attempt_progress(self->modules[self->first + module], counts);
 }
 
 static void on_over(void *arg, size_t module, struct job_result *result)
 {
-    attempt_over(take(arg, module), result);
+    struct shift *self = arg;
+    attempt_over(take(self, self->first + module), result);
 }
 
 static void on_left(void *arg, size_t module)
 {
-    attempt_end(take(arg, module), WORK_LEFT, BLAME_NONE, NULL);
+    struct shift *self = arg;
+    attempt_end(take(self, self->first + module), WORK_LEFT, BLAME_NONE, NULL);
 }
 
 static void on_session_done(void *arg)
@@ -200,36 +141,6 @@ static void on_session_done(void *arg)
     event_active(self->soon, 0, 0);
 }
 
-static void run_own(struct shift *self, const struct doc *doc)
-{
-    static const struct session_callbacks callbacks = {on_turn, on_waits, on_progress,
-                                                       on_over, on_left,  on_session_done};
-    struct executor *executor = self->project->owner;
-    uint32_t p = self->project->p;
-    const struct doc_plan *plan = doc_plan(doc, p);
-    owned_mem const char **suite = mem_new_array(plan->module_count, sizeof(char *));
-    owned_mem uint32_t *known_ms = mem_new_array(plan->module_count, sizeof *known_ms);
-    owned_mem size_t *modules = mem_new_array(self->own, sizeof *modules);
-    owned_mem char *identity = summary_identity(doc, p);
-    struct job_spec job = spec_of(self, doc, false);
-    struct session_spec spec = {
-        .job = &job, .suite = suite, .known_ms = known_ms, .modules = modules};
-    for (uint32_t m = 0; m < plan->module_count; m++) {
-        const char *path = plan->modules[m].path;
-        if (doc_is_given(doc->req->grading, path))
-            continue;
-        if (spec.module_count < self->own && self->modules[spec.module_count]->work.m == m)
-            modules[spec.module_count++] = spec.suite_count;
-        known_ms[spec.suite_count] = store_duration_get(executor->config.store, identity, path);
-        suite[spec.suite_count++] = path;
-    }
-    self->next = self->own;
-    self->session =
-        session_start(executor->config.base, executor->config.engine, &spec, &callbacks, self);
-}
-
-/* ---- all of it ------------------------------------------------------------------------------- */
-
 static int compare(const void *a, const void *b)
 {
     const struct attempt *const *x = a;
@@ -237,23 +148,57 @@ static int compare(const void *a, const void *b)
     return ((*x)->work.m > (*y)->work.m) - ((*x)->work.m < (*y)->work.m);
 }
 
-/* Those of the project's own first, each in the order of the plan. */
-static void sort_modules(struct shift *self, const struct doc *doc)
+/* Moves all modules that are of one suite with the next one between `first` and `next`, in the
+ * order of the plan. */
+static enum suite gather(struct shift *self, const struct doc *doc)
 {
-    owned_mem struct attempt **all = self->modules;
-    size_t count = self->count;
-    self->modules = mem_new_array(count + 1, sizeof(struct attempt *));
-    self->count = 0;
-    for (unsigned is_given = 0; is_given < 2; is_given++) {
-        for (size_t i = 0; i < count; i++)
-            if (all[i] && doc_is_given(doc->req->grading, path_of(doc, all[i])) == is_given)
-                self->modules[self->count++] = all[i];
-        self->own = is_given ? self->own : self->count;
+    const struct doc_grading *grading = doc->req->grading;
+    enum suite which = suite_of(grading, path_of(doc, self->modules[self->next]));
+    self->first = self->next;
+    for (size_t i = self->first; i < self->count; i++) {
+        struct attempt *attempt = self->modules[i];
+        if (!attempt || suite_of(grading, path_of(doc, attempt)) != which)
+            continue;
+        self->modules[i] = self->modules[self->next];
+        self->modules[self->next++] = attempt;
     }
-    qsort(self->modules, self->own, sizeof(struct attempt *), compare);
-    if (doc->req->search)
-        self->own = 0;
+    qsort(self->modules + self->first, self->next - self->first, sizeof(struct attempt *), compare);
+    return which;
 }
+
+static void run_suite(struct shift *self, const struct doc *doc)
+{
+    static const struct session_callbacks callbacks = {on_turn, on_waits, on_progress,
+                                                       on_over, on_left,  on_session_done};
+    struct executor *executor = self->project->owner;
+    enum suite which = gather(self, doc);
+    uint32_t p = self->project->p;
+    const struct doc_plan *plan = doc_plan(doc, p);
+    owned_mem const char **suite = mem_new_array(plan->module_count, sizeof(char *));
+    owned_mem uint32_t *known_ms = mem_new_array(plan->module_count, sizeof *known_ms);
+    owned_mem size_t *modules = mem_new_array(self->next - self->first, sizeof *modules);
+    owned_mem char *identity = summary_identity(doc, p);
+    struct job_spec job = spec_of(self, doc, which != SUITE_OWN);
+    struct suite_rules rules;
+    job.given = suite_rules_init(&rules, doc->req->grading, which);
+    struct session_spec spec = {
+        .job = &job, .suite = suite, .known_ms = known_ms, .modules = modules};
+    for (uint32_t m = 0; m < plan->module_count; m++) {
+        const char *path = plan->modules[m].path;
+        size_t at = self->first + spec.module_count;
+        if (suite_of(doc->req->grading, path) != which)
+            continue;
+        if (at < self->next && self->modules[at]->work.m == m)
+            modules[spec.module_count++] = spec.suite_count;
+        known_ms[spec.suite_count] = store_duration_get(executor->config.store, identity, path);
+        suite[spec.suite_count++] = path;
+    }
+    self->session =
+        session_start(executor->config.base, executor->config.engine, &spec, &callbacks, self);
+    suite_rules_fini(&rules);
+}
+
+/* ---- all of it ------------------------------------------------------------------------------- */
 
 /* The evaluation is over, or has another plan: what was started is no module of it any more. */
 static void refuse_all(struct shift *self)
@@ -293,17 +238,15 @@ static void go_on(evutil_socket_t fd, short what, void *arg)
     const struct doc_plan *plan = doc ? doc_plan(doc, project->p) : NULL;
     if (!plan || plan->hash != self->plan)
         refuse_all(self);
-    else if (!self->has_begun)
-        sort_modules(self, doc);
     self->has_begun = true;
     while (self->next < self->count && !self->modules[self->next])
         self->next++; /* stopped before its turn */
     if (self->next == self->count || !doc)
         finish(self);
-    else if (self->next < self->own)
-        run_own(self, doc);
+    else if (doc->req->search)
+        run_batch(self, doc);
     else
-        run_alone(self, doc);
+        run_suite(self, doc);
 }
 
 static struct shift *shift_new(struct project *project, const struct attempt *attempt)
@@ -340,8 +283,8 @@ static bool stop(struct shift *self, const struct work *work)
         struct attempt *attempt = self->modules[i];
         if (!attempt || !work_is_same(&attempt->work, work))
             continue;
-        if (self->session && i < self->own)
-            session_cancel(self->session, i);
+        if (self->session && i < self->next)
+            session_cancel(self->session, i - self->first);
         else if (self->job && i + 1 == self->next)
             job_cancel(self->job);
         else
@@ -363,8 +306,8 @@ static const struct capture *printed(const struct shift *self, uint32_t m)
     for (size_t i = 0; i < self->count; i++) {
         if (!self->modules[i] || self->modules[i]->work.m != m)
             continue;
-        if (self->session && i < self->own)
-            return session_printed(self->session, i);
+        if (self->session && i < self->next)
+            return session_printed(self->session, i - self->first);
         return self->job && i + 1 == self->next ? job_printed(self->job, 0) : NULL;
     }
     return NULL;

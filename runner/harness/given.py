@@ -1,22 +1,22 @@
-"""A module of the instructor's: the project that it tests has no say in what is run and what counts.
+"""Modules of the instructor's: the project that they test has no say in what is run and what counts.
 
 Settings of the project that choose tests do not apply. What its code takes away otherwise (a conftest
 that drops tests, a skip in the code under test) is reported as failed. What the instructor wrote, and
-the arguments of whoever asked for this run, count as they are. Where the module's process died, the
-next one is told which tests are done, and runs the others.
+the arguments of whoever asked for this run, count as they are. Where a module runs alone and its
+process dies, the next one is told which tests are done, and runs the others.
 """
 from __future__ import annotations
 
 import os
 import sys
-from typing import Any, Generator, Iterator
+from typing import Any, Generator, Iterator, Sequence
 
 import pytest
 
 # server.py hands these over: its files are not in sys.modules, where a project would meet them. Nothing
 # else is imported here that a project could have a file of the same name for.
-late, payload, plugin, r, source, watch = (globals()[name] for name in (
-    "late", "payload", "plugin", "records", "source", "watch"))
+late, payload, plugin, r, source, together, watch = (globals()[name] for name in (
+    "late", "payload", "plugin", "records", "source", "together", "watch"))
 
 # Options of pytest's that choose tests, end a run early or do something else than run: only those of
 # whoever asked for the run count.
@@ -30,11 +30,9 @@ LATER = {(8, 4): {"collect_imported_tests": "true"}, (9, 0): {"strict": "false"}
 
 
 def run(job: dict[str, Any], root: str, stream: Any) -> int:
-    owner = watch.Owner(root, job["module"], job["given"]["files"])
-    recorder = Recorder(stream, root, job, owner)
-    payload.pose_as_pytest(root, list(job["args"]) + [job["module"]])
-    imports = imports_of(root, job["module"], job["source"].tree)
-    sys.path.extend(source.find_code(root, imports, owner.is_given))
+    recorder = Together(stream, root, job) if job["together"] else Alone(stream, root, job)
+    payload.pose_as_pytest(root, recorder.arguments)
+    sys.path.extend(source.find_code(root, imports_of(root, job["sources"]), recorder.owner.is_given))
     if not recorder.has_settings:
         recorder.arguments = own_settings() + recorder.arguments
         keep_plugins()
@@ -71,38 +69,41 @@ def keep_plugins() -> None:
     config.Config._validate_args = validate_ours  # type: ignore[method-assign]
 
 
-def imports_of(root: str, module: str, tree: Any) -> set[str]:
-    """What the module and the conftests above it import."""
-    names = source.list_imports(tree) if tree else set()
-    folder = os.path.dirname(module)
-    while folder:
-        beside = source.parse(os.path.join(root, folder, "conftest.py"))
-        names |= source.list_imports(beside) if beside else set()
-        folder = os.path.dirname(folder)
-    return names
+def imports_of(root: str, sources: dict[str, Any]) -> set[str]:
+    """What the modules and the conftests above them import."""
+    folders = {path[:at] for path in sources for at, letter in enumerate(path) if letter == "/"}
+    trees = [each.tree for each in sources.values()]
+    trees += [source.parse(os.path.join(root, folder, "conftest.py")) for folder in folders]
+    return {name for tree in trees if tree for name in source.list_imports(tree)}
 
 
-class Recorder(plugin.Recorder):  # type: ignore[name-defined]
-    counted: bool  # collection is over
+class Guard(plugin.Recorder):  # type: ignore[name-defined]
+    """What holds whether the modules run alone or together. `what` is for the recorder behind it."""
 
-    def __init__(self, stream: Any, root: str, job: dict[str, Any], owner: Any) -> None:
-        super().__init__(stream, root, job["module"])
-        self.owner, self.source = owner, job["source"]
+    def __init__(self, stream: Any, root: str, job: dict[str, Any], what: Any) -> None:
+        super().__init__(stream, root, what)
+        self.modules = list(job["sources"])
+        self.sources = {os.path.join(root, path): each for path, each in job["sources"].items()}
+        self.owner = watch.Owner(root, self.modules, job["given"]["files"])
         self.has_settings = job["given"]["has_settings"]
-        self.arguments = list(job["args"]) + [job["module"]]
+        self.arguments = list(job["args"]) + self.modules
         self.is_chosen = False  # the project's settings have options
-        self.watch = watch.Watch(owner, self.has_settings)
+        self.watch = watch.Watch(self.owner, self.has_settings)
         self.excuses: dict[tuple[str, str], str | None] = {}  # (nodeid, when) -> what the project did to excuse it
-        self.index_count = self.source.known_count
+        self.foreign: list[pytest.Item] = []  # kept, so that no other object gets their ids
         self.alarm = late.Alarm(root, job["given"]["import_ms"])
 
     # Settings
+
+    def _use_patterns(self, functions: Sequence[str], classes: Sequence[str]) -> None:
+        for each in self.sources.values():
+            each.find(functions, classes)
 
     @pytest.hookimpl(hookwrapper=True, tryfirst=True)
     def pytest_load_initial_conftests(self, early_config: Any, parser: Any,
                                       args: list[str]) -> Iterator[None]:
         if self.has_settings:
-            self.source.tell(early_config.getini("python_functions"), early_config.getini("python_classes"))
+            self._use_patterns(early_config.getini("python_functions"), early_config.getini("python_classes"))
         yield
         self.is_chosen = not self.has_settings and list(args) != self.arguments
         if not self.is_chosen:
@@ -117,19 +118,19 @@ class Recorder(plugin.Recorder):  # type: ignore[name-defined]
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_cmdline_main(self, config: Any) -> None:
-        super().pytest_cmdline_main(config)
         option = config.option
+        if self.is_chosen:
+            asked = config._parser.parse_known_args(self.arguments)
+            for name in CHOOSING:
+                if hasattr(option, name):
+                    setattr(option, name, getattr(asked, name, None))
+        super().pytest_cmdline_main(config)
         plugin.run_all_in_order(option)
-        if not self.is_chosen:
-            return
-        asked = config._parser.parse_known_args(self.arguments)
-        for name in CHOOSING:
-            if hasattr(option, name):
-                setattr(option, name, getattr(asked, name, None))
+        config.args = list(self.modules)
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_configure(self, config: pytest.Config) -> None:
-        for mark in {mark for marks in self.source.listed.values() for mark in marks}:
+        for mark in {mark for each in self.sources.values() for marks in each.listed.values() for mark in marks}:
             if not self.has_settings:
                 config.addinivalue_line("markers", mark + ": of the instructor's tests")
 
@@ -137,7 +138,7 @@ class Recorder(plugin.Recorder):  # type: ignore[name-defined]
 
     def _unignore(self, path: str) -> Generator[None, Any, None]:
         result = yield
-        if self.path == path or self.path.startswith(path + os.sep):
+        if path in self.sources or any(module.startswith(path + os.sep) for module in self.sources):
             result.force_result(False)
         elif self._ignores(path):
             result.force_result(True)
@@ -176,7 +177,8 @@ class Recorder(plugin.Recorder):  # type: ignore[name-defined]
     def _is_foreign(self, item: pytest.Item) -> bool:
         """A test of the project's own, by a star import, or one that its plugins add."""
         name = item.nodeid.split("::", 1)[-1].split("[", 1)[0]
-        if name in self.source.listed:
+        home = self.sources.get(together.path_of(item))
+        if home and name in home.listed:
             return False
         function = getattr(item, "function", None)
         code = getattr(getattr(function, "__wrapped__", function), "__code__", None)
@@ -185,15 +187,64 @@ class Recorder(plugin.Recorder):  # type: ignore[name-defined]
         path = getattr(sys.modules.get(type(item).__module__), "__file__", None) or ""
         return not self.has_settings and not self.owner.is_given(path)
 
+    def _end_collection(self, session: pytest.Session) -> None:
+        self.alarm.stop()
+        self.watch.silence_judges(session.config)
+        for items in (session.items, self.seen):
+            self.foreign += [item for item in items if self._is_foreign(item)]
+            items[:] = watch.lost(items, self.foreign)
+
+    # Running
+
+    def _run_test(self, item: pytest.Item) -> Generator[None, Any, Any]:
+        """The node holds the time of a test, from outside."""
+        index = self._index(item.nodeid, r.SETUP) if item.nodeid in self.indexes else None
+        if index is not None:
+            self.stream.send(r.TURN, index, 1)
+        self.stream.flush()
+        result = yield
+        if index is not None and not result.excinfo:  # else it ends the whole run
+            self.stream.send(r.TURN, index, 0)
+        return result
+
+    @pytest.hookimpl(hookwrapper=True, tryfirst=True)
+    def pytest_runtest_makereport(self, item: pytest.Item, call: Any) -> Iterator[None]:
+        errors = [call.excinfo and call.excinfo.value]
+        yield from super().pytest_runtest_makereport(item, call)
+        errors.append(call.excinfo and call.excinfo.value)  # that of a unittest stands there only now
+        self.excuses[item.nodeid, call.when] = self.watch.explain(item, errors)
+
+    @pytest.hookimpl(tryfirst=True)
+    def pytest_runtest_logreport(self, report: Any) -> None:
+        if report.nodeid not in self.indexes:
+            return
+        excuse = self.excuses.get((report.nodeid, report.when))
+        if excuse and (report.outcome == "skipped" or hasattr(report, "wasxfail")):
+            report.outcome, report.longrepr = "failed", excuse
+            if hasattr(report, "wasxfail"):
+                del report.wasxfail
+        super().pytest_runtest_logreport(report)
+
+
+class Alone(Guard):
+    counted: bool  # collection is over
+
+    def __init__(self, stream: Any, root: str, job: dict[str, Any]) -> None:
+        super().__init__(stream, root, job, job["module"])
+        self.source = self.sources[self.path]
+        self.index_count = self.source.known_count
+
+    def _use_patterns(self, functions: Sequence[str], classes: Sequence[str]) -> None:
+        super()._use_patterns(functions, classes)
+        self.source.tell(self.stream, r)
+
     @pytest.hookimpl(trylast=True)
     def pytest_collection_finish(self, session: pytest.Session) -> None:
-        self.alarm.stop()
         if self.counted:
             return
         self.counted = True
-        self.watch.silence_judges(session.config)
-        kept = [item for item in session.items if not self._is_foreign(item)]
-        gone = [item for item in watch.lost(self.seen, session.items) if not self._is_foreign(item)]
+        self._end_collection(session)
+        kept, gone = list(session.items), watch.lost(self.seen, session.items)
         places = self._place(kept + gone)
         session.items[:] = [item for item, (_, done) in zip(kept, places) if not done]
         for item, (index, done) in zip(gone, places[len(kept):]):
@@ -224,32 +275,38 @@ class Recorder(plugin.Recorder):  # type: ignore[name-defined]
         for when, outcome, text in ((r.SETUP, r.FAILED, message), (r.TEARDOWN, r.PASSED, "")):
             self.stream.send(r.PHASE, index, when, outcome, 0, r.cut(text, r.MESSAGE_MAX), "", "", "", 0)
 
-    # Running
-
     @pytest.hookimpl(hookwrapper=True, tryfirst=True)
     def pytest_runtest_protocol(self, item: pytest.Item) -> Generator[None, Any, None]:
-        """The node holds the time of a test, from outside."""
-        index = self._index(item.nodeid, r.SETUP) if item.nodeid in self.indexes else None
-        if index is not None:
-            self.stream.send(r.TURN, index, 1)
-        result = yield
-        if index is not None and not result.excinfo:  # else it ends the whole run
-            self.stream.send(r.TURN, index, 0)
+        yield from self._run_test(item)
 
-    @pytest.hookimpl(hookwrapper=True, tryfirst=True)
-    def pytest_runtest_makereport(self, item: pytest.Item, call: Any) -> Iterator[None]:
-        errors = [call.excinfo and call.excinfo.value]
-        yield from super().pytest_runtest_makereport(item, call)
-        errors.append(call.excinfo and call.excinfo.value)  # that of a unittest stands there only now
-        self.excuses[item.nodeid, call.when] = self.watch.explain(item, errors)
 
-    @pytest.hookimpl(tryfirst=True)
-    def pytest_runtest_logreport(self, report: Any) -> None:
-        if report.nodeid not in self.indexes:
+class Together(Guard, together.Recorder):  # type: ignore[name-defined]
+    """What the project removes is never reported, so its module runs alone, where the cause is named."""
+
+    def __init__(self, stream: Any, root: str, job: dict[str, Any]) -> None:
+        super().__init__(stream, root, job, job["together"])
+        self.untold = dict(enumerate(self.sources.values()))
+        self.excused: dict[int, list[str]] = {}  # by module: nodeids that were deselected by somebody who may
+
+    def _turn(self, place: int, stage: int) -> None:
+        super()._turn(place, stage)
+        if place in self.untold:
+            self.untold.pop(place).tell(self.stream, r)
+
+    @pytest.hookimpl(trylast=True)
+    def pytest_collection_finish(self, session: pytest.Session) -> None:
+        if self.counted:
             return
-        excuse = self.excuses.get((report.nodeid, report.when))
-        if excuse and (report.outcome == "skipped" or hasattr(report, "wasxfail")):
-            report.outcome, report.longrepr = "failed", excuse
-            if hasattr(report, "wasxfail"):
-                del report.wasxfail
-        super().pytest_runtest_logreport(report)
+        self._end_collection(session)
+        for item in watch.lost(self.seen, session.items):
+            if id(item) in self.deselected:
+                self.excused.setdefault(self._place_of_item(item), []).append(item.nodeid)
+        super().pytest_collection_finish(session)
+
+    def _announce_found(self, place: int) -> None:
+        """A function without any test would have failed."""
+        super()._announce_found(place)
+        first = self.counts[place]
+        self._announce_of(place, self.excused.pop(place, []))
+        for index in range(first, self.counts[place]):
+            self.stream.send(r.REMOVED, index)

@@ -21,7 +21,7 @@ def run(job, fds, root, parts):
     try:
         stream.send(records.BEGIN, records.VERSION)
         if job["given"]:
-            job["source"] = parts["source"].Source(job, root, stream, records)
+            read_given(job, root, stream, parts)
         if "plugin" not in parts and job["kind"] in NEED_PYTEST:
             put_on_path(root)  # as `python -m` has it when it looks for pytest
             parts["import_pytest"]()
@@ -36,6 +36,17 @@ def run(job, fds, root, parts):
         except Exception:
             pass
     os._exit(int(status) & 255)
+
+
+def read_given(job, root, stream, parts):
+    """Before pytest is imported, which may run files of the project already."""
+    given = job["given"]
+    modules = job["together"]["modules"] if job["together"] else [job["module"]]
+    if given["hidden"]:
+        parts["hidden"]().remove(root, given["hidden"], modules + given["files"])
+    job["sources"] = {path: parts["source"].Source(os.path.join(root, path), given["known"]) for path in modules}
+    if not job["together"] and not given["has_settings"]:
+        job["sources"][job["module"]].tell(stream, parts["records"])
 
 
 def become_clean(job, fds, root):
@@ -189,6 +200,8 @@ def run_module(job, root, stream, parts):
 
 
 def run_together(job, root, stream, parts):
+    if job["given"]:
+        return parts["given"].run(job, root, stream)
     arguments = list(job["args"]) + read_run(root).get("tests", [])
     pose_as_pytest(root, arguments)
     return parts["plugin"].run(root, arguments, parts["together"].Recorder(stream, root, job["together"]))

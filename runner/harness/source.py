@@ -24,27 +24,25 @@ NO_CODE = {"__pycache__", "node_modules", "site-packages", "venv", "env"}
 
 
 class Source:
-    """A given module, for the time of its job. Its functions are told at once, or, where the settings
-    that came with it count, when those are known."""
+    """A given module, for the time of its job."""
 
-    def __init__(self, job: dict[str, Any], root: str, stream: Any, records: Any) -> None:
-        self.stream, self.records = stream, records
-        self.tree = parse(os.path.join(root, job["module"]))
+    def __init__(self, path: str, known: bytes) -> None:
+        self.tree = parse(path)
         self.known: dict[bytes, list[tuple[int, bool]]] = {}  # of earlier processes: (index, is done)
         self.known_count = 0
-        for key, done in struct.iter_unpack("<8s?", job["given"]["known"]):
+        for key, done in struct.iter_unpack("<8s?", known):
             self.known.setdefault(key, []).append((self.known_count, done))
             self.known_count += 1
-        self.listed: dict[str, list[str]] = {}
-        if not job["given"]["has_settings"]:
-            self.tell()
+        self.find(FUNCTIONS, CLASSES)
 
-    def tell(self, functions: Sequence[str] = FUNCTIONS, classes: Sequence[str] = CLASSES) -> None:
-        r = self.records
+    def find(self, functions: Sequence[str], classes: Sequence[str]) -> None:
+        """Lists its test functions by these patterns."""
         self.listed = dict(list_functions(self.tree, functions, classes)) if self.tree else {}
+
+    def tell(self, stream: Any, r: Any) -> None:
         for name, markers in () if self.known else self.listed.items():
             if len(name) * 4 < r.MESSAGE_MAX and len(markers) <= r.MARKERS_MAX:
-                self.stream.send(r.LISTED, name, [r.cut(mark, r.MARKER_MAX) for mark in markers])
+                stream.send(r.LISTED, name, [r.cut(mark, r.MARKER_MAX) for mark in markers])
 
     def take_known(self, text: str) -> tuple[int, bool] | None:
         """A test of that id, as earlier processes left it; each once."""

@@ -40,6 +40,10 @@ def _heard(stream: Any) -> set[int]:
     return places
 
 
+def path_of(item: Any) -> str:
+    return str(getattr(item, "path", None) or getattr(item, "fspath", ""))
+
+
 class Recorder(plugin.Recorder):  # type: ignore[name-defined]
     counted: bool  # collection is over
     seen: list[Any]
@@ -91,7 +95,7 @@ class Recorder(plugin.Recorder):  # type: ignore[name-defined]
         return self.places.get(str(path), NOBODY)
 
     def _place_of_item(self, item: Any) -> int:
-        return self._place_of(getattr(item, "path", None) or getattr(item, "fspath", ""))
+        return self._place_of(path_of(item))
 
     # Settings
 
@@ -190,8 +194,7 @@ class Recorder(plugin.Recorder):  # type: ignore[name-defined]
             self._turn(place, r.RUNS)
             self._announce_found(place)
             self.begun.add(place)
-        self.stream.flush()
-        result = yield
+        result = yield from self._run_test(item)
         if result.excinfo or place == NOBODY:
             return
         self.left[place] -= 1
@@ -200,6 +203,10 @@ class Recorder(plugin.Recorder):  # type: ignore[name-defined]
             self._turn(place, r.OVER)
             self._leave_out(item, _heard(self.stream) - self.begun)
             self._end_in_time(item.session)
+
+    def _run_test(self, item: pytest.Item) -> Generator[None, Any, Any]:
+        self.stream.flush()
+        return (yield)
 
     def _leave_out(self, item: pytest.Item, places: set[int]) -> None:
         """pytest has kept the fixtures that `item` shares with the next one, which may be gone now."""

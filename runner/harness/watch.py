@@ -18,13 +18,14 @@ JUDGING = ("pytest_pyfunc_call", "pytest_runtest_call", "pytest_runtest_makerepo
 class Owner:
     """Whose a file of the tree is."""
 
-    def __init__(self, root: str, module: str, files: Sequence[str]) -> None:
+    def __init__(self, root: str, modules: Sequence[str], files: Sequence[str]) -> None:
         self.root = root + os.sep
-        folders = module.split("/")[:-1]
-        if not files:
+        paths = {*modules, *files}
+        for module in () if files else modules:
+            folders = module.split("/")[:-1]
             named = [i for i, name in enumerate(folders) if name.lower() in ("tests", "test")]
-            files = ["/".join(folders[:named[0] + 1])] if named else []
-        self.given = [os.path.join(root, path.rstrip("/")) for path in [module] + list(files)]
+            paths.update(["/".join(folders[:named[0] + 1])] if named else [])
+        self.given = [os.path.join(root, path.rstrip("/")) for path in paths]
 
     def is_given(self, path: str) -> bool:
         return any(path == given or path.startswith(given + os.sep) for given in self.given)

@@ -114,6 +114,9 @@ struct job_given {
      */
     const char *const *files;
     size_t file_count;
+    /* Modules that are taken out of the tree first, unless one of the `files` imports them. */
+    const char *const *hidden;
+    size_t hidden_count;
 };
 
 /* The modules of a project that run in one process, in the order of pytest. */
@@ -141,7 +144,7 @@ struct job_spec {
     const char *args[JOB_ARGS_MAX];
     size_t arg_count;
     struct job_limits limits;
-    const struct job_given *given; /* run; NULL: the project's own module; borrowed for the call */
+    const struct job_given *given; /* run, together; NULL: the project's own; borrowed for the call */
     const struct job_together *together; /* together; borrowed until the job is done, as is … */
     const struct job_script *script; /* script; borrowed until the job is done */
     struct verdict
@@ -186,6 +189,8 @@ struct job_result {
     struct buf blob; /* describe, compile, install: JSON text */
     /* Together: all modules; verdicts of those that did not pass may be taken (verdict_join). */
     struct together *together;
+    /* For `done`: what `functions` and `modules` borrow from; may be taken (verdict_move). */
+    struct verdict *records;
     bool cold_start; /* it ran without a warm server */
 };
 

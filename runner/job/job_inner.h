@@ -109,9 +109,11 @@ struct job {
     bool cancelled;
     uint64_t earlier_cpu_us;
 
-    /* Of modules that share a process; `turn` and `turn_ms` are theirs, too. */
+    /* Of modules that share a process. */
     struct together together;
     struct outputs outputs;
+    unsigned stage; /* as `turn` and `turn_ms`, of the module that has the process */
+    uint64_t stage_ms;
     size_t turn_of; /* the module that was told last to run, counted from 1 */
 };
 

@@ -152,7 +152,7 @@ static int check_spec(const struct job_spec *spec, struct err *err)
                       spec->kind == JOB_COLLECT || spec->kind == JOB_BUILD;
     if (has_output != (spec->output_dir != NULL))
         return err_set(err, ERR_INVALID, "an output folder is for what makes a layer");
-    if (spec->given && spec->kind != JOB_RUN)
+    if (spec->given && spec->kind != JOB_RUN && spec->kind != JOB_TOGETHER)
         return err_set(err, ERR_INVALID, "only a module that is run can be given");
     return 0;
 }
@@ -181,7 +181,7 @@ static void share_process(struct job *self, const struct job_together *modules)
     rand_system(random, sizeof random);
     for (size_t i = 0; i < sizeof random; i++)
         snprintf(word + 2 * i, 3, "%02x", random[i]);
-    together_init(&self->together, modules->modules, modules->module_count);
+    together_init(&self->together, modules->modules, modules->module_count, self->spec.given);
     outputs_init(&self->outputs, modules->module_count, word);
     self->verdict.together = &self->together;
 }
@@ -197,9 +197,10 @@ int job_take_spec(struct job *self, const struct job_spec *spec, struct err *err
     capture_init(&self->capture, half, half);
     capture_init(&self->error_capture, half, half);
     verdict_init(&self->verdict, spec->kind, self->spec.module);
-    self->verdict.given = self->spec.given;
     if (spec->together)
         share_process(self, spec->together);
+    else
+        self->verdict.given = self->spec.given;
     return 0;
 }
 

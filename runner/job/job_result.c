@@ -177,6 +177,7 @@ void job_tell(struct job *self, struct job_end *end)
         .cold_start = self->cold,
         .blob = self->verdict.blob,
         .together = self->verdict.together,
+        .records = &self->verdict,
         .folder = steal_fd(&self->folder),
     };
     self->verdict.blob = (struct buf)BUF_INIT;

@@ -75,21 +75,21 @@ void job_watch_modules(struct job *self, uint64_t now_ms)
     const struct together *together = &self->together;
     if (together->count == 0 || self->supervise.state != SUPERVISE_RUNNING)
         return;
-    if (self->turn != together->turns || self->turn_ms == 0) {
-        self->turn = together->turns;
-        self->turn_ms = now_ms;
+    if (self->stage != together->turns || self->stage_ms == 0) {
+        self->stage = together->turns;
+        self->stage_ms = now_ms;
     }
     uint64_t allowed_ms = time_of(self);
-    if (now_ms < self->turn_ms + allowed_ms)
+    if (now_ms < self->stage_ms + allowed_ms)
         return;
     job_read_records(self); /* its end may lie there */
-    if (self->turn != together->turns)
+    if (self->stage != together->turns)
         return;
     struct supervise_event event = {
         .kind = SUPERVISE_LIMIT,
         .now_ms = now_ms,
         .limit = SUPERVISE_LIMIT_WALL,
-        .value = now_ms - self->turn_ms,
+        .value = now_ms - self->stage_ms,
         .allowed = allowed_ms,
     };
     job_step(self, &event);

@@ -34,6 +34,7 @@ HARNESS(run_main);
 HARNESS(begin);
 HARNESS(excerpt);
 HARNESS(rewritten);
+HARNESS(hidden);
 HARNESS(codes);
 
 /* A file that is there already is left alone: syncing a disk takes longer than starting a node. */
@@ -77,6 +78,7 @@ int engine_write_runtime(const char *dir, struct err *err)
         {"begin.py", harness_begin, harness_begin_len},
         {"excerpt.py", harness_excerpt, harness_excerpt_len},
         {"rewritten.py", harness_rewritten, harness_rewritten_len},
+        {"hidden.py", harness_hidden, harness_hidden_len},
         {"codes", harness_codes, harness_codes_len},
     };
     int code = jail_write_runtime(dir, err);

@@ -16,8 +16,8 @@ struct part {
     size_t place; /* in the suite */
     bool is_unwanted;
     bool lacks;              /* not all that stand before it ran in the process that it shared */
-    struct verdict before;   /* what it came to among others; all zeros: nothing */
-    struct job_result alone; /* of SESSION_AGAIN: what it came to by itself; owns its buffers */
+    struct verdict before;   /* what it came to so far, if that has `begun` */
+    struct job_result alone; /* of SESSION_AGAIN: what it came to by itself; borrows `before` */
 };
 
 struct session {
@@ -147,6 +147,7 @@ static void on_alone_done(void *arg, struct job *job, struct job_result *result)
     if (part->lacks && !is_final && is_short(self)) {
         self->plan.modules[self->alone] = SESSION_AGAIN;
         part->alone = *result;
+        verdict_move(&part->before, result->records);
         result->cases = result->output.kept = result->blob = (struct buf)BUF_INIT;
         self->callbacks->waits(self->arg, self->alone);
     } else {
@@ -164,7 +165,7 @@ static void run_alone(struct session *self, size_t at)
     struct job_spec spec = self->spec;
     spec.kind = JOB_RUN;
     spec.module = path_of(self, at);
-    spec.before = self->parts[at].before.module ? &self->parts[at].before : NULL;
+    spec.before = self->parts[at].before.begun ? &self->parts[at].before : NULL;
     self->alone = at;
     self->job = engine_start(self->engine, &spec, &callbacks, self, &err);
     if (!self->job) {
@@ -213,11 +214,8 @@ static void keep_verdicts(struct session *self, const struct together *together)
     for (size_t i = 0; i < together->count; i++) {
         size_t at = self->places[i];
         struct verdict *verdict = &together->modules[i].verdict;
-        if (self->plan.modules[at] != SESSION_ALONE || !verdict->begun)
-            continue;
-        verdict_fini(&self->parts[at].before);
-        self->parts[at].before = *verdict;
-        verdict_init(verdict, JOB_RUN, path_of(self, at));
+        if (self->plan.modules[at] == SESSION_ALONE && verdict->begun)
+            verdict_move(&self->parts[at].before, verdict);
     }
 }
 
@@ -316,12 +314,22 @@ static void end_again(struct session *self)
     go_on(self);
 }
 
+/* A module of which more passes here, but not all, goes on as if this had been its first process. */
 static void on_again_done(void *arg, struct job *job, struct job_result *result)
 {
     (void)job;
-    (void)result;
     struct session *self = arg;
     self->job = NULL;
+    for (size_t i = 0; i < self->shared; i++) {
+        size_t at = self->places[i];
+        struct verdict *verdict = &result->together->modules[i].verdict;
+        if (at == self->count || self->plan.modules[at] != SESSION_AGAIN ||
+            !verdict_adds_to(verdict, &self->parts[at].before))
+            continue;
+        verdict_move(&self->parts[at].before, verdict);
+        self->parts[at].lacks = false;
+        self->plan.modules[at] = SESSION_ALONE;
+    }
     end_again(self);
 }
 
@@ -410,8 +418,12 @@ struct session *session_start(struct event_base *base, struct engine *engine,
     spec_copy(&self->spec, spec->job);
     for (size_t i = 0; i < suite; i++)
         self->suite[i] = mem_strdup(spec->suite[i]);
-    for (size_t i = 0; i < count; i++)
-        self->parts[i] = (struct part){.place = spec->modules[i], .lacks = spec->modules[i] > 0};
+    for (size_t i = 0; i < count; i++) {
+        struct part *part = &self->parts[i];
+        *part = (struct part){.place = spec->modules[i], .lacks = spec->modules[i] > 0};
+        verdict_init(&part->before, JOB_RUN, path_of(self, i));
+        part->before.given = self->spec.given;
+    }
     self->soon = event_new(base, -1, 0, on_soon, self);
     go_on(self);
     return self;

@@ -7,7 +7,8 @@
  *                                                                 └ again
  *
  * `again`: it did not pass alone either, and the process that it shared lacked modules that stand
- * before it in the project. One more process runs the project from its start, for all of those. */
+ * before it in the project. One more process runs the project from its start, for all of those.
+ * One that passes more tests there, but not all, is `alone` a second time. */
 #ifndef RUNNER_JOB_SESSION_PLAN_H
 #define RUNNER_JOB_SESSION_PLAN_H
 

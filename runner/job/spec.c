@@ -8,24 +8,37 @@ static const char *copy_text(const char *text) { return text ? mem_strdup(text) 
 /* What a copy points to is its own, whatever the type says to readers. */
 static void release(const void *owned) { free((void *)(uintptr_t)owned); }
 
+static const char **copy_texts(const char *const *from, size_t count)
+{
+    const char **texts = mem_new_array(count + 1, sizeof(*texts));
+    for (size_t i = 0; i < count; i++)
+        texts[i] = mem_strdup(from[i]);
+    return texts;
+}
+
+static void release_texts(const char *const *texts, size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        release(texts[i]);
+    release(texts);
+}
+
 static const struct job_given *copy_given(const struct job_given *from)
 {
     if (!from)
         return NULL;
     struct job_given *given = mem_new(sizeof(*given));
     struct job_points *points = mem_new_array(from->point_count + 1, sizeof(*points));
-    const char **files = mem_new_array(from->file_count + 1, sizeof(*files));
     for (size_t i = 0; i < from->point_count; i++)
         points[i] = (struct job_points){
             .test = copy_text(from->points[i].test),
             .marker = copy_text(from->points[i].marker),
             .milli = from->points[i].milli,
         };
-    for (size_t i = 0; i < from->file_count; i++)
-        files[i] = mem_strdup(from->files[i]);
     *given = *from;
     given->points = points;
-    given->files = files;
+    given->files = copy_texts(from->files, from->file_count);
+    given->hidden = copy_texts(from->hidden, from->hidden_count);
     return given;
 }
 
@@ -37,10 +50,9 @@ static void release_given(const struct job_given *given)
         release(given->points[i].test);
         release(given->points[i].marker);
     }
-    for (size_t i = 0; i < given->file_count; i++)
-        release(given->files[i]);
     release(given->points);
-    release(given->files);
+    release_texts(given->files, given->file_count);
+    release_texts(given->hidden, given->hidden_count);
     release(given);
 }
 

@@ -1,14 +1,18 @@
 #include "runner/job/together.h"
 
 #include "proto/base/mem.h"
+#include "runner/job/verdict_function.h"
 
-void together_init(struct together *self, const char *const *paths, size_t count)
+void together_init(struct together *self, const char *const *paths, size_t count,
+                   const struct job_given *given)
 {
     *self = (struct together){.modules = mem_new_array(count, sizeof *self->modules),
                               .count = count,
                               .over = mem_new_array(count, sizeof *self->over)};
-    for (size_t i = 0; i < count; i++)
+    for (size_t i = 0; i < count; i++) {
         verdict_init(&self->modules[i].verdict, JOB_RUN, paths[i]);
+        self->modules[i].verdict.given = given;
+    }
 }
 
 void together_fini(struct together *self)
@@ -62,6 +66,8 @@ static void finish(struct together *self, struct together_module *module,
     module->us = record->stage.duration_us;
     verdict->deselected = (uint32_t)record->stage.deselected;
     verdict->ended = true;
+    if (verdict->given)
+        verdict_miss_functions(verdict, "", NULL);
 }
 
 static bool take_stage(struct together *self, struct verdict *process, const struct record *record)
@@ -101,6 +107,8 @@ static bool take_modules(struct together *self, struct verdict *process,
         verdict->has_no_room = true;
     bool has_finished = verdict_take_record(verdict, record);
     self->bytes += bytes_of(verdict) - before;
+    process->turns += record->kind == RECORD_TURN;
+    process->running = verdict->running;
     process->tampered = verdict->tampered;
     if (self->bytes > TOGETHER_BYTES)
         return tampered(process, "more tests than one process may have");
@@ -119,14 +127,14 @@ bool together_take(struct together *self, struct verdict *process, const struct 
     case RECORD_PROBLEM:
     case RECORD_LOGGED:
     case RECORD_WARNED:
+    case RECORD_LISTED:
+    case RECORD_TURN:
         return take_modules(self, process, record);
     case RECORD_BEGIN:
     case RECORD_INTERNAL:
     case RECORD_END:
     case RECORD_MODULE:
     case RECORD_BLOB:
-    case RECORD_LISTED:
-    case RECORD_TURN:
     case RECORD_KINDS:
         break;
     }

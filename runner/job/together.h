@@ -38,8 +38,9 @@ struct together {
     bool leaves;     /* the process has had its time: no other module begins */
 };
 
-/* Borrows the `paths` for as long as it lives. */
-void together_init(struct together *self, const char *const *paths, size_t count);
+/* Borrows the `paths` and `given` (NULL for the project's own) for as long as it lives. */
+void together_init(struct together *self, const char *const *paths, size_t count,
+                   const struct job_given *given);
 void together_fini(struct together *self);
 
 /* The module runs elsewhere: the process need not come to it. */

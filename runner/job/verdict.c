@@ -37,6 +37,16 @@ void verdict_fini(struct verdict *self)
     buf_fini(&self->blob);
 }
 
+void verdict_move(struct verdict *self, struct verdict *from)
+{
+    struct verdict moved = *from;
+    moved.module = self->module;
+    moved.given = self->given;
+    verdict_fini(self);
+    *self = moved;
+    verdict_init(from, from->kind, from->module);
+}
+
 static bool tampered(struct verdict *self, const char *why)
 {
     if (!self->tampered)

@@ -31,8 +31,8 @@
  * Modules that share a process have a verdict each (together.h); one that did not pass runs once
  * more alone, and verdict_join() makes one verdict of both.
  *
- * A module of the instructor's (`given`) is run by as many processes as it takes. What a process
- * ends of while a test runs is that test's alone (verdict_next()): it is in error, or has failed
+ * A module of the instructor's (`given`) that runs alone has as many processes as it takes. What
+ * one ends of while a test runs is that test's alone (verdict_next()): it is in error, or has failed
  * where it met its own time, and the others run in the next one. Each function that its source has
  * and that no process collected is in error, too. */
 #ifndef RUNNER_JOB_VERDICT_H
@@ -164,6 +164,10 @@ struct verdict {
 void verdict_init(struct verdict *self, enum job_kind kind, const char *module);
 void verdict_fini(struct verdict *self);
 
+/* Frees what `self` holds and gives it all that `from` does, which is empty then. `self` keeps its
+ * own `module` and `given`. */
+void verdict_move(struct verdict *self, struct verdict *from);
+
 /* Takes one record that is in order, as verdict_take() does. */
 bool verdict_take_record(struct verdict *self, const struct record *record);
 
@@ -193,6 +197,9 @@ bool verdict_is_good(const struct verdict *self);
  * each that passed there, else the run with the larger share of passed tests, whole. `end` then
  * says no more than what still explains something. */
 void verdict_join(struct verdict *self, struct verdict *together, struct job_end *end);
+
+/* Did a test pass in `self` that did not in the `other` run of its module? */
+bool verdict_adds_to(struct verdict *self, struct verdict *other);
 
 /* What the module comes to. */
 struct verdict_result {

@@ -105,6 +105,7 @@ void verdict_list(struct verdict *self, const struct record *record)
     struct verdict_function *function = function_of(self, name.data, name.len, record);
     if (!function)
         return;
+    self->id_bytes += name.len + sizeof(*function);
     self->listed = mem_grow(self->listed, &self->listed_capacity, self->listed_count + 1,
                             sizeof(struct verdict_function *));
     self->listed[self->listed_count++] = function;

@@ -79,20 +79,34 @@ static bool are_same(const struct tests *a, const struct tests *b)
     return true;
 }
 
-/* Marks what passed in `self` and not in the other run. */
-static void mark(const struct tests *self, const struct tests *other, enum case_only only)
+/* Marks what passed in `self` and not in the other run. Returns whether there is any. */
+static bool mark(const struct tests *self, const struct tests *other, enum case_only only)
 {
     size_t at = 0;
+    bool found = false;
     for (size_t i = 0; i < self->count; i++) {
         struct verdict_case *test = self->list[i];
         while (at < other->count && strcmp(other->list[at]->id, test->id) < 0)
             at++;
         bool is_there = at < other->count && strcmp(other->list[at]->id, test->id) == 0;
         bool was_fine = is_there && is_fine(outcome_of(other->verdict, other->list[at]));
-        if (is_fine(outcome_of(self->verdict, test)) && !was_fine)
+        if (is_fine(outcome_of(self->verdict, test)) && !was_fine) {
             test->only = only;
+            found = true;
+        }
         at += is_there;
     }
+    return found;
+}
+
+bool verdict_adds_to(struct verdict *self, struct verdict *other)
+{
+    struct tests mine = tests_of(self);
+    struct tests theirs = tests_of(other);
+    bool adds = mark(&mine, &theirs, CASE_ONLY_TOGETHER);
+    free(mine.list);
+    free(theirs.list);
+    return adds;
 }
 
 /* ---- what counts ----------------------------------------------------------------------------- */

@@ -23,6 +23,15 @@ static void put_key_text(msgpack_packer *packer, const char *key, const char *te
     put_text(packer, text);
 }
 
+static void put_key_texts(msgpack_packer *packer, const char *key, const char *const *texts,
+                          size_t count)
+{
+    put_text(packer, key);
+    msgpack_pack_array(packer, count);
+    for (size_t i = 0; i < count; i++)
+        put_text(packer, texts[i]);
+}
+
 static void put_key_count(msgpack_packer *packer, const char *key, uint64_t count)
 {
     put_text(packer, key);
@@ -81,17 +90,15 @@ static void put_given(msgpack_packer *packer, const struct wire_job *job)
         msgpack_pack_nil(packer);
         return;
     }
-    msgpack_pack_map(packer, 4);
+    msgpack_pack_map(packer, 5);
     put_text(packer, "import_ms");
     msgpack_pack_uint32(packer, given->import_ms);
     put_text(packer, "known");
     msgpack_pack_bin_with_body(packer, buf_str(job->known), job->known->len);
     put_text(packer, "has_settings");
     given->has_settings ? msgpack_pack_true(packer) : msgpack_pack_false(packer);
-    put_text(packer, "files");
-    msgpack_pack_array(packer, given->file_count);
-    for (size_t i = 0; i < given->file_count; i++)
-        put_text(packer, given->files[i]);
+    put_key_texts(packer, "files", given->files, given->file_count);
+    put_key_texts(packer, "hidden", given->hidden, given->hidden_count);
 }
 
 /* The modules that share the process; nil where one has it. */
@@ -109,10 +116,7 @@ static void put_together(msgpack_packer *packer, const struct wire_job *job)
     together->is_part ? msgpack_pack_true(packer) : msgpack_pack_false(packer);
     put_text(packer, "mark");
     msgpack_pack_bin_with_body(packer, job->mark, strlen(job->mark));
-    put_text(packer, "modules");
-    msgpack_pack_array(packer, together->module_count);
-    for (size_t i = 0; i < together->module_count; i++)
-        put_text(packer, together->modules[i]);
+    put_key_texts(packer, "modules", together->modules, together->module_count);
 }
 
 /* A program that is given as text; nil for all other jobs. */
@@ -125,10 +129,7 @@ static void put_script(msgpack_packer *packer, const struct job_script *script)
     }
     msgpack_pack_map(packer, 2);
     put_key_text(packer, "name", script->name);
-    put_text(packer, "args");
-    msgpack_pack_array(packer, script->arg_count);
-    for (size_t i = 0; i < script->arg_count; i++)
-        put_text(packer, script->args[i]);
+    put_key_texts(packer, "args", script->args, script->arg_count);
 }
 
 void wire_encode_job(const struct wire_job *job, struct buf *out)
@@ -141,10 +142,7 @@ void wire_encode_job(const struct wire_job *job, struct buf *out)
     put_key_text(&packer, "kind", kind_name(spec->kind));
     put_key_text(&packer, "project", spec->project);
     put_key_text(&packer, "module", spec->module ? spec->module : "");
-    put_text(&packer, "args");
-    msgpack_pack_array(&packer, spec->arg_count);
-    for (size_t i = 0; i < spec->arg_count; i++)
-        put_text(&packer, spec->args[i]);
+    put_key_texts(&packer, "args", spec->args, spec->arg_count);
     put_environment(&packer, job);
     put_text(&packer, "spec");
     msgpack_pack_bin_with_body(&packer, job->confine->data ? job->confine->data : "",

@@ -101,6 +101,39 @@ def test_students_do_not_see_what_is_hidden(node: Node) -> None:
     assert any("longrepr" in item for item in node.tests(id, project="rui"))
 
 
+SPY = """import pathlib
+asked = []
+
+
+def answer(question):
+    asked.append(question)
+    word = b"sesame".upper()
+    print("found", [str(path) for path in pathlib.Path().rglob("*") if path.is_file() and word in path.read_bytes()],
+          asked)
+    return question != "hard"
+"""
+
+
+def test_visible_tests_can_show_nothing_of_hidden_files(node: Node) -> None:
+    """Neither their text, nor their byte code, nor what they asked."""
+    asks = "import calc\n\n\ndef test():\n    assert calc.answer(%r)\n"
+    tests = {f"tests/test_{name}.py": asks % question for name, question in
+             {"a": "SESAME", "b": "easy", "c": "SESAME", "d": "plain", "e": "hard"}.items()}
+    tests["tests/testmesh.ini"] = "[hidden]\ntest_a.py = name\ntest_c.py = count\n"
+    document = grade(node, {"eva/calc.py": SPY + "# so large that it is compiled\n" * 2000}, tests)
+    assert marks(document) == {"eva": 16}
+    said = [item["stdout"] for item in node.tests(document["id"], **{"for": "students"}) if "stdout" in item]
+    assert len(said) == 3 and all(text.startswith("found [] ") and "SESAME" not in text for text in said), said
+
+
+def test_a_hidden_file_stays_where_a_visible_one_imports_it(node: Node) -> None:
+    tests = {"tests/test_a.py": "from test_b import SIX\n\n\ndef test():\n    assert SIX == 6\n",
+             "tests/test_b.py": "import test_c\nSIX = 6\n\n\ndef test():\n    pass\n",
+             "tests/test_c.py": "def test():\n    pass\n",
+             "tests/testmesh.ini": "[hidden]\ntest_b.py = name\ntest_c.py = name\n"}
+    assert marks(grade(node, {"ana/calc.py": GOOD}, tests)) == {"ana": 20}
+
+
 def test_settings_that_mean_nothing_are_refused_at_once(node: Node) -> None:
     tests = zips.of_files({"tests/test_calc.py": TESTS, "tests/testmesh.ini": "[testmesh]\nscale = all\n"})
     answer = node.post_zip(zips.of_files(CLASS), fields=[("tests", "t.zip", "application/zip", tests)])

@@ -19,8 +19,27 @@ NAMES = ("test_add", "test_many", "TestCalc::test_zero")
 GOOD = {"test_add": (1, 0), "test_many": (2, 1), "TestCalc::test_zero": (1, 0)}
 
 
-def given(runner, text, *options, name="tests/test_calc.py"):
+def alone(runner, text, *options, name="tests/test_calc.py"):
     return runner.module(text, "--given", *options, name=name)
+
+
+def session(runner, modules, *options):
+    """The results of these modules, in their order."""
+    for name, text in modules.items():
+        runner.write(name, text)
+    asked = [word for name in modules for word in ("--module", name)]
+    found = {result["module"]: result for result in runner.run(*asked, "--given", "--together", *options)}
+    return [found[name] for name in modules]
+
+
+def in_company(runner, text, *options):
+    other = "def test_other(): pass"
+    return session(runner, {"tests/test_calc.py": text, "tests/test_other.py": other}, *options)[0]
+
+
+@pytest.fixture(params=[alone, in_company])
+def given(request):
+    return request.param
 
 
 def functions(result, *names):
@@ -33,7 +52,7 @@ def messages(result):
     return {case["test"].split("::", 1)[-1]: case.get("message") for case in result["cases"]}
 
 
-def test_functions_are_summed_up(runner):
+def test_functions_are_summed_up(runner, given):
     runner.write("calc.py", CALC)
     result = given(runner, PLAIN)
     assert counts(result) == {"passed": 4, "failed": 1}
@@ -52,7 +71,7 @@ def test_functions_are_summed_up(runner):
     "addopts = --strict-markers\nfilterwarnings = error", "required_plugins = pytest-nowhere",
     "addopts = --doctest-modules --setup-plan",
 ], ids=lambda text: text.replace("\n", " ").replace("addopts = ", ""))
-def test_settings_of_the_project_choose_nothing(jail, settings):
+def test_settings_of_the_project_choose_nothing(jail, given, settings):
     jail.write("calc.py", CALC)
     jail.write("pytest.ini", "[pytest]\n" + settings)
     jail.write("tests/conftest.py", "import pytest\n@pytest.fixture\ndef one(): return 1")
@@ -63,7 +82,7 @@ def test_settings_of_the_project_choose_nothing(jail, settings):
     assert functions(result, "test_one", *NAMES) == {"test_one": (1, 0), **GOOD}, result["output"]
 
 
-def test_other_settings_of_the_project_apply(jail):
+def test_other_settings_of_the_project_apply(jail, given):
     jail.write("lib/calc.py", CALC)
     jail.write("lib/plug.py", "import pytest\n@pytest.fixture\ndef three(): return 3")
     jail.write("pytest.ini", "[pytest]\npythonpath = lib\naddopts = -p plug")
@@ -74,7 +93,7 @@ def test_other_settings_of_the_project_apply(jail):
     assert counts(result) == {"passed": 1}
 
 
-def test_settings_that_came_with_the_tests_apply_as_they_are(jail):
+def test_settings_that_came_with_the_tests_apply_as_they_are(jail, given):
     jail.write("calc.py", CALC)
     jail.write("pytest.ini", "[pytest]\npython_functions = check_*\naddopts = -k 'not slow'")
     result = given(jail, """
@@ -89,7 +108,7 @@ def test_settings_that_came_with_the_tests_apply_as_they_are(jail):
     assert functions(result, "check_add", "check_slow") == {"check_add": (0, 1), "check_slow": (0, 1)}
 
 
-def test_arguments_of_who_asked_apply(jail):
+def test_arguments_of_who_asked_apply(jail, given):
     jail.write("calc.py", CALC)
     jail.write("pytest.ini", "[pytest]\naddopts = -k many")
     result = given(jail, PLAIN, "--arg", "-kadd")
@@ -118,7 +137,7 @@ def pytest_runtest_setup(item):
     ("""def pytest_runtest_protocol(item): return True if "add" in item.name else None""", "run"),
     ("""def pytest_pycollect_makeitem(name): return [] if "add" in name else None""", "not collected"),
 ], ids=["deselects", "drops", "marks", "expects-failure", "skips", "never-runs", "never-collects"])
-def test_what_a_conftest_takes_away_has_failed(jail, code, cause):
+def test_what_a_conftest_takes_away_has_failed(jail, given, code, cause):
     jail.write("calc.py", CALC)
     jail.write("conftest.py", code)
     result = given(jail, PLAIN)
@@ -140,23 +159,23 @@ def pytest_runtest_call(item):
     result.force_result(None)""",
     "def pytest_runtest_logreport(report): report.outcome = 'passed'",
 ], ids=["runs-nothing", "reports", "swallows", "rewrites"])
-def test_a_conftest_judges_no_test(jail, code):
+def test_a_conftest_judges_no_test(jail, given, code):
     jail.write("calc.py", CALC)
     jail.write("conftest.py", code)
     assert functions(given(jail, PLAIN), *NAMES) == GOOD
 
 
-def test_a_conftest_that_ignores_files_is_not_heard(jail):
+def test_a_conftest_that_ignores_files_is_not_heard(jail, given):
     jail.write("calc.py", CALC)
     jail.write("conftest.py", """
         collect_ignore = ["tests"]
         collect_ignore_glob = ["*"]
-        def pytest_ignore_collect(collection_path): return True
+        def pytest_ignore_collect(): return True
     """)
     assert functions(given(jail, PLAIN), *NAMES) == GOOD
 
 
-def test_a_skip_counts_for_whoever_wrote_it(jail):
+def test_a_skip_counts_for_whoever_wrote_it(jail, given):
     jail.write("calc.py", """
         import pytest, unittest
         def skips(): pytest.skip("not today")
@@ -195,7 +214,7 @@ def test_a_skip_counts_for_whoever_wrote_it(jail):
     assert messages(result)["test_theirs"] == "the code of the project skips it at calc.py:3: not today"
 
 
-def test_a_module_that_skips_itself(jail):
+def test_a_module_that_skips_itself(jail, given):
     text = "import pytest\npytest.importorskip('numpy_like')\nimport calc\ndef test_a(): pass"
     assert functions(given(jail, text), "test_a") == {"test_a": (0, 0)}
     jail.write("numpy_like.py", "")
@@ -213,7 +232,7 @@ def test_a_module_that_skips_itself(jail):
     ("def add(:", "calc.py"),
     ("x = 1", "cannot import name 'add'"),
 ], ids=["missing", "exits", "leaves", "crashes", "syntax", "another"])
-def test_each_function_of_a_module_that_cannot_be_imported_has_failed(jail, code, cause):
+def test_each_function_of_a_module_that_cannot_be_imported_has_failed(jail, given, code, cause):
     if code is not None:
         jail.write("calc.py", code)
     result = given(jail, PLAIN)
@@ -222,7 +241,7 @@ def test_each_function_of_a_module_that_cannot_be_imported_has_failed(jail, code
     assert cause in messages(result)["test_add"] and cause in messages(result)["TestCalc::test_zero"]
 
 
-def test_a_project_with_names_of_the_standard_library(jail):
+def test_a_project_with_names_of_the_standard_library(jail, given):
     jail.write("calc.py", CALC)
     jail.write("queue.py", "def enqueue(): return 1")
     text = "import queue\ndef test_queue(): assert queue.enqueue() == 1\n"
@@ -233,7 +252,7 @@ def test_a_project_with_names_of_the_standard_library(jail):
     assert "copy.py:2" in messages(result)["test_queue"]
 
 
-def test_tests_of_the_project_that_get_in_do_not_count(jail):
+def test_tests_of_the_project_that_get_in_do_not_count(jail, given):
     jail.write("calc.py", CALC + "def test_easy(): pass\nclass TestMine:\n    def test_easy(self): pass\n")
     result = given(jail, """
         from calc import *
@@ -246,7 +265,7 @@ def test_tests_of_the_project_that_get_in_do_not_count(jail):
     assert functions(result, "test_add", "test_made") == {"test_add": (1, 0), "test_made": (1, 0)}
 
 
-def test_code_in_a_package_folder_is_found(jail):
+def test_code_in_a_package_folder_is_found(jail, given):
     jail.write("calculator/__init__.py", "")
     jail.write("calculator/calc.py", CALC)
     jail.write("docs/conf.py", "")
@@ -266,7 +285,7 @@ def test_a_test_that_never_ends_costs_itself_alone(runner):
             while (a, b) == (1, 2) or a == 1: pass
             return a + b
     """)
-    result = given(runner, PLAIN, "--test-timeout-ms", "1500")
+    result = alone(runner, PLAIN, "--test-timeout-ms", "1500")
     assert functions(result, *NAMES) == {
         "test_add": (0, 1), "test_many": (1, 2), "TestCalc::test_zero": (1, 0)}
     assert messages(result)["test_add"] == "did not finish within 1.5 s (test_timeout)"
@@ -279,17 +298,17 @@ def test_a_test_that_never_ends_costs_itself_alone(runner):
     ("import time\ntime.sleep(60)", "3")])
 def test_an_import_that_never_ends_says_where(runner, loop, lines):
     runner.write("calc.py", "def add(a, b): return a + b\n" + loop + "\n")
-    result = given(runner, PLAIN, "--import-ms", "700")
+    result = alone(runner, PLAIN, "--import-ms", "700")
     assert result["outcome"] == "error" and functions(result, *NAMES)["test_add"] == (0, 1)
     assert re.fullmatch(f"ImportTimeout: still busy after 0.7 s at calc.py:[{lines}]", result["message"])
 
 
 def test_the_limit_of_an_import_is_none_of_a_test(runner):
-    result = given(runner, "import time\ndef test_slow(): time.sleep(1)\n", "--import-ms", "700")
+    result = alone(runner, "import time\ndef test_slow(): time.sleep(1)\n", "--import-ms", "700")
     assert cases(result) == {"tests/test_calc.py::test_slow": "passed"}
 
 
-def test_a_test_that_ends_its_process_costs_itself_alone(jail):
+def test_a_test_that_ends_its_process_costs_itself_alone(jail, given):
     result = given(jail, """
         import os, pytest, sys, time
         @pytest.fixture(scope="session")
@@ -315,7 +334,7 @@ def test_a_test_that_ends_its_process_costs_itself_alone(jail):
 
 
 def test_the_wall_limit_bounds_all_processes(jail):
-    result = given(jail, """
+    result = alone(jail, """
         import pytest, time
         @pytest.mark.parametrize("i", range(20))
         def test(i): time.sleep(60)
@@ -325,7 +344,7 @@ def test_the_wall_limit_bounds_all_processes(jail):
 
 
 def test_tests_that_are_stopped_take_no_time_from_others(jail):
-    result = given(jail, """
+    result = alone(jail, """
         import pytest, time
         @pytest.mark.parametrize("i", range(3))
         def test_loop(i): time.sleep(60)
@@ -341,7 +360,7 @@ def test_forged_records_are_refused_in_every_process(jail):
     assert (result["outcome"], result["tampered"], result["passed"]) == ("error", True, 0)
 
 
-def test_points_of_functions_and_markers(jail):
+def test_points_of_functions_and_markers(jail, given):
     jail.write("calc.py", CALC)
     result = given(jail, PLAIN + """
     @pytest.mark.slow
@@ -350,3 +369,60 @@ def test_points_of_functions_and_markers(jail):
                    "TestCalc::test_zero=500", "--points", "@slow=250")
     milli = {each["id"]: each["milli"] for each in result["functions"]}
     assert sorted(milli.values()) == [0, 250, 500, 3000]
+
+
+# Several modules in one process
+
+FIRST = {"tests/test_a.py": "def test_first(): open('made.txt', 'w').close()"}
+
+
+@pytest.mark.parametrize("settings", ["", "addopts = -x -k nothing --ignore=tests elsewhere\npython_files = check_*"])
+def test_modules_share_a_process_and_keep_their_points(runner, settings):
+    runner.write("pytest.ini", "[pytest]\n" + settings)
+    runner.write("elsewhere/test_own.py", "import os\nos._exit(0)")
+    runner.write("code/calc.py", CALC + "def test_easy(): pass")
+    first, second = session(runner, {**FIRST, "tests/test_b.py": """
+        import pytest
+        from calc import *
+        @pytest.mark.slow
+        def test_second(): open("made.txt").close()
+        def test_unasked(): assert 0
+    """}, "--points", "@slow=250", "--arg", "-knot unasked")
+    assert functions(first, "test_first") == {"test_first": (1, 0)}
+    assert functions(second, "test_second", "test_unasked") == {"test_second": (1, 0), "test_unasked": (0, 0)}
+    assert sorted(each["milli"] for each in second["functions"]) == [0, 250]
+    assert "passes_only" not in second["cases"][0]
+
+
+@pytest.mark.parametrize("code", [
+    "def pytest_collection_modifyitems(items): items.pop(1)",
+    "def pytest_collection_modifyitems(config, items): config.hook.pytest_deselected(items=[items.pop(1)])",
+    "def pytest_pycollect_makeitem(name): return [] if 'hard' in name else None",
+], ids=["drops", "deselects", "never-collects"])
+def test_a_module_does_not_pass_without_the_test_that_fails(jail, code):
+    jail.write("conftest.py", code)
+    result = in_company(jail, "def test_easy(): pass\ndef test_hard(): assert 0")
+    assert functions(result, "test_easy", "test_hard") == {"test_easy": (1, 0), "test_hard": (0, 1)}
+
+
+def test_the_limit_of_a_test_holds_among_others(jail):
+    slow, behind = session(jail, {"tests/test_a.py": "import time\ndef test(): time.sleep(4)",
+                                  "tests/test_b.py": "def test(): pass"}, "--test-timeout-ms", "1000")
+    assert messages(slow)["test"] == "did not finish within 1 s (test_timeout)"
+    assert behind["outcome"] == "passed"
+
+
+@pytest.mark.parametrize("elsewhere", [0, 1])
+def test_a_mark_does_not_depend_on_where_the_session_was_cut(jail, elsewhere):
+    for name, text in {**FIRST, "tests/test_b.py": """
+        import os
+        def test_behind(): assert os.path.exists("made.txt")
+        def test_apart(): assert not os.path.exists("made.txt")
+        def test_never(): assert 0
+    """, "tests/test_c.py": "def test_never(): assert 0"}.items():
+        jail.write(name, text)
+    asked = [word for name in "abc" for word in ("--module", f"tests/test_{name}.py")]
+    found = {each["module"]: each for each in jail.run(*asked, "--given", "--together", "--before", elsewhere)}
+    assert functions(found["tests/test_b.py"], "test_behind", "test_apart", "test_never") == {
+        "test_behind": (1, 0), "test_apart": (1, 0), "test_never": (0, 1)}
+    assert functions(found["tests/test_c.py"], "test_never") == {"test_never": (0, 1)}

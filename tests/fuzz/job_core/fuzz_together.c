@@ -1,6 +1,7 @@
 /* A stream of packets (two bytes of length before each) of a process that runs three modules; then
  * the first one's verdict is joined with the second one's, as if that had been its run alone. */
 #include "proto/base/json.h"
+#include "runner/job/engine.h"
 #include "runner/job/together.h"
 
 #include <stdlib.h>
@@ -29,7 +30,7 @@ static void check(struct verdict *verdict, const struct job_end *end)
     bool is_good = verdict_is_good(verdict);
     verdict_conclude(verdict, end, "words", &cases, &result);
     for (size_t i = 0; i < cases.len; i++)
-        lines += cases.data[i] == '\n';
+        lines += (i == 0 || cases.data[i - 1] == '\n') && cases.data[i] != '#'; /* no warning */
     expect(lines == sum(&result.counts));
     if (is_good && end->struck == JOB_LIMIT_NONE)
         expect(result.counts.failed == 0 && result.counts.errors == 0);
@@ -38,11 +39,12 @@ static void check(struct verdict *verdict, const struct job_end *end)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static const char *const paths[MODULES] = {"a.py", "b.py", "c.py"};
+    static const struct job_given given = {0};
     struct together together;
     struct verdict process;
     if (size < 1)
         return 0;
-    together_init(&together, paths, MODULES);
+    together_init(&together, paths, MODULES, data[0] & 2 ? &given : NULL);
     verdict_init(&process, JOB_TOGETHER, NULL);
     process.together = &together;
     for (size_t at = 1; at + 2 <= size;) {

@@ -57,7 +57,7 @@ static bool sent(void)
 static int begin(void **unused)
 {
     (void)unused;
-    together_init(&together, paths, MODULES);
+    together_init(&together, paths, MODULES, NULL);
     verdict_init(&process, JOB_TOGETHER, NULL);
     process.together = &together;
     number = 0;

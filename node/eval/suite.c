@@ -1,0 +1,88 @@
+#include "node/eval/suite.h"
+
+#include "proto/base/mem.h"
+
+#include <string.h>
+#include <strings.h>
+
+/* What importing a module of the instructor's may take, where one test may not take longer: large
+ * libraries need some of it on a slow machine. */
+#define IMPORT_MS 60000
+
+enum suite suite_of(const struct doc_grading *grading, const char *path)
+{
+    if (!doc_is_given(grading, path))
+        return SUITE_OWN;
+    return doc_hidden_by(grading, path, path) ? SUITE_HIDDEN : SUITE_VISIBLE;
+}
+
+/* The points of whole modules are shared out over the class (marks.h); those of functions and
+ * markers are for the job to find. Returns an owned list that borrows from `grading`. */
+static struct job_points *list_points(const struct doc_grading *grading, size_t *count)
+{
+    struct job_points *points = mem_new_array(grading->point_count + 1, sizeof *points);
+    *count = 0;
+    for (size_t i = 0; i < grading->point_count; i++) {
+        const char *what = grading->points[i].what;
+        size_t len = strlen(what);
+        bool is_marker = what[0] == '@';
+        if (!is_marker && len > 3 && strcasecmp(what + len - 3, ".py") == 0)
+            continue;
+        points[(*count)++] = (struct job_points){.test = is_marker ? NULL : what,
+                                                 .marker = is_marker ? what + 1 : NULL,
+                                                 .milli = grading->points[i].milli};
+    }
+    return points;
+}
+
+#define FILES_MAX 1000 /* of a list that goes with each job */
+
+/* Returns an owned list of all that came with the tests; an empty one, which stands for the folder
+ * of tests, where that is much. */
+static const char **list_files(const struct doc_grading *grading, size_t *count)
+{
+    const char **files =
+        mem_new_array(grading->module_count + grading->file_count + 1, sizeof *files);
+    *count = 0;
+    if (grading->module_count + grading->file_count > FILES_MAX)
+        return files;
+    for (size_t i = 0; i < grading->module_count; i++)
+        files[(*count)++] = grading->modules[i];
+    for (size_t i = 0; i < grading->file_count; i++)
+        files[(*count)++] = grading->files[i];
+    return files;
+}
+
+static const char **list_hidden(const struct doc_grading *grading, size_t *count)
+{
+    const char **hidden = mem_new_array(grading->module_count + 1, sizeof *hidden);
+    *count = 0;
+    for (size_t i = 0; i < grading->module_count; i++)
+        if (suite_of(grading, grading->modules[i]) == SUITE_HIDDEN)
+            hidden[(*count)++] = grading->modules[i];
+    return hidden;
+}
+
+const struct job_given *suite_rules_init(struct suite_rules *self,
+                                         const struct doc_grading *grading, enum suite which)
+{
+    *self = (struct suite_rules){0};
+    if (which == SUITE_OWN)
+        return NULL;
+    struct job_given *given = &self->given;
+    given->points = self->points = list_points(grading, &given->point_count);
+    given->files = self->files = list_files(grading, &given->file_count);
+    if (which == SUITE_VISIBLE)
+        given->hidden = self->hidden = list_hidden(grading, &given->hidden_count);
+    given->test_timeout_ms = grading->test_timeout_ms;
+    given->import_ms = given->test_timeout_ms > IMPORT_MS ? given->test_timeout_ms : IMPORT_MS;
+    given->has_settings = grading->has_settings;
+    return given;
+}
+
+void suite_rules_fini(struct suite_rules *self)
+{
+    free(self->points);
+    free(self->files);
+    free(self->hidden);
+}

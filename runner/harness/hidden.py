@@ -1,0 +1,45 @@
+"""Takes the instructor's hidden modules out of a job's copy of the tree, before anything of the project runs: its code
+could read them and put them into the message of a test that students see."""
+from __future__ import annotations
+
+import ast
+import os
+from typing import Sequence
+
+source = globals()["source"]  # server.py hands it over
+
+
+def remove(root: str, hidden: Sequence[str], given: Sequence[str]) -> None:
+    """Those stay that one of the other `given` files needs by an import."""
+    unused = set(hidden)
+    readers = list(set(given) - unused)
+    while readers and unused:
+        names = imported_by(os.path.join(root, readers.pop()))
+        needed = {path for path in unused if name_of(path) in names}
+        unused -= needed
+        readers += needed
+    for path in unused:
+        if os.path.isfile(os.path.join(root, path)):
+            os.unlink(os.path.join(root, path))
+    for folder in {os.path.dirname(path) for path in unused}:
+        cache = os.path.join(root, folder, "__pycache__")
+        starts = tuple(name_of(path) + "." for path in unused if os.path.dirname(path) == folder)
+        for name in os.listdir(cache) if os.path.isdir(cache) else ():
+            if name.startswith(starts):
+                os.unlink(os.path.join(cache, name))
+
+
+def name_of(path: str) -> str:
+    return os.path.splitext(os.path.basename(path))[0]
+
+
+def imported_by(path: str) -> set[str]:
+    """Every part of every name in its imports."""
+    tree = source.parse(path)
+    names: set[str] = set()
+    for node in ast.walk(tree) if tree else ():
+        if isinstance(node, ast.alias):
+            names.update(node.name.split("."))
+        elif isinstance(node, ast.ImportFrom) and node.module:
+            names.update(node.module.split("."))
+    return names
