@@ -1,5 +1,6 @@
 /* shift: what one slot does: modules of one project, those that were started in it in one turn of
- * the loop. The modules of one suite share a session; the batches of a search run each by itself. */
+ * the loop. The modules of one suite share a session; the batches of a search run each by itself.
+ */
 #include "node/eval/internal.h"
 
 #include "node/eval/suite.h"

@@ -22,7 +22,8 @@ struct suite_rules {
     const char **hidden;
 };
 
-/* Returns `job_spec.given` for a suite, NULL for SUITE_OWN. It borrows from `self` and `grading`. */
+/* Returns `job_spec.given` for a suite, NULL for SUITE_OWN. It borrows from `self` and `grading`.
+ */
 const struct job_given *suite_rules_init(struct suite_rules *self,
                                          const struct doc_grading *grading, enum suite which);
 void suite_rules_fini(struct suite_rules *self);

@@ -251,12 +251,6 @@ static void take(struct mesh *self, const struct mesh_event *event)
     case MESH_PROGRESS:
         progress_tell(self, 0, &event->work, &event->tally);
         break;
-    case MESH_UNREADY:
-        step_agent(self, (struct agent_event){.kind = AGENT_READY,
-                                              .eval = event->eval,
-                                              .p = event->work.p,
-                                              .is_ready = false});
-        break;
     case MESH_SLOTS:
         set_slots(self, event->slots, self->is_short);
         break;
@@ -394,5 +388,3 @@ struct mesh_load mesh_load(const struct mesh *self)
                              .owned = self->led_count};
     return load;
 }
-
-struct mesh_counters mesh_counters(const struct mesh *self) { return self->counters; }

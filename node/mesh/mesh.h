@@ -106,7 +106,6 @@ enum mesh_event_kind {
                         appended; NULL if there is none to keep. With WORK_UNPREPARED and blame
                         cluster: the plan that tells why, if no node does better */
     MESH_PROGRESS,   /* work, tally */
-    MESH_UNREADY,    /* eval, work.p: what a chore had made ready is gone */
 
     MESH_SLOTS, /* slots: so many modules may run here from now on */
     MESH_ROOM,  /* is_ok: the disk has room for new work; else it takes none until it has */
@@ -278,19 +277,6 @@ struct mesh_load {
     size_t owned;        /* evaluations */
 };
 struct mesh_load mesh_load(const struct mesh *self);
-
-/* What was not understood or refused, by reason, since the start. */
-struct mesh_counters {
-    uint64_t bad_frames;
-    uint64_t unknown_messages;
-    uint64_t refused_deltas;
-    uint64_t clones;      /* of repositories, begun */
-    uint64_t clone_stops; /* of them, not wanted any more */
-    uint64_t bundles;     /* fetched, to keep or to lead on from */
-    uint64_t secrets;     /* forgotten */
-    uint64_t other_trees; /* work that was about another commit than counts now */
-};
-struct mesh_counters mesh_counters(const struct mesh *self);
 
 /* Calls `fn` for each counter of each machine ("swim", "own", …); those of one machine together. */
 typedef void mesh_counter_fn(void *arg, const char *part, const char *name, uint64_t value);

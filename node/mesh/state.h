@@ -30,6 +30,18 @@
 /* Tokens that the mesh made itself, for questions of its own. */
 #define MESH_OWN_TOKEN (UINT64_C(1) << 63)
 
+/* What was not understood or refused, by reason, since the start. */
+struct mesh_counters {
+    uint64_t bad_frames;
+    uint64_t unknown_messages;
+    uint64_t refused_deltas;
+    uint64_t clones;      /* of repositories, begun */
+    uint64_t clone_stops; /* of them, not wanted any more */
+    uint64_t bundles;     /* fetched, to keep or to lead on from */
+    uint64_t secrets;     /* forgotten */
+    uint64_t other_trees; /* work that was about another commit than counts now */
+};
+
 struct mesh {
     struct mesh_config config;
     uint64_t self;

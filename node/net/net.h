@@ -2,7 +2,7 @@
  *
  * It decides nothing about membership or work. Nodes are named by id_node_short(). What goes in and
  * out are bodies of datagrams and plain frames as proto/wire/ encodes them; sealing, sessions,
- * HELLO and BYE are done here, and so are the frames of blobs (GET, DATA, BLOB_ERR, HAS, HAVE).
+ * HELLO and BYE are done here, and so are the frames of blobs (GET, DATA, BLOB_ERR).
  *
  * A link is one TCP connection between two nodes, opened when there is a frame to send and closed
  * with BYE when nothing was sent for a while. Frames of one sender arrive in their order, and once;
@@ -217,7 +217,7 @@ struct net_stats {
     uint64_t blobs_corrupt;   /* whole, and not what their name says */
     uint64_t blobs_resumed;   /* went on at another source */
     uint64_t blobs_timeouts;  /* a source that was silent for too long */
-    uint64_t blobs_unasked;   /* DATA, HAVE or BLOB_ERR that nobody waits for */
+    uint64_t blobs_unasked;   /* DATA or BLOB_ERR that nobody waits for */
     uint64_t blobs_malformed; /* frames that made no sense */
     /* now */
     uint64_t links, strangers, queued_bytes;

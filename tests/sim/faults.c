@@ -16,7 +16,6 @@ enum fault {
     FAULT_BREAK,
     FAULT_DISK_ERROR,
     FAULT_CLOCK,
-    FAULT_UNREADY,
     FAULT_LEAVE,
 };
 
@@ -106,7 +105,6 @@ void faults_plan(struct sim *self)
     plan_some(self, swarm->breaks, FAULT_BREAK);
     plan_some(self, swarm->disk_errors, FAULT_DISK_ERROR);
     plan_some(self, swarm->clock_jumps, FAULT_CLOCK);
-    plan_some(self, has(self, 30) ? 3 : 0, FAULT_UNREADY);
     if (mode == SIM_PERM)
         plan_some(self, (unsigned)sim_draw(&self->fault_rand, 1, 2), FAULT_GONE);
     if (mode == SIM_DISK)
@@ -260,19 +258,6 @@ static void jump(struct sim *self, struct sim_node *node)
     node->clock.wall_ms += (int64_t)sim_draw(&self->fault_rand, 0, 7200000) - 3600000;
 }
 
-static void make_unready(struct sim *self, struct sim_node *node)
-{
-    if (!node->is_up || node->ready_count == 0)
-        return;
-    SOMETIMES(PROJECT_UNREADY);
-    size_t which = (size_t)rand_below(&self->fault_rand, node->ready_count);
-    struct work work = node->ready[which].work;
-    node->ready[which] = node->ready[--node->ready_count];
-    SIM_CHART(self, "%s: p%u of %" PRIu64 " is not ready any more", node->label, work.p, work.eval);
-    node_step(self, node,
-              &(struct mesh_event){.kind = MESH_UNREADY, .eval = work.eval, .work = work});
-}
-
 void faults_tempt(struct sim *self, const struct sim_node *node)
 {
     if (self->is_calm || !sim_chance(&self->fault_rand, self->swarm.tempt_ppm))
@@ -325,9 +310,6 @@ void faults_event(struct sim *self, const struct sim_event *event)
         return;
     case FAULT_LEAVE:
         node_leave(self, any(self));
-        return;
-    case FAULT_UNREADY:
-        make_unready(self, &self->nodes[any(self)]);
         return;
     }
 }

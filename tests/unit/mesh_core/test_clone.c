@@ -1,4 +1,5 @@
 /* Repositories: who clones them, who keeps what they hold and what opens them. */
+#include "node/mesh/state.h"
 #include "tests/unit/mesh_core/meshes.h"
 
 #define SECRET 9
@@ -289,7 +290,7 @@ static void test_a_chore_of_another_commit_is_stopped(void **state)
     makes_plan(node, &chore, 2); /* it is done all the same */
     settle(self);
     assert_null(doc_plan(doc_of(node, EVAL), 0));
-    assert_true(mesh_counters(node->mesh).other_trees > 0);
+    assert_true(node->mesh->counters.other_trees > 0);
     meshes_free(self);
 }
 

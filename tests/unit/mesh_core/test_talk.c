@@ -1,5 +1,6 @@
 /* What nodes say to each other: what is lost, late, wrong, or not theirs to say. */
 #include "loadbalance/queue.h"
+#include "node/mesh/state.h"
 #include "tests/unit/mesh_core/meshes.h"
 
 /* Two nodes; a leads one evaluation of one project with so many modules, and b runs the first of
@@ -165,7 +166,7 @@ static void is_ignored(struct pair *self, const void *bytes, size_t len, const u
     uint64_t before = *counter;
     uint64_t root = docs_root(&self->a->docs.read, DOC_VERSION);
     hear_bytes(self->a, self->b, bytes, len);
-    *(struct mesh_counters *)counters = mesh_counters(self->a->mesh);
+    *(struct mesh_counters *)counters = self->a->mesh->counters;
     assert_int_equal(*counter, before + 1);
     assert_int_equal(self->a->out.count, 0);
     assert_int_equal(docs_root(&self->a->docs.read, DOC_VERSION), root);
@@ -175,7 +176,7 @@ static void test_malformed_frames_are_counted(void **state)
 {
     (void)state;
     struct pair pair = pair_new(2);
-    struct mesh_counters now = mesh_counters(pair.a->mesh);
+    struct mesh_counters now = pair.a->mesh->counters;
     is_ignored(&pair, "", 0, &now.bad_frames, &now);
     is_ignored(&pair, "\xff\xff\xff", 3, &now.bad_frames, &now);
     is_ignored(&pair, "\x92\x34", 2, &now.bad_frames, &now); /* ends in the middle */
@@ -209,7 +210,7 @@ static void test_results_that_make_no_sense_are_counted(void **state)
 {
     (void)state;
     struct pair pair = pair_new(2);
-    struct mesh_counters now = mesh_counters(pair.a->mesh);
+    struct mesh_counters now = pair.a->mesh->counters;
     struct doc_rec rec = record_of(pair.b, &pair.work);
     owned_buf other = BUF_INIT;
     owned_buf cancel = BUF_INIT;
@@ -234,7 +235,7 @@ static void test_a_frame_of_ones_own_is_counted(void **state)
     struct pair pair = pair_new(2);
     struct node *b = pair.b;
     pair.b = pair.a;
-    struct mesh_counters now = mesh_counters(pair.a->mesh);
+    struct mesh_counters now = pair.a->mesh->counters;
     owned_buf bytes = BUF_INIT;
     struct wire_msg msg = {.kind = WIRE_READ, .read = {.rid = 5, .eid = EVAL}};
     wire_encode(&msg, &bytes);
