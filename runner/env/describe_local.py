@@ -85,7 +85,7 @@ def source_roots(project: Project) -> List[str]:
     named += strings(table(setuptools, "packages", "find").get("where"))
     named += [table(setuptools, "package-dir").get("")]
     folders = table(project.setup_py or {}, "package_dir")
-    named += [folders.get("")] + re.findall(r"(?m)^\s*=\s*(\S+)", (project.setup_cfg or {}).get(
+    named += [folders.get("")] + re.findall(r"(?m)^[^\S\n]*=\s*(\S+)", (project.setup_cfg or {}).get(
         "options", {}).get("package_dir") or "")
     places = [inside(project, folder) for folder in named[:MEMBERS_MAX]]
     return sorted({place for place in places if place not in (None, "src")})  # type: ignore[type-var]

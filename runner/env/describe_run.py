@@ -10,7 +10,7 @@ from describe_project import Project, strings, table, text_or_none
 from describe_tests import NEAR_FILES, count_tests, find_candidates, walk_near
 
 SETTINGS = re.compile(r"['\"]DJANGO_SETTINGS_MODULE['\"]\s*(?:,|\]\s*=)\s*['\"]([\w.]+)['\"]")
-DEFINES = re.compile(r"(?m)^\s*(class|(async\s+)?def)\s")  # a class may have inherited its tests
+DEFINES = re.compile(r"(?m)^[^\S\n]*(class|(async\s+)?def)\s")  # a class may have inherited its tests
 CALLED_TESTS = re.compile(r"(?i:tests?|pruebas?)|.*([^A-Za-z](?i:tests?|pruebas?)|Tests?|Pruebas?)\.py$")
 TEST_COMMAND = re.compile(r"manage\.py\s+test\b[^\n]*--settings[=\s]+([\w.]+)")
 COMMANDS = ("tox.ini", "Makefile", "makefile", ".travis.yml", ".gitlab-ci.yml", "README.md", "README.rst")

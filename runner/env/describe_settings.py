@@ -58,7 +58,7 @@ class Reader:
         parser = configparser.RawConfigParser(strict=False, allow_no_value=True, delimiters=("=", ":"),
                                               comment_prefixes=("#", ";"), inline_comment_prefixes=("#",))
         parser.optionxform = str  # type: ignore[assignment,method-assign]
-        has_section = re.search(r"^\s*\[", self.text, re.M)
+        has_section = re.search(r"^[^\S\n]*\[", self.text, re.M)
         try:
             parser.read_string(self.text if has_section else "[testmesh]\n" + self.text)
         except JUNK as error:

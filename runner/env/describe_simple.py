@@ -8,7 +8,7 @@ from describe_run import has_metadata
 
 ENTRIES_MAX = 2000
 # Packages that make pytest look at other files: its plugins, and tools that bring one under another name.
-PLUGIN = re.compile(r"(?im)^\s*(pytest[-_.]|tavern|nbval|sybil|robotframework)")
+PLUGIN = re.compile(r"(?im)^[^\S\n]*(pytest[-_.]|tavern|nbval|sybil|robotframework)")
 # A conftest that has a say in what is collected, or takes over what another file says.
 HOOK = re.compile(r"pytest_|collect_ignore|import\s*\*")
 DOCTEST = re.compile(r"test.*\.txt", re.S)  # what it reads for examples, whatever the settings

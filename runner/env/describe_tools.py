@@ -128,7 +128,7 @@ def wanted_python(project: Project, versions: List[str]) -> str:
     pipfile = table(project.toml("Pipfile") if project.exists("Pipfile") else None, "requires")
     texts = [str(pipfile.get("python_version") or pipfile.get("python_full_version") or "")] + [
         project.read(name) or "" for name in (".python-version", "runtime.txt") if project.exists(name)]
-    found = next(filter(None, (re.search(r"(?m)^\s*(?:c?python-)?3\.(\d+)", text) for text in texts)), None)
+    found = next(filter(None, (re.search(r"(?m)^[^\S\n]*(?:c?python-)?3\.(\d+)", text) for text in texts)), None)
     if found is None:
         return ""
     wanted = int(found.group(1))
