@@ -102,6 +102,9 @@ int build_command_init(struct build_command *self, const struct build *build,
                        struct err *err) ERR_CHECKED;
 void build_command_fini(struct build_command *self);
 
+/* Starts the child of `self->step`, which is not BUILD_SEEK. `done` gets the build. */
+int build_step_start(struct build *self, child_done_fn *done, struct err *err) ERR_CHECKED;
+
 /* Makes the way out of the step that is about to start; `*fd_owned` is for its jail. */
 int build_gate_open(struct build *self, int *fd_owned, struct err *err) ERR_CHECKED;
 
