@@ -3,12 +3,14 @@ from __future__ import annotations
 
 import pathlib
 import shutil
+import subprocess
 import threading
 from collections.abc import Iterator
 
 import pytest
 import zips
 from mesh import Member, Mesh
+from node import PROGRAM
 from packages import Index
 
 pytestmark = pytest.mark.skipif(not shutil.which("uv"), reason="only uv names the packages before it installs them")
@@ -86,11 +88,14 @@ def spread(mesh: Mesh, name: str) -> None:
     check_passes(mesh[0], submit(mesh[0], name, count=6))
 
 
-def test_a_wheel_is_downloaded_once(mesh: Mesh, index: SlowIndex) -> None:
+def test_a_wheel_is_downloaded_once(mesh: Mesh, index: SlowIndex, tmp_path: pathlib.Path) -> None:
     index.add_wheel("xparcelonce")
     spread(mesh, "xparcelonce")
     assert index.downloads("xparcelonce") == 1
     assert sorted(logged(node, "step=compile") for node in mesh.nodes) == [0, 0, 1]
+    giver = next(node for node in mesh.nodes if list(pathlib.Path(node.data).glob("blobs/**/*.env")))
+    subprocess.run([PROGRAM, "backup", "--data", giver.data, tmp_path / "backup"], check=True)
+    assert not list(tmp_path.rglob("*.env")), "a backup leaves out what can be installed again"
 
 
 def test_what_was_built_stays_on_its_machine(mesh: Mesh, index: SlowIndex) -> None:
