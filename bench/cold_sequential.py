@@ -53,7 +53,7 @@ def sequential(projects, python, folder):
 
 
 def cold_node(projects, python, folder):
-    """From the start of the process to the last mark."""
+    """From the start of the process to the last mark. Also the seconds of a second upload, which installs nothing."""
     data = rivals.zip_of(projects, folder)
     uv = corpus.find_uv()
     options = ["--python", python] + (["--uv", uv] if uv else [])
@@ -63,7 +63,8 @@ def cold_node(projects, python, folder):
         id = node.submit(data)
         node.wait_done(id, 3600)
         seconds = time.perf_counter() - started
-        return seconds, rivals.counts_of_node(node, id)
+        node.wait_done(node.submit(data), 3600)
+        return seconds, time.perf_counter() - started - seconds, rivals.counts_of_node(node, id)
 
 
 def run(arguments):
@@ -79,7 +80,8 @@ def run(arguments):
         print(f"by hand: {seconds:.2f} s", flush=True)
         if options.rivals_only:
             return 1.0
-        ours_seconds, ours = cold_node(projects, python, folder)
+        ours_seconds, warm_seconds, ours = cold_node(projects, python, folder)
         print(f"node: {ours_seconds:.2f} s", flush=True)
+        print(f"node, with all installed: {warm_seconds:.2f} s, ratio {warm_seconds / seconds:.3f}", flush=True)
         rivals.check_equal(ours, theirs, "by hand")
         return ours_seconds / seconds

@@ -27,6 +27,7 @@ def parse(arguments):
     parser = argparse.ArgumentParser(prog="bench/run warm-xdist", description=__doc__)
     parser.add_argument("--rounds", type=int, default=1, help="measured rounds after the warm-up")
     parser.add_argument("--python", default=sys.executable)
+    parser.add_argument("--default-slots", action="store_true", help="the node chooses their number")
     parser.add_argument("--no-fork-server", action="store_true")
     parser.add_argument("--rivals-only", action="store_true", help="check the rivals, start no node")
     parser.add_argument("names", nargs="*", help="projects of the corpus; all by default")
@@ -46,7 +47,7 @@ def run(arguments):
         }
         if options.rivals_only:
             return measure(sides, options.rounds)
-        node_options = ["--slots", "2", "--python", options.python]
+        node_options = ["--python", options.python] + ([] if options.default_slots else ["--slots", "2"])
         if options.no_fork_server:
             node_options.append("--no-fork-server")
         with Node(f"{folder}/node", *node_options) as node:
