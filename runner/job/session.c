@@ -314,7 +314,8 @@ static void end_again(struct session *self)
     go_on(self);
 }
 
-/* A module of which more passes here, but not all, goes on as if this had been its first process. */
+/* A module of which more passes here, but not all, goes on as if this had been its first process.
+ */
 static void on_again_done(void *arg, struct job *job, struct job_result *result)
 {
     (void)job;
