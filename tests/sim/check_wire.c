@@ -84,6 +84,12 @@ static bool has_fence(const struct doc *doc, struct ballot ballot)
     return doc->fence && ballot_compare(doc->fence->ballot, ballot) >= 0;
 }
 
+/* Deleting an evaluation deletes the promise, too, before the leader hears of it. */
+static bool may_have_promised(const struct doc *doc, struct ballot ballot)
+{
+    return has_fence(doc, ballot) || doc_is_purged(doc);
+}
+
 static bool has_seal_of(const struct doc *doc, struct ballot ballot)
 {
     return doc->seal && ballot_compare(doc->seal->ballot, ballot) >= 0;
@@ -217,7 +223,7 @@ static void check_assign(struct sim *self, struct sim_node *node, const struct w
     if (ballot_compare(ballot, doc->fence->ballot) < 0)
         check_violation(self, "I6", "%s gives out work of %" PRIu64 " under an old fence",
                         node->label, assign->eid);
-    else if (!check_majority(self, doc->fence, assign->eid, has_fence, ballot) &&
+    else if (!check_majority(self, doc->fence, assign->eid, may_have_promised, ballot) &&
              !check_is_hatch_due(self, assign->eid, ballot))
         check_violation(self, "I6", "%s gives out work of %" PRIu64 " without a majority",
                         node->label, assign->eid);
