@@ -46,6 +46,9 @@ void queue_add_modules(struct queue *self, const struct queue_event *event, stru
     project->is_over = false;
     project->has_plan = true;
     project->held_until_ms = 0; /* and its evaluation counts anew with the next tick */
+    /* A plan that was on its way when the chore was given up replaces that end. */
+    if (project->chore.state == TASK_GIVEN_UP)
+        project->chore.state = TASK_NONE;
     owned_mem bool *is_left = mem_new_array(project->module_capacity + 1, sizeof *is_left);
     for (size_t i = 0; i < event->module_count; i++)
         if (event->modules[i].m < project->module_capacity)

@@ -162,6 +162,19 @@ static void a_node_alone_is_not_asked_twice(void **unused)
     assert_int_equal(gave_up()->blame, BLAME_CLUSTER);
 }
 
+static void a_plan_that_comes_after_giving_up_does_not_wait_for_ever(void **unused)
+{
+    a_node_alone_is_not_asked_twice(unused);
+    modules(1, 0, (uint32_t[]){100}, 1);
+    passes(2000);
+    assert_int_equal(queue_stats(queue).given_up, 2);
+    peer(B, 1, 0);
+    modules(1, 0, (uint32_t[]){100}, 1);
+    claim_chore(B, 1, NULL, 0);
+    assert_int_equal(assigned_count(), 1);
+    assert_int_equal(assigned(0).m, WORK_CHORE);
+}
+
 static void what_failed_on_three_nodes_is_not_tried_on_a_fourth(void **unused)
 {
     (void)unused;
@@ -406,6 +419,7 @@ int main(void)
         TOLD(no_chore_while_enough_is_ready),
         TOLD(what_fails_on_one_node_is_tried_on_another),
         TOLD(a_node_alone_is_not_asked_twice),
+        TOLD(a_plan_that_comes_after_giving_up_does_not_wait_for_ever),
         TOLD(what_failed_on_three_nodes_is_not_tried_on_a_fourth),
         TOLD(nobody_waits_for_a_node_that_left),
         TOLD(a_node_that_drains_has_no_say),
