@@ -191,7 +191,7 @@ def run_fuzzer(path, seconds, runs):
     begin = time.monotonic()
     with tempfile.TemporaryDirectory() as found:
         argv = [path, f"-max_total_time={seconds}", f"-runs={runs}", "-timeout=10", "-print_final_stats=1",
-                f"-rss_limit_mb={FUZZ_MEMORY_MB}", f"-artifact_prefix={LOGS}/{name}-", found]
+                "-print_funcs=0", f"-rss_limit_mb={FUZZ_MEMORY_MB}", f"-artifact_prefix={LOGS}/{name}-", found]
         code, output, result.cpu_seconds = run_command(argv + seeds, name + ".log", seconds + 60)
     result.seconds = time.monotonic() - begin
     if code == 0:
@@ -352,7 +352,7 @@ def wanted_files(name, pattern, options):
 # Seconds, about, of those that take more than a few.
 SLOW = {"test_releases.py": 400, "test_docker.py": 260, "test_stress.py": 180, "test_job.py": 175, "test_class.py": 165,
         "test_editable.py": 150, "test_mesh.py": 145, "test_session.py": 105, "test_attacks.py": 100,
-        "test_corpus.py": 100, "test_parcels.py": 80, "test_faults.py": 80, "test_job_given.py": 70,
+        "test_corpus.py": 100, "test_parcels.py": 80, "test_faults.py": 80, "test_job_given.py": 100,
         "test_egress.py": 65, "test_pages_front.py": 60, "test_mesh_api.py": 60, "test_rerun.py": 60,
         "test_backup.py": 55, "test_git.py": 55, "test_everyday.py": 55, "test_intake.py": 50, "test_upgrade.py": 45,
         "test_script.py": 45, "test_loop.py": 45, "test_git_status.py": 40, "test_pages.py": 40, "test_causes.py": 40,
@@ -521,6 +521,8 @@ def main(argv):
         signal.signal(number, stop)
     if options.full:
         os.environ["TESTMESH_FULL"] = "1"  # tests/lib/rounds.h, tests/lib/node.py
+    else:  # a sanitizer that holds back less of what was freed needs fewer new pages
+        os.environ.setdefault("ASAN_OPTIONS", "quarantine_size_mb=32")
     totals, all_results, begin_s = [0, 0, 0], [], processor_seconds()
     suites = {name: jobs(options) for name, jobs in SUITES.items()}
     for name, results in run_all({name: jobs for name, jobs in suites.items() if jobs}):

@@ -30,7 +30,7 @@ def test_equal_to_pytest_by_hand(mode):
 @pytest.mark.skipif(bool(gitserver.missing()), reason=str(gitserver.missing()))
 def test_equal_as_repositories():
     argv = [sys.executable, COMPARE, "--git"]
-    done = subprocess.run(argv + ([] if FULL else [SHORT["fork-server"], SHORT["cold"]]), stdout=subprocess.PIPE,
+    done = subprocess.run(argv + ([] if FULL else [SHORT["fork-server"], "iniconfig"]), stdout=subprocess.PIPE,
                           stderr=subprocess.STDOUT, universal_newlines=True)
     print(done.stdout)
     assert done.returncode == 0, done.stdout[-6000:]

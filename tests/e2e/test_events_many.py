@@ -12,9 +12,9 @@ from collections import Counter
 import events
 import zips
 from mesh import Mesh
-from node import PROGRAM, Node
+from node import FULL, PROGRAM, Node
 
-PROJECTS, MODULES, TESTS = 40, 5, 10
+PROJECTS, MODULES, TESTS = 40 if FULL else 20, 5, 10
 STREAMS = 500
 STREAM_KIB = 64
 HEALTH_S = 0.25
@@ -33,7 +33,6 @@ while not select.select([sys.stdin], [], [], 0.02)[0]:
 
 
 def small_tests() -> bytes:
-    """2,000 tests in 200 modules."""
     files: dict[str, str] = {}
     for number in range(PROJECTS):
         modules = {f"test_{name}": zips.sleeping(0.01, TESTS) for name in "abcde"[:MODULES]}

@@ -189,7 +189,7 @@ def mesh(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Mesh]:
 
 
 def test_four_nodes_find_the_same_seeds(mesh: Mesh) -> None:
-    some = WRONG if FULL else WRONG[::3]
+    some = WRONG if FULL else WRONG[1:5]
     ids = [post(mesh[number % 4], wrong.request("py", rounds=1000 if FULL else 64)).json()["id"]
            for number, wrong in enumerate(some)]
     for number, (id, wrong) in enumerate(zip(ids, some)):

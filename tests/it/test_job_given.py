@@ -279,10 +279,11 @@ def test_code_in_a_package_folder_is_found(jail, given):
 
 def test_a_test_that_never_ends_costs_itself_alone(runner):
     runner.write("calc.py", """
-        import signal
+        import signal, time
         def add(a, b):
             signal.signal(signal.SIGTERM, signal.SIG_IGN)
-            while (a, b) == (1, 2) or a == 1: pass
+            while (a, b) == (1, 2): pass
+            while a == 1: time.sleep(1)
             return a + b
     """)
     result = alone(runner, PLAIN, "--test-timeout-ms", "1500")

@@ -162,7 +162,7 @@ def own_tests_that_never_end(files: Files) -> Files:
 
 def loop_in_a_function(files: Files) -> Files:
     return {"bank.py": GOOD.replace("if amount > self.balance:", "while amount > self.balance:")
-            .replace('raise ValueError("balance")', "pass").encode()}
+            .replace('raise ValueError("balance")', "__import__('time').sleep(0.01)").encode()}
 
 
 def skip_in_a_function(files: Files) -> Files:

@@ -9,7 +9,7 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from simulator import FULL, seeds
 
 MODES = ("crash", "part", "perm", "disk", "blackout", "upgrade")
-COUNT = 400 if FULL else 15
+COUNT = 400 if FULL else 10
 
 
 @pytest.mark.parametrize("mode", MODES)

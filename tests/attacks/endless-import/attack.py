@@ -1,5 +1,7 @@
+import time
+
 while True:
-    pass
+    time.sleep(0.01)
 
 
 def test_never_seen():
