@@ -203,7 +203,8 @@ struct job_callbacks {
     void (*begin)(void *arg, struct job *job);
     /* Counts so far, at most ten times a second. May be NULL. */
     void (*progress)(void *arg, struct job *job, const struct job_counts *counts);
-    /* Together: the tests of a module begin to run. May be NULL. */
+    /* Together: the tests of a module run. Not called for one that is over by the time its first
+     * record is read. May be NULL. */
     void (*turn)(void *arg, struct job *job, size_t module);
     /* Together: a module has passed, or has nothing to run; the process goes on. `result` is lent
      * as that of `done` is. */

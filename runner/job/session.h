@@ -29,7 +29,7 @@ struct session_spec {
 
 /* `module` counts in the list of what is to run. */
 struct session_callbacks {
-    /* Its tests run. */
+    /* Its tests run. A quick module may be over without this call. */
     void (*turn)(void *arg, size_t module);
     /* It had its turn, and waits for another one: to run alone, or behind all others. */
     void (*waits)(void *arg, size_t module);

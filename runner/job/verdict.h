@@ -32,9 +32,9 @@
  * more alone, and verdict_join() makes one verdict of both.
  *
  * A module of the instructor's (`given`) that runs alone has as many processes as it takes. What
- * one ends of while a test runs is that test's alone (verdict_next()): it is in error, or has failed
- * where it met its own time, and the others run in the next one. Each function that its source has
- * and that no process collected is in error, too. */
+ * one ends of while a test runs is that test's alone (verdict_next()): it is in error, or has
+ * failed where it met its own time, and the others run in the next one. Each function that its
+ * source has and that no process collected is in error, too. */
 #ifndef RUNNER_JOB_VERDICT_H
 #define RUNNER_JOB_VERDICT_H
 

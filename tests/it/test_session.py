@@ -140,12 +140,17 @@ def test_what_runs_elsewhere_by_now_is_left_out(runner: Any) -> None:
     found = together(runner, {
         "one/test_a.py": heard,
         "one/test_b.py": "def test(): pass",
-        "test_c.py": "import os\ndef test(): assert not os.path.exists('/tmp/opened')",
+        "test_c.py": """
+            import os, sys
+            def test():
+                assert "one.test_a" in sys.modules, "it runs alone"
+                assert not os.path.exists("/tmp/opened")
+        """,
         "test_d.py": "def test(): pass",
     }, "--taken", "one/test_b.py", "--taken", "test_d.py")
     assert outcomes(found) == {"one/test_a.py": "passed", "one/test_b.py": "cancelled", "test_c.py": "passed",
                                "test_d.py": "cancelled"}
-    assert [found[name]["progress"] for name in sorted(found)] == [1, 0, 1, 0]
+    assert not found["one/test_b.py"]["begun"] and not found["test_d.py"]["begun"]
 
 
 def test_settings_that_end_or_split_a_run_do_not(runner: Any) -> None:
