@@ -51,6 +51,7 @@ enum own_mutation {
     OWN_ANY_TREE,            /* not here: takes one commit's work for another's */
     OWN_TELL_ALONE,          /* not here: shows a result that no other node has */
     OWN_LOSE_LEFT,           /* not here: keeps what a session had no time for */
+    OWN_COUNT_TWICE,         /* not here: seals a module twice that two sessions had */
     OWN_FORGET_PAST,         /* not here: the store keeps no word of what was deleted */
     OWN_MUTATION_COUNT
 };

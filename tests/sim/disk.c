@@ -137,11 +137,31 @@ static void begin_sync(struct sim *self, struct sim_node *node)
                                        .life = node->life});
 }
 
+/* A node whose final result has a module twice if an earlier session had it, too. */
+static void encode_twice(struct delta delta, struct buf *json)
+{
+    struct doc_seal seal = *delta.seal;
+    owned_mem struct doc_rec *vec = mem_new_array(2 * seal.vec_count + 1, sizeof *vec);
+    size_t count = 0;
+    for (size_t i = 0; i < seal.vec_count; i++) {
+        vec[count++] = seal.vec[i];
+        if (seal.vec[i].n > 1)
+            vec[count++] = seal.vec[i];
+    }
+    seal.vec = vec;
+    seal.vec_count = count;
+    delta.seal = &seal;
+    delta_encode(&delta, json);
+}
+
 void disk_append(struct sim *self, struct sim_node *node, const struct mesh_effect *effect)
 {
     struct sim_disk *disk = &node->disk;
     owned_buf json = BUF_INIT, line = BUF_INIT;
-    delta_encode(effect->delta, &json);
+    if (self->options.mutation == OWN_COUNT_TWICE && effect->delta->seal)
+        encode_twice(*effect->delta, &json);
+    else
+        delta_encode(effect->delta, &json);
     line_encode(buf_str(&json), json.len, &line);
     if (disk->line_count > 0 && disk->lines[disk->line_count - 1].token >= effect->token)
         check_violation(self, "I6", "%s: appends with tokens out of order", node->label);

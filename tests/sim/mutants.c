@@ -28,6 +28,7 @@ static const struct mutant {
     {"any-tree", OWN_ANY_TREE, 0, SIM_PART, 0, "commits"},
     {"tell-alone", OWN_TELL_ALONE, 0, SIM_CRASH, 20, NULL},
     {"lose-left", OWN_LOSE_LEFT, 0, SIM_CRASH, 20, NULL},
+    {"count-twice", OWN_COUNT_TWICE, 0, SIM_CRASH, 20, NULL},
     {"forget-past", OWN_FORGET_PAST, 0, SIM_PART, 60, "past"},
     {"no-refute", OWN_SOUND, SWIM_FAULT_NO_REFUTE, SIM_PART, 100, NULL},
     {"count-unsent", OWN_SOUND, SWIM_FAULT_COUNT_UNSENT, SIM_PART, 0, "unsent"},
