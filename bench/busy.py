@@ -1,5 +1,8 @@
 """Projects that only compute: on a node that chooses its number of slots itself, against one that has as
-many as there are cores. More at a time would gain nothing."""
+many as there are cores. More at a time would gain nothing.
+
+Two rounds on one node can differ by far more than the goal allows, so there are many, and the nodes take turns
+to go first."""
 
 import argparse
 import os
@@ -44,22 +47,21 @@ def run(arguments: list[str]) -> float:
     parser = argparse.ArgumentParser(prog="bench/run busy", description=__doc__)
     parser.add_argument("--projects", type=int, default=24)
     parser.add_argument("--work", type=int, default=25, help="rounds of computing in the shortest")
-    parser.add_argument("--rounds", type=int, default=5, help="measured rounds after the warm-up")
+    parser.add_argument("--rounds", type=int, default=40, help="measured rounds after the warm-up")
     options = parser.parse_args(arguments)
     data = zips.of_files(projects(options.projects, options.work))
     cores = str(len(os.sched_getaffinity(0)))
     python = ["--python", sys.executable]
-    times: tuple[list[float], list[float]] = ([], [])
+    ratios: list[float] = []
     with rivals.Scratch() as folder, \
             Node(f"{folder}/default", *python, env=plain_venv.UNSET) as default, \
             Node(f"{folder}/cores", *python, "--slots", cores, env=plain_venv.UNSET) as fixed:
         for number in range(options.rounds + 1):
-            ours, found = evaluate(default, data)
-            theirs, expected = evaluate(fixed, data)
+            done = {node: evaluate(node, data) for node in ((default, fixed) if number % 2 else (fixed, default))}
+            (ours, found), (theirs, expected) = done[default], done[fixed]
             rivals.check_equal(found, expected, f"--slots {cores}")
             print(f"{f'round {number}' if number else 'warm-up'}: default {ours:.2f} s, "
                   f"--slots {cores} {theirs:.2f} s", flush=True)
             if number:
-                times[0].append(ours)
-                times[1].append(theirs)
-    return statistics.median(times[0]) / statistics.median(times[1])
+                ratios.append(ours / theirs)
+    return statistics.median(ratios)
