@@ -2,6 +2,7 @@
 
 #include "proto/base/mem.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -29,4 +30,12 @@ int priority_set(int nice)
     if (fd >= 0)
         (void)!write(fd, text, write_number(nice, text));
     return 0;
+}
+
+bool priority_set_session(pid_t pid, int nice)
+{
+    owned_mem char *path = mem_printf("/proc/%d/autogroup", (int)pid);
+    owned_fd int fd = open(path, O_WRONLY | O_CLOEXEC);
+    char text[4];
+    return fd < 0 || write(fd, text, write_number(nice, text)) >= 0 || errno != EAGAIN;
 }

@@ -199,6 +199,7 @@ CONFINE_EXPORT int confine_enter(const void *bytes, size_t len, const int *layer
     hold_signals();
     confine_limits_share();
     prctl(PR_SET_PDEATHSIG, SIGKILL);
+    (void)setsid(); /* one share of the processor for the job, not for each process (priority.h) */
     put_text("/proc/self/oom_score_adj", "1000");
     if (join_cgroup(cgroup_procs_fd, &error) != 0 || take_namespaces(spec, &error) != 0)
         return -1;

@@ -113,7 +113,6 @@ CONFINE_EXPORT int confine_payload(const void *bytes, size_t len, char *text, si
     }
     if (chdir(spec->project) != 0)
         return confine_fail(&error, "enter", spec->project);
-    /* No session of its own: there, the priority of the server's would not count (priority.h). */
     (void)setpgid(0, 0);
     if (become_user(&error) != 0 || set_limits(spec, &error) != 0 || drop_capabilities(&error) != 0)
         return -1;

@@ -1,6 +1,7 @@
 /* One job from the moment that it is handed to a server until its result is told. */
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
+#include "runner/child/priority.h"
 #include "runner/job/job_inner.h"
 
 #include <errno.h>
@@ -111,8 +112,10 @@ static void take_gifts(struct job *self, struct msghdr *message)
 
 static void take_packet(struct job *self, const void *packet, size_t len, pid_t sender)
 {
-    if (self->payload == 0)
+    if (self->payload == 0) {
         self->payload = sender;
+        self->is_nice = priority_set_session(sender, JOB_NICE);
+    }
     if (sender != self->payload) {
         self->foreign_record = true;
         return;
@@ -394,6 +397,8 @@ void job_tick(struct job *self, uint64_t now_ms, const struct tree_usage *used)
             job_send(self);
         return;
     }
+    if (self->payload && !self->is_nice)
+        self->is_nice = priority_set_session(self->payload, JOB_NICE);
     show_progress(self, now_ms);
     uint64_t own_ms = own_time_at(&self->own_time, now_ms);
     job_watch_turn(self, own_ms);

@@ -73,6 +73,7 @@ struct job {
     pid_t pid;       /* of its init, for measuring; 0 for none */
     int owed_signal; /* to be sent as soon as there is a pidfd */
     pid_t payload;   /* who sent the first record */
+    bool is_nice;    /* its session needs no JOB_NICE any more */
     bool foreign_record;
 
     struct supervise supervise;

@@ -15,7 +15,6 @@
 
 #define HELLO_MS     60000 /* a cold disk and a large environment */
 #define LAST_WORDS   4096
-#define JOB_NICE     7 /* the node answers others however busy tests are; more would starve them */
 #define CONTROL_FD   3
 #define ANSWERS_TURN 64 /* packets that one wake-up reads */
 

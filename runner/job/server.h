@@ -7,6 +7,8 @@
 
 #include <sys/types.h>
 
+#define JOB_NICE 7 /* the node answers others however busy tests are; more would starve them */
+
 struct server;
 
 /* All but `gone` come with the id that the job was sent under. None comes from within a call. */

@@ -413,6 +413,24 @@ def test_several_at_once(runner):
     assert [r["outcome"] for r in results] == ["passed"] * 6
 
 
+@pytest.mark.skipif(not os.path.exists("/proc/self/autogroup"), reason="this kernel does not group sessions")
+def test_each_job_has_its_own_share_of_the_processor(jail):
+    """In one group, a project with 40 busy processes would leave its neighbour one part in 41."""
+    for name in "ab":
+        jail.write(f"test_{name}.py", """
+            import pathlib, time
+            def test():
+                group = pathlib.Path("/proc/self/autogroup")
+                while "nice 0" in group.read_text():
+                    time.sleep(0.01)
+                print(group.read_text())
+        """)
+    results = jail.run("--slots", 2, "--wall-ms", 30000, "--module", "test_a.py", "--module", "test_b.py")
+    first, second = (result["cases"][0]["stdout"].split() for result in results)
+    assert first[0] != second[0]
+    assert first[1:] == second[1:] == ["nice", "7"]
+
+
 def test_a_job_writes_into_its_own_copy(runner):
     runner.module("def test(): open('left', 'w').close()")
     assert not (runner.tree / "left").exists()
