@@ -20,22 +20,25 @@ static size_t write_number(int number, char *out)
     return len;
 }
 
+/* Returns false if it is to be tried again. */
+static bool write_autogroup(const char *path, int nice)
+{
+    owned_fd int fd = open(path, O_WRONLY | O_CLOEXEC);
+    char text[4];
+    return fd < 0 || write(fd, text, write_number(nice, text)) >= 0 || errno != EAGAIN;
+}
+
 int priority_set(int nice)
 {
     if (setpriority(PRIO_PROCESS, 0, nice) != 0)
         return -1;
-    owned_fd int fd =
-        getsid(0) == getpid() ? open("/proc/self/autogroup", O_WRONLY | O_CLOEXEC) : -1;
-    char text[4];
-    if (fd >= 0)
-        (void)!write(fd, text, write_number(nice, text));
+    if (getsid(0) == getpid())
+        (void)write_autogroup("/proc/self/autogroup", nice);
     return 0;
 }
 
 bool priority_set_session(pid_t pid, int nice)
 {
     owned_mem char *path = mem_printf("/proc/%d/autogroup", (int)pid);
-    owned_fd int fd = open(path, O_WRONLY | O_CLOEXEC);
-    char text[4];
-    return fd < 0 || write(fd, text, write_number(nice, text)) >= 0 || errno != EAGAIN;
+    return write_autogroup(path, nice);
 }
