@@ -150,7 +150,7 @@ def test_what_runs_elsewhere_by_now_is_left_out(runner: Any) -> None:
     }, "--taken", "one/test_b.py", "--taken", "test_d.py")
     assert outcomes(found) == {"one/test_a.py": "passed", "one/test_b.py": "cancelled", "test_c.py": "passed",
                                "test_d.py": "cancelled"}
-    assert not found["one/test_b.py"]["begun"] and not found["test_d.py"]["begun"]
+    assert [found[name]["progress"] for name in ("one/test_a.py", "one/test_b.py", "test_d.py")] == [1, 0, 0]
 
 
 def test_settings_that_end_or_split_a_run_do_not(runner: Any) -> None:
