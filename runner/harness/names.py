@@ -7,7 +7,11 @@ from __future__ import annotations
 
 import sys
 import types
-from typing import Any, Callable, Iterable
+from typing import Any, Callable, Iterable, Mapping
+
+import pytest
+
+FIXTURE = type(pytest.fixture(lambda: None))
 
 
 def _may_be_hook(name: str, value: Any) -> bool:
@@ -16,9 +20,7 @@ def _may_be_hook(name: str, value: Any) -> bool:
 
 def _may_be_fixture(name: str, value: Any) -> bool:
     """Every version marks a fixture by an attribute of the function, or makes another object of it."""
-    if isinstance(value, (type, types.ModuleType)):
-        return False
-    return type(value).__module__ != "builtins" or bool(getattr(value, "__dict__", None))
+    return type(value) is FIXTURE and (FIXTURE is not types.FunctionType or bool(vars(value)))
 
 
 class Names:
@@ -28,20 +30,31 @@ class Names:
     def __init__(self, own: Iterable[Any], is_wanted: Callable[[str, Any], bool]) -> None:
         self.own = {id(owner) for owner in own}
         self.is_wanted = is_wanted
+        self.known: dict[tuple[int, int], list[str]] = {}
+
+    def of_owner(self, owner: Any) -> list[str]:
+        """It is read again when somebody has added a name."""
+        key = id(owner), len(vars(owner))
+        if key not in self.known:
+            self.known[key] = self.of_place(vars(owner))
+        return self.known[key]
+
+    def of_place(self, place: Mapping[str, Any]) -> list[str]:
+        return [name for name, value in place.items() if self.is_wanted(name, value)]
 
     def __call__(self, holder: Any) -> list[str]:
         kind = type(holder)
         owners = (holder,) if kind is types.ModuleType else kind.__mro__[:-1]
         if not all(id(owner) in self.own for owner in owners):
             return dir(holder)
-        places = [vars(owner) for owner in owners]
+        names = {name for owner in owners for name in self.of_owner(owner)}
         if kind is not types.ModuleType:
-            places.append(getattr(holder, "__dict__", {}))
-        return sorted({name for place in places for name, value in place.items() if self.is_wanted(name, value)})
+            names.update(self.of_place(getattr(holder, "__dict__", {})))
+        return sorted(names)
 
 
-def look_at_fewer(ours: Iterable[types.ModuleType]) -> None:
-    """In every fork of this process. `ours` have plugins beside pytest's own."""
+def look_at_fewer(ours: Iterable[types.ModuleType], will_serve: bool) -> None:
+    """In every fork of this process. `ours` have plugins beside pytest's own. A server reads them once for all."""
     modules = [module for name, module in sys.modules.items() if name.split(".")[0] == "_pytest"]
     modules += ours
     places = {module.__name__ for module in modules}
@@ -49,4 +62,6 @@ def look_at_fewer(ours: Iterable[types.ModuleType]) -> None:
                      if isinstance(value, type) and value.__module__ in places]
     for reader, is_wanted in (("pluggy._manager", _may_be_hook), ("_pytest.fixtures", _may_be_fixture)):
         if reader in sys.modules:
-            vars(sys.modules[reader])["dir"] = Names(own, is_wanted)
+            vars(sys.modules[reader])["dir"] = names = Names(own, is_wanted)
+            for owner in own if will_serve else ():
+                names.of_owner(owner)

@@ -118,14 +118,17 @@ def load_parts():
     return parts
 
 
-def load_plugin(parts):
+def load_plugin(parts, will_serve):
     parts["plugin"] = load("plugin")
     parts["plugin"].setup(parts["records"], parts["cause"])
     parts["together"] = load("together", **parts)
     parts["given"] = load("given", late=load("late"), watch=load("watch"), **parts)
-    load("names").look_at_fewer([parts["plugin"], parts["together"], parts["given"]])
+    load("names").look_at_fewer([parts["plugin"], parts["together"], parts["given"]], will_serve)
     load("excerpt").parse_less()
     load("rewritten").offer()
+    if will_serve:
+        parts["plugin"].beginning = load("begin").prepare(parts["payload"])
+        load("caches").fill()
 
 
 def pytests_modules():
@@ -143,7 +146,7 @@ def import_pytest_anew(parts):
     importlib.import_module("pytest")
     for name in pytests_modules():
         importlib.import_module(name)
-    load_plugin(parts)
+    load_plugin(parts, will_serve=False)
 
 
 def import_pytest(will_serve):
@@ -221,9 +224,7 @@ class Server:
         if bare and not once:
             import_early(FOR_SCRIPTS)
         if self.pytest:
-            load_plugin(self.parts)
-            if not once:
-                self.parts["plugin"].beginning = load("begin").prepare(self.parts["payload"])
+            load_plugin(self.parts, will_serve=not once)
         if not confine:
             self.parts["plain"] = load("plain")
 

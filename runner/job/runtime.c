@@ -33,6 +33,7 @@ HARNESS(rounds);
 HARNESS(run_main);
 HARNESS(begin);
 HARNESS(excerpt);
+HARNESS(caches);
 HARNESS(rewritten);
 HARNESS(hidden);
 HARNESS(codes);
@@ -77,6 +78,7 @@ int engine_write_runtime(const char *dir, struct err *err)
         {"run_main.py", harness_run_main, harness_run_main_len},
         {"begin.py", harness_begin, harness_begin_len},
         {"excerpt.py", harness_excerpt, harness_excerpt_len},
+        {"caches.py", harness_caches, harness_caches_len},
         {"rewritten.py", harness_rewritten, harness_rewritten_len},
         {"hidden.py", harness_hidden, harness_hidden_len},
         {"codes", harness_codes, harness_codes_len},

@@ -12,6 +12,7 @@ import time
 
 import pytest
 from jobrun import cases, counts
+from node import FULL
 
 HERE = pathlib.Path(__file__).resolve().parent / "job"
 
@@ -586,13 +587,25 @@ def test_addopts_may_not_bring_other_modules_or_workers(runner):
     assert cases(runner.module("def test(): pass")) == {"test_it.py::test": "passed"}
 
 
+def test_a_traceback_does_not_look_up_the_modules_of_the_server(jail):
+    result = jail.module("""
+        import os
+        asked, realpath = [], os.path.realpath
+        os.path.realpath = lambda path, **more: asked.append(path) or realpath(path, **more)
+        def test_fails(): assert 0
+        def test_after_it(tmpdir): assert __file__ in asked and os.__file__ not in asked
+    """)
+    assert counts(result) == {"failed": 1, "passed": 1}, result
+
+
 def test_many_tests(runner):
-    result = runner.module("""
+    many = 2000 if FULL else 600
+    result = runner.module(f"""
         import pytest
-        @pytest.mark.parametrize("n", range(2000))
+        @pytest.mark.parametrize("n", range({many}))
         def test(n): pass
     """)
-    assert counts(result) == {"passed": 2000} and result["outcome"] == "passed"
+    assert counts(result) == {"passed": many} and result["outcome"] == "passed"
 
 
 def test_a_huge_message_is_cut(runner):

@@ -23,7 +23,7 @@ def readers(monkeypatch: pytest.MonkeyPatch) -> dict[str, types.ModuleType]:
     found = {"hooks": sys.modules["pluggy._manager"], "fixtures": fixtures}
     for module in found.values():
         monkeypatch.setattr(module, "dir", dir, raising=False)
-    names.look_at_fewer([])
+    names.look_at_fewer([], will_serve=True)
     return found
 
 
@@ -65,3 +65,10 @@ def test_of_a_project_all_names_are_read(readers: dict[str, types.ModuleType]) -
     for reader in readers.values():
         for holder in (project, Plugin(), Plugin, pluggy.PluginManager("project")):
             assert vars(reader)["dir"](holder) == dir(holder)
+
+
+def test_what_is_added_to_a_plugin_of_pytest_is_found(readers: dict[str, types.ModuleType],
+                                                      monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(fixtures, "pytest_added", pytest.fixture(lambda: None), raising=False)
+    for reader in readers.values():
+        assert "pytest_added" in vars(reader)["dir"](fixtures)

@@ -1,0 +1,25 @@
+"""Fills caches of the standard library in the server, so that its forks need not. No answer changes by that."""
+from __future__ import annotations
+
+import argparse
+import contextlib
+import fnmatch
+import inspect
+
+# pytest's defaults of python_files and norecursedirs.
+PATTERNS = "test_*.py *_test.py *.egg .* _darcs build CVS dist node_modules venv {arch}".split()
+
+
+def fill() -> None:
+    """Call it after the last import."""
+    # The first traceback looks up the real path of every loaded module, and compiles the tokenizer's expressions.
+    with contextlib.suppress(Exception):  # a package may have put any object into sys.modules
+        inspect.getmodule(fill.__code__)
+    inspect.getblock(["pass\n"])
+    for pattern in PATTERNS:
+        fnmatch.fnmatch("", pattern)
+    # argparse compiles an expression for each shape of arguments.
+    parser = argparse.ArgumentParser()
+    parser.add_argument("files", nargs="*")
+    parser.add_argument("--value")
+    parser.parse_args(["--value=0", "file"])
