@@ -377,7 +377,8 @@ verb_test() {
     TESTMESH_PROGRAM='' set_up deps/debian-test.txt # what is tested is built in any case
     [[ " $* " != *' --full '* ]] || install_for_full
     # A build that fails is a test that fails: the last line stays one that a machine can read.
-    if ! { build release testmesh && build sim mesh-sim && build debug all check-programs && build fuzz fuzzers; }; then
+    if ! { build release testmesh it_intake_intake && build sim mesh-sim && build debug all check-programs &&
+        build fuzz fuzzers; }; then
         say "0 passed, 1 failed, 0 skipped"
         exit 1
     fi

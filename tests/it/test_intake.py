@@ -19,7 +19,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(
 
 import zips  # noqa: E402
 from intake import (  # noqa: E402, F401
-    BOB, CONTENT, Entry, MTIME, P, PROGRAM, PROJECT, SANITIZED, TEST, call, end_record, files_below,
+    BOB, CONTENT, Entry, MTIME, P, PROGRAM, PROJECT, RELEASE, SANITIZED, TEST, call, end_record, files_below,
     link, make_zip, plain, raw_zip, tree,
 )
 
@@ -258,7 +258,7 @@ def many(count, tmp_path):
 
 
 def test_a_million_entries_are_refused_at_once(call, tmp_path):
-    outcome = call(many(1000000, tmp_path))
+    outcome = call(many(1000000, tmp_path), program=RELEASE)
     assert outcome.reason == "archive-too-many-entries"
     assert outcome.seconds < 1
 
@@ -281,7 +281,7 @@ def test_a_faculty_of_four_thousand_projects(call) -> None:
 
 
 def test_the_most_entries_there_may_be_fit_into_memory(call, tmp_path):
-    outcome = call(many(200000, tmp_path))
+    outcome = call(many(200000, tmp_path), program=RELEASE)
     assert outcome.code is None, outcome.text
 
 

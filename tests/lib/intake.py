@@ -14,6 +14,7 @@ import subprocess
 import zipfile
 import zlib
 
+import node
 import pytest
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -33,6 +34,8 @@ def find_program():
 PROGRAM = find_program()
 with open(PROGRAM, "rb") as program_file:
     SANITIZED = b"__asan_init" in program_file.read()
+# Built as users' nodes are: with sanitizers its memory says nothing.
+RELEASE = os.path.join(os.path.dirname(node.PROGRAM), "tests", "it_intake_intake")
 
 
 # --- writing zips byte by byte, where zipfile is too well-behaved ------------------------------
@@ -155,7 +158,7 @@ class Outcome:
 def call(tmp_path):
     count = [0]
 
-    def call_intake(data, *options):
+    def call_intake(data, *options, program=PROGRAM):
         count[0] += 1
         path = data
         if isinstance(data, bytes):
@@ -163,13 +166,13 @@ def call(tmp_path):
             path.write_bytes(data)
         out = tmp_path / ("out%d" % count[0])
         before = os.times()
-        run = subprocess.run([PROGRAM, "intake", str(path), str(out), *options],
+        run = subprocess.run([program, "intake", str(path), str(out), *options],
                              stdout=subprocess.PIPE, timeout=120)
         after = os.times()
         seconds = after.children_user + after.children_system - before.children_user - before.children_system
         assert run.returncode == 0
         outcome = Outcome(json.loads(run.stdout), seconds, out)
-        if not SANITIZED:
+        if program == RELEASE or not SANITIZED:
             assert outcome.rss_kib < 64 << 10
         if outcome.code:
             assert not out.exists()
