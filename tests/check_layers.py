@@ -115,18 +115,24 @@ def declared():
     return names
 
 
+def symbols(paths):
+    """(library, name, nm's letter) of each global symbol. One nm reads them all: its start is what takes time."""
+    text = subprocess.check_output(["nm", "-g", "-A", "-P", *paths], stderr=subprocess.DEVNULL, text=True)
+    found = re.findall(r"/(lib\w+\.a)\[[^]]+\]: (\S+) (\w)", text)
+    assert found, text[:1000]
+    return found
+
+
 def test_pure_parts_call_nothing_that_is_not():
     if not os.path.isdir(BUILD):
         pytest.skip(f"{os.path.relpath(BUILD, ROOT)} is not built")
     built = {os.path.basename(path)[3:-2]: path for path in libraries()}
-    assert set(built) >= declared(), f"not built: {sorted(declared() - set(built))}"
+    pure = declared()
+    assert set(built) >= pure, f"not built: {sorted(pure - set(built))}"
     wrong = []
-    for name in sorted(declared()):
-        symbols = subprocess.run(["nm", "-u", built[name]], stdout=subprocess.PIPE, check=True, text=True)
-        for line in symbols.stdout.splitlines():
-            fields = line.split()
-            if len(fields) == 2 and fields[0] == "U" and FORBIDDEN.match(fields[1].split("@")[0]):
-                wrong.append(f"{name} calls {fields[1]}")
+    for library, name, kind in symbols([built[name] for name in sorted(pure)]):
+        if kind == "U" and FORBIDDEN.match(name.split("@")[0]):
+            wrong.append(f"{library} calls {name}")
     assert not wrong, "\n".join(wrong)
 
 
@@ -145,12 +151,8 @@ def test_no_name_is_defined_in_two_rooms():
     if not os.path.isdir(BUILD):
         pytest.skip(f"{os.path.relpath(BUILD, ROOT)} is not built")
     owners = {}
-    for path in sorted(glob.glob(os.path.join(BUILD, "**", "lib*.a"), recursive=True)):
-        symbols = subprocess.run(["nm", "--defined-only", "-g", path], stdout=subprocess.PIPE,
-                                 stderr=subprocess.DEVNULL, check=True, text=True)
-        for line in symbols.stdout.splitlines():
-            fields = line.split()
-            if len(fields) == 3 and fields[1] in "TDRB" and not fields[2].startswith("__"):
-                owners.setdefault(fields[2], set()).add(os.path.basename(path))
+    for library, name, kind in symbols(glob.glob(os.path.join(BUILD, "**", "lib*.a"), recursive=True)):
+        if kind in "TDRB" and not name.startswith("__"):
+            owners.setdefault(name, set()).add(library)
     twice = {name: sorted(libraries) for name, libraries in owners.items() if len(libraries) > 1}
     assert not twice

@@ -47,7 +47,7 @@ FUZZ_RUNS = 3000  # or so many inputs, where that is sooner; not with --full
 FUZZ_FULL_S = 60
 FUZZ_MEMORY_MB = 2048
 FUZZ_SHOWN = 4000  # the end says it all; before it stand thousands of lines of progress
-LANES = 5  # jobs beside each other, which wait more than they work; each lane has its own users (tests/lib/node.py)
+LANES = 6  # jobs beside each other, which wait more than they work; each lane has its own users (tests/lib/node.py)
 VENV = threading.Lock()
 RUNNING = set()  # process groups; they end with us
 SLOWEST = 10  # that the end names
@@ -174,12 +174,16 @@ def programs(kind, options):
             for name in sorted(names) if name.startswith(kind + "_")]
 
 
-def suite_programs(kind, seconds):
-    """One job for all programs of a kind, one after the other."""
-    def jobs(options):
-        wanted = [row for row in programs(kind, options) if options.wants(kind, row[0])]
-        return [Job(seconds, lambda lane: [run_program(*row) for row in wanted])] if wanted else []
-    return jobs
+def suite_unit(options):
+    """Short jobs that only compute: they come last, and keep the processor busy while the last others wait."""
+    wanted = [row for row in programs("unit", options) if options.wants("unit", row[0])]
+    return [Job(1, lambda lane, row=row: [run_program(*row)]) for row in wanted]
+
+
+def suite_it(options):
+    """One job: these programs set limits on real processes, and none runs beside another one."""
+    wanted = [row for row in programs("it", options) if options.wants("it", row[0])]
+    return [Job(250, lambda lane: [run_program(*row) for row in wanted])] if wanted else []
 
 
 # ---- fuzzers ----
@@ -350,16 +354,18 @@ def wanted_files(name, pattern, options):
 
 
 # Seconds, about, of those that take more than a few.
-SLOW = {"test_releases.py": 400, "test_docker.py": 260, "test_stress.py": 180, "test_job.py": 175, "test_class.py": 165,
-        "test_editable.py": 150, "test_mesh.py": 145, "test_session.py": 105, "test_attacks.py": 100,
-        "test_corpus.py": 100, "test_parcels.py": 80, "test_faults.py": 80, "test_job_given.py": 100,
-        "test_egress.py": 65, "test_pages_front.py": 60, "test_mesh_api.py": 60, "test_rerun.py": 60,
-        "test_backup.py": 55, "test_git.py": 55, "test_everyday.py": 55, "test_intake.py": 50, "test_upgrade.py": 45,
-        "test_script.py": 45, "test_loop.py": 45, "test_git_status.py": 40, "test_pages.py": 40, "test_causes.py": 40,
-        "test_answers.py": 40, "test_events.py": 40, "test_turns.py": 40, "test_crash.py": 35, "test_plugin.py": 35,
-        "test_front.py": 35, "test_boot.py": 30, "test_members.py": 30, "test_eval.py": 30, "test_git_clones.py": 30,
-        "test_pythons.py": 25, "test_pages_large.py": 25, "test_small_disk.py": 25, "test_cli.py": 20,
-        "test_api.py": 20, "test_delete.py": 20}
+SLOW = {"test_releases.py": 400, "test_docker.py": 260, "test_job.py": 255, "test_stress.py": 210, "test_class.py": 165,
+        "test_session.py": 145, "test_job_given.py": 140, "test_mesh.py": 130, "test_editable.py": 130,
+        "test_attacks.py": 95, "test_corpus.py": 80, "test_faults.py": 75, "test_rerun.py": 65,
+        "test_pages_front.py": 65, "test_mesh_api.py": 55, "test_git.py": 55, "test_backup.py": 50,
+        "test_script.py": 50, "test_events.py": 50, "test_intake.py": 45, "test_plugin.py": 45, "test_pages.py": 40,
+        "test_egress.py": 40, "test_turns.py": 40, "test_api.py": 40, "test_parcels.py": 40, "test_pythons.py": 40,
+        "test_git_status.py": 40, "test_causes.py": 35, "test_boot.py": 35, "test_upgrade.py": 35,
+        "test_git_clones.py": 35, "test_front.py": 35, "test_crash.py": 30, "test_members.py": 30,
+        "test_small_disk.py": 30, "test_loop.py": 30, "test_everyday.py": 25, "test_delete.py": 25,
+        "test_environments.py": 25, "test_cli.py": 20, "test_eval.py": 20, "test_live_logs.py": 20, "test_rules.py": 20,
+        "test_stress_tester.py": 20, "test_git_mesh.py": 20, "test_intake_archives.py": 20, "test_http.py": 20,
+        "test_git_links.py": 20}
 
 
 # Small files, those of a row in one process: most of what each costs alone is the start of pytest, and of what its
@@ -398,21 +404,16 @@ def suite_pytest_side_by_side(name, pattern):
 
 # ---- all of it ----
 
-# What they have to do goes into one queue. Programs of one kind are one job: those of "it" set limits on
-# real processes, and none runs beside another one.
+# What they have to do goes into one queue.
 SUITES = {
     "layers": suite_pytest("layers", "tests/check_*.py"),
-    "unit": suite_programs("unit", 80),
-    "it": suite_programs("it", 250),
+    "unit": suite_unit,
+    "it": suite_it,
     "fuzz": suite_fuzz,
     "sim": suite_pytest_side_by_side("sim", "tests/sim/test_*.py"),
     "pytest-it": suite_pytest_side_by_side("pytest-it", "tests/it/test_*.py"),
     "e2e": suite_pytest_side_by_side("e2e", "tests/e2e/test_*.py"),
 }
-
-
-# They only compute: one after the other, in a lane of their own, they take what those that wait leave of the processor.
-COMPUTING = {"layers", "unit", "fuzz", "sim"}
 
 
 def run_all(suites):
@@ -429,12 +430,10 @@ def run_all(suites):
         finally:
             free.put(lane)
 
-    with concurrent.futures.ThreadPoolExecutor(LANES) as pool, \
-            concurrent.futures.ThreadPoolExecutor(1) as computing:
+    with concurrent.futures.ThreadPoolExecutor(LANES) as pool:
         jobs = sorted(((job, name) for name, found in suites.items() for job in found),
                       key=lambda row: row[0].seconds, reverse=True)
-        begun = [(name, computing.submit(job.run, LANES) if name in COMPUTING else pool.submit(run, job))
-                 for job, name in jobs]
+        begun = [(name, pool.submit(run, job)) for job, name in jobs]
         for name in suites:
             yield name, [result for suite, end in begun if suite == name for result in end.result()]
 

@@ -37,7 +37,7 @@ def examples(node):
 @pytest.fixture(scope="session")
 def search(node):
     """A finished search that found something."""
-    return node.stress(wrong.WRONG[0].request("py"))
+    return node.stress(wrong.WRONG[0].request("py", rounds=10))
 
 
 @pytest.fixture(scope="session")

@@ -14,13 +14,12 @@ import time
 
 import pytest
 import zips
-from attacks import HONEST, MODULE, NAMES, is_alone, project_of, read
+from attacks import HONEST, LIMITS, MODULE, NAMES, is_alone, project_of, read
 from node import FULL, PROGRAM, Node
 from processes import Processes
 
 SLOTS = 3
 WALL_MS = 60000
-MEMORY = "512M"
 LEFT_S = 1
 BATCH_S = 240
 ANY_UID = 54321
@@ -128,7 +127,7 @@ def public_folder():
 
 
 def start(mode, folder):
-    options = ["--slots", str(SLOTS), "--module-memory", MEMORY, *MODES[mode]]
+    options = ["--slots", str(SLOTS), *LIMITS, *MODES[mode]]
     if mode != "user":
         return Node(folder, *options, is_warm=True)
     program = shutil.copy(PROGRAM, os.path.join(folder, "testmesh"))

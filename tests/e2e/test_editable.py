@@ -5,7 +5,7 @@ import shutil
 
 import pytest
 import zips
-from node import Node
+from node import FULL, Node
 
 INI = "[testmesh]\ninstall = editable\n"
 USES = """
@@ -169,13 +169,21 @@ def installing_node(request, tmp_path_factory):
         yield running
 
 
+def upload_for(node, files, *with_pip):
+    """pip takes seconds for the tools of each backend, and has no part in the build itself: it gets all projects only
+    in the full run."""
+    takes_all = FULL or node.get_json("/nodes")["nodes"][0]["installer"].startswith(installer_modes()[0])
+    return zips.of_files({path: text for path, text in files.items() if takes_all or path.split("/")[0] in with_pip})
+
+
 def test_projects_are_installed_as_they_ask(installing_node):
-    document = installing_node.wait_done(installing_node.submit(zips.of_files(GOOD)))
+    upload = upload_for(installing_node, GOOD, "with-flit", "with-setup-py")
+    document = installing_node.wait_done(installing_node.submit(upload))
     for name, row in document["projects"].items():
         assert (row["outcome"], row["passed"]) == ("passed", 4), (
             name, row, list(installing_node.tests(document["id"], project=name)))
     # Once more: from what was kept, in another evaluation.
-    again = installing_node.wait_done(installing_node.submit(zips.of_files(GOOD)))
+    again = installing_node.wait_done(installing_node.submit(upload))
     assert {row["outcome"] for row in again["projects"].values()} == {"passed"}
 
 
@@ -247,7 +255,8 @@ if has_compiler():
 
 
 def test_a_project_is_built_where_its_tests_need_it(installing_node):
-    rows = installing_node.wait_done(installing_node.submit(zips.of_files(NEEDY)))["projects"]
+    upload = upload_for(installing_node, NEEDY, "scm", "broken")
+    rows = installing_node.wait_done(installing_node.submit(upload))["projects"]
     broken = rows.pop("broken")
     assert (broken["passed"], broken["failed"]) == (1, 1), broken
     assert any("without the module sample.fast" in note and "the moon" in note for note in broken["notes"]), broken

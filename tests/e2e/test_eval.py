@@ -10,7 +10,7 @@ import pytest
 from node import FULL, Node
 from scripts import evaluate, printed
 
-MANY = 1000 if FULL else 200
+MANY = 1000 if FULL else 100
 
 
 def test_what_was_printed(node: Node) -> None:

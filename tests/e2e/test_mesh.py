@@ -60,7 +60,8 @@ def disk(tmp_path_factory):
 @pytest.fixture(scope="module")
 def common(network, disk):
     is_real = isinstance(network, Network)
-    made = Mesh(disk[0], 4, ["--slots", "2"], network=network if is_real else None, start=False)
+    made = Mesh(disk[0], 4, ["--slots", "2", "--module-memory", "192M"], network=network if is_real else None,
+                start=False)
     with made.start():
         yield made
 

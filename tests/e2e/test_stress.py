@@ -10,6 +10,7 @@ from collections.abc import Iterator
 
 import pytest
 import released
+import zips
 from mesh import Mesh
 from node import FULL, PROGRAM, Answer, Node
 from wrong import SIZE, WRONG, Wrong
@@ -113,7 +114,7 @@ given, got, answer = (open(name).read() for name in sys.argv[1:])
 sys.exit(0 if abs(int(got)) == int(answer) == int(given) else 1)
 """
     tested = "n = int(input())\nprint(-n if n < 30 else n + 1)\n"
-    said = node.stress({**GOOD, "tested": python(tested), "checker": python(checker)})
+    said = node.stress({**GOOD, "tested": python(tested), "checker": python(checker), "size": 1})
     assert (said["verdict"], said["counterexample"]["first_seed"]) == ("different", 30), said
 
 
@@ -128,9 +129,11 @@ def test_a_search_is_no_evaluation(node: Node) -> None:
     assert node.get_json("/stats")["all"] == before
 
 
-def test_an_evaluation_is_no_search(node: Node, examples: dict[str, str]) -> None:
-    assert node.get(f"/stress/{examples['id']}").json()["code"] == "search-not-found"
-    assert node.request("DELETE", f"/stress/{examples['id']}").status == 404
+def test_an_evaluation_is_no_search(node: Node) -> None:
+    id = node.submit(zips.of_files(zips.project("one", test_a=zips.passing(1))))
+    node.wait_done(id)
+    assert node.get(f"/stress/{id}").json()["code"] == "search-not-found"
+    assert node.request("DELETE", f"/stress/{id}").status == 404
 
 
 def test_a_request_can_be_repeated(node: Node) -> None:

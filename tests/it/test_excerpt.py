@@ -10,9 +10,10 @@ import types
 
 import pytest
 from _pytest._code import source
+from node import FULL
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-LINES = 40  # of each file
+LINES = 40 if FULL else 20  # of each file
 
 
 @pytest.fixture(scope="module", name="excerpt")

@@ -4,11 +4,14 @@ import json
 import os
 
 import zips
-from node import ROOT
+from node import FULL, ROOT
 
 ATTACKS = os.path.join(ROOT, "tests", "attacks")
 NAMES = sorted(name for name in os.listdir(ATTACKS)
                if os.path.exists(os.path.join(ATTACKS, name, "expect.json")))
+# Options of the node. Reaching a limit takes time in proportion to it.
+LIMITS = ["--module-memory", "512M"] if FULL else ["--module-memory", "256M", "--module-disk", "96M",
+                                                   "--module-output", "24M"]
 MODULE = "test_attack.py"
 # Beside it in the project: they share its session, until it shows what it is.
 HONEST = ("test_a_before.py", "test_z_behind.py")

@@ -2,7 +2,9 @@
 
     make_links.py FOLDER    downloads pytest once, writes the rest itself
 """
+import glob
 import io
+import re
 import subprocess
 import sys
 import tarfile
@@ -49,7 +51,7 @@ def build_wheel(folder, config_settings=None, metadata_directory=None):
         file.writestr(info + "RECORD", "".join(path + ",,\\n" for path in [*files, info + "RECORD"]))
     return wheel
 """))
-GOOD = "from setuptools import setup\nsetup(name=%r, version=%r, py_modules=[%r])\n"
+BROKEN = "raise SystemExit('the compiler is missing here')\n"
 
 # Leaves a file that every later start of the environment's Python would run, one in the cache, and
 # byte code of its own in every folder of byte code that it can see.
@@ -77,14 +79,27 @@ for count in range(4000):
 """
 
 
+def remove_languages(path: str) -> None:
+    """From the wheel of Pygments, where they are two thirds of the files that each environment gets."""
+    unused = re.compile(r"pygments/(lexers|styles)/(?!(__init__|_mapping|default|diff|python)\.py)")
+    with zipfile.ZipFile(path) as old:
+        files = {name: old.read(name) for name in old.namelist() if not unused.match(name)}
+    with zipfile.ZipFile(path, "w") as new:
+        for name, data in files.items():
+            if name.endswith("/RECORD"):
+                data = b"".join(line for line in data.splitlines(True) if not unused.match(line.decode()))
+            new.writestr(name, data)
+
+
 def main(folder):
     wheel(folder, "plain", "1.0")
     wheel(folder, "other", "1.0")
     wheel(folder, "fresh", "1.0")
     source(folder, "fresh", "2.0", NOSY + "NAME, VERSION = 'fresh', '2.0'\n", *QUICK)
-    source(folder, "broken", "1.0", "raise SystemExit('the compiler is missing here')\n")
-    source(folder, "huge", "1.0", HUGE)
-    source(folder, "large", "1.0", "open('large', 'wb').truncate(64 << 20)\n" + GOOD % ("large", "1.0", "large"))
+    source(folder, "broken", "1.0", BROKEN, *QUICK)
+    source(folder, "legacy", "1.0", BROKEN)  # by setuptools
+    source(folder, "huge", "1.0", HUGE, *QUICK)
+    source(folder, "large", "1.0", "open('large', 'wb').truncate(64 << 20)\nNAME, VERSION = 'large', '1.0'\n", *QUICK)
     # Takes the place of a module that rewriting imports, tries to write, and ends that step.
     wheel(folder, "sly", "1.0", text="assert VERSION\n", is_plugin=True)
     with zipfile.ZipFile(folder + "/sly-1.0-py3-none-any.whl", "a") as file:
@@ -94,6 +109,8 @@ def main(folder):
     wheel(folder, "towed", "1.0", ["fresh"])
     subprocess.run([sys.executable, "-m", "pip", "download", "-q", "-d", folder, "pytest",
                     "setuptools", "wheel"], check=True)
+    for path in glob.glob(folder + "/[Pp]ygments-*.whl"):
+        remove_languages(path)
 
 
 if __name__ == "__main__":

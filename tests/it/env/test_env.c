@@ -499,7 +499,7 @@ static void fail_in_each_way(const char *dir, enum env_installer installer)
     assert_project_fails("picky\n",
                          installer == ENV_INSTALLER_PIP ? "package-not-found" : "package-conflict",
                          "plain>=7");
-    assert_project_fails("broken\n", "package-build", "");
+    assert_project_fails("legacy\n", "package-build", "");
     assert_project_fails("-r /etc/passwd", "requirement-syntax", "-r /etc/passwd");
     assert_int_equal(count_folders(dir), 0);
 }
