@@ -121,9 +121,9 @@ static void put_builds(struct exposition *out, const struct env_stats *stats)
     exposition_uint(out, &(struct exposition_labels){{{"outcome", "built"}, {"blame", "none"}}},
                     stats->built);
     exposition_uint(out, &(struct exposition_labels){{{"outcome", "failed"}, {"blame", "project"}}},
-                    stats->failed[ENV_BLAME_PROJECT]);
+                    stats->failed[BLAME_PROJECT]);
     exposition_uint(out, &(struct exposition_labels){{{"outcome", "failed"}, {"blame", "cluster"}}},
-                    stats->failed[ENV_BLAME_CLUSTER]);
+                    stats->failed[BLAME_CLUSTER]);
     exposition_family(out, EXPOSITION_HISTOGRAM, "testmesh_environment_build_duration_seconds",
                       "Time to build an environment.");
     exposition_histogram(out, EXPOSITION_NONE, &stats->build);

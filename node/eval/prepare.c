@@ -203,7 +203,7 @@ static void acquire(struct prepare_work *work)
 /* What goes beyond the list that counts costs no mark: it is left out, and told. */
 static bool try_next_list(struct prepare_work *work, const struct env_failure *failure)
 {
-    if (failure->blame != ENV_BLAME_PROJECT || work->list > 0 || work->is_strict ||
+    if (failure->blame != BLAME_PROJECT || work->list > 0 || work->is_strict ||
         !work->self.describe.full.requirements)
         return false;
     const char *now = list_at(work, work->list)->source;
@@ -231,7 +231,7 @@ static bool try_first_python(struct prepare_work *work, const struct env *env,
     struct describe *describe = &work->self.describe;
     size_t count = 0;
     const char *first = env_store_pythons(work->host->config.envs, &count)->version;
-    bool is_lacking = env ? *env->left_out != '\0' : failure->blame == ENV_BLAME_PROJECT;
+    bool is_lacking = env ? *env->left_out != '\0' : failure->blame == BLAME_PROJECT;
     if (!describe->is_python_wish || !describe->python || !is_lacking ||
         strcmp(describe->python, first) == 0)
         return false;
@@ -304,8 +304,7 @@ static void on_env(void *arg, const struct env *env, const struct env_failure *f
     }
     buf_puts(&work->self.setup_log, failure->log ? failure->log : "");
     prepare_use_candidates(&work->self);
-    prepare_fail(work, failure->blame == ENV_BLAME_PROJECT ? BLAME_PROJECT : BLAME_CLUSTER,
-                 failure->message);
+    prepare_fail(work, failure->blame, failure->message);
 }
 
 /* `json` is describe.py's answer, fresh or kept. Returns false when it makes no sense. */

@@ -65,8 +65,7 @@ static void on_build_env(void *arg, const struct env *env, const struct env_fail
         return;
     }
     buf_puts(&work->self.setup_log, failure->log ? failure->log : "");
-    fail(work, failure->blame == ENV_BLAME_PROJECT ? BLAME_PROJECT : BLAME_CLUSTER,
-         failure->message);
+    fail(work, failure->blame, failure->message);
 }
 
 static void ask_for_build_env(struct prepare_work *work, const char *more,

@@ -10,7 +10,7 @@
  * versions and wheels. Words of uv 0.13 and pip 22 to 25. */
 static const struct rule {
     const char *words;
-    struct blame blame;
+    struct diagnosis blame;
 } rules[] = {
     {"bwrap: ", {true, false, "sandbox"}},
     {"No module named pip", {true, false, "no-installer"}},
@@ -115,9 +115,9 @@ static void last_lines(const char *output, struct buf *message, size_t before)
     }
 }
 
-struct blame blame_read(const char *output, struct buf *message)
+struct diagnosis blame_read(const char *output, struct buf *message)
 {
-    struct blame blame = {false, false, "package-install"};
+    struct diagnosis blame = {false, false, "package-install"};
     for (size_t i = 0; i < countof(rules); i++) {
         if (strstr(output, rules[i].words) != NULL) {
             blame = rules[i].blame;

@@ -11,7 +11,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-struct blame {
+struct diagnosis {
     bool is_cluster;
     bool is_missing_wheel; /* installing would work where building is allowed */
     const char *reason;    /* static: "package-not-found", "index-unreachable", … */
@@ -20,6 +20,6 @@ struct blame {
 /* Reads what an installer printed before it failed (zero-terminated) and appends to `message` the
  * lines that say why, at most 1 KiB of them. Words that fit nothing are the project's
  * ("package-install"). */
-struct blame blame_read(const char *output, struct buf *message);
+struct diagnosis blame_read(const char *output, struct buf *message);
 
 #endif

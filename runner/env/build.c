@@ -124,7 +124,7 @@ static void finish(struct build *self)
     build_free(self);
 }
 
-static void fail(struct build *self, enum env_blame blame, const char *reason)
+static void fail(struct build *self, enum blame blame, const char *reason)
 {
     self->result.blame = blame;
     self->result.reason = reason;
@@ -135,7 +135,7 @@ static void fail(struct build *self, enum env_blame blame, const char *reason)
 static void fail_here(struct build *self, const char *text)
 {
     buf_printf(&self->message, "%s: %s", step_name(self->step), text);
-    fail(self, ENV_BLAME_CLUSTER, "environment");
+    fail(self, BLAME_CLUSTER, "environment");
 }
 
 /* Whether strangers' code may have run in this step, so that its length says nothing about us. */
@@ -159,7 +159,7 @@ static void fail_by_words(struct build *self, const char *output)
 {
     owned_buf words = BUF_INIT;
     owned_buf reach = BUF_INIT;
-    struct blame blame = blame_read(output, &words);
+    struct diagnosis blame = blame_read(output, &words);
     if (self->is_direct && !blame.is_cluster) { /* a resolver may find a way, or better words */
         next(self, BUILD_RESOLVE);
         return;
@@ -176,7 +176,7 @@ static void fail_by_words(struct build *self, const char *output)
     }
     buf_append(&reach, buf_str(&words), words.len);
     env_settings_redact(self->spec.settings, buf_str(&reach), reach.len, &self->message);
-    fail(self, blame.is_cluster ? ENV_BLAME_CLUSTER : ENV_BLAME_PROJECT, blame.reason);
+    fail(self, blame.is_cluster ? BLAME_CLUSTER : BLAME_PROJECT, blame.reason);
 }
 
 bool build_is_ours(const struct build *self)
@@ -205,10 +205,10 @@ static void fail_by_limit(struct build *self, const struct child_result *result)
 {
     enum supervise_limit limit = result->verdict.limit;
     bool is_theirs = runs_strangers(self->step) || limit == SUPERVISE_LIMIT_DISK;
-    struct blame blame = {!is_theirs, false, limit_reason(limit)};
+    struct diagnosis blame = {!is_theirs, false, limit_reason(limit)};
     build_blame_reach(self, &blame, &self->message);
     buf_printf(&self->message, "installing the requirements: %s", result->text);
-    fail(self, blame.is_cluster ? ENV_BLAME_CLUSTER : ENV_BLAME_PROJECT, blame.reason);
+    fail(self, blame.is_cluster ? BLAME_CLUSTER : BLAME_PROJECT, blame.reason);
 }
 
 static bool ended_well(const struct supervise_verdict *verdict)
@@ -234,7 +234,7 @@ static bool is_good(struct build *self, const struct child_result *result, const
         fail_by_limit(self, result);
     } else if (build_installs(self) && met_file_limit(verdict)) {
         buf_puts(&self->message, "installing the requirements: a file is too large");
-        fail(self, ENV_BLAME_PROJECT, "package-too-large");
+        fail(self, BLAME_PROJECT, "package-too-large");
     } else {
         owned_mem char *text = mem_printf("%s %.400s", result->text, output);
         fail_here(self, text);
@@ -279,7 +279,7 @@ static void take_pins(struct build *self, const struct buf *text)
     if (requirements_check(buf_str(&self->pins), self->spec.config->allow_urls, &err) != 0) {
         buf_printf(&self->message,
                    "the installer selected something that cannot be installed here: %s", err.text);
-        fail(self, ENV_BLAME_PROJECT, err_name(&err));
+        fail(self, BLAME_PROJECT, err_name(&err));
         return;
     }
     self->result.is_elsewhere = self->spec.chosen(self->arg, buf_str(&self->pins));
@@ -296,11 +296,11 @@ static void take_sift(struct build *self, const struct buf *text, const char *ou
 {
     struct err err = ERR_INIT;
     owned_buf words = BUF_INIT;
-    struct blame blame = blame_read(output, &words);
+    struct diagnosis blame = blame_read(output, &words);
     build_blame_reach(self, &blame, &self->message);
     if (blame.is_cluster || self->reached.failures > 0) {
         env_settings_redact(self->spec.settings, buf_str(&words), words.len, &self->message);
-        fail(self, ENV_BLAME_CLUSTER, blame.is_cluster ? blame.reason : "index-unreachable");
+        fail(self, BLAME_CLUSTER, blame.is_cluster ? blame.reason : "index-unreachable");
         return;
     }
     buf_clear(&self->message);
@@ -400,11 +400,11 @@ static void take_seal(struct build *self, const struct buf *text)
         fail_here(self, err.text);
     } else if (*pytest == '\0') {
         buf_puts(&self->message, "the new environment does not contain pytest");
-        fail(self, ENV_BLAME_PROJECT, "package-install");
+        fail(self, BLAME_PROJECT, "package-install");
     } else if ((uint64_t)json_in_int(sealed, "bytes", 0) > self->spec.config->build_max_bytes) {
         buf_printf(&self->message, "the requirements need more than %llu MiB",
                    (unsigned long long)self->spec.config->build_max_bytes >> 20);
-        fail(self, ENV_BLAME_PROJECT, "package-too-large");
+        fail(self, BLAME_PROJECT, "package-too-large");
     } else {
         snprintf(self->result.pytest_version, sizeof self->result.pytest_version, "%s", pytest);
         self->result.bytes = (uint64_t)json_in_int(sealed, "bytes", 0);

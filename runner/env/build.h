@@ -48,7 +48,7 @@ struct build_result {
     char pytest_version[64];
     uint64_t bytes;
     const char *left_out; /* as message is: env.h */
-    enum env_blame blame;
+    enum blame blame;
     const char *reason;
     const char *message; /* borrowed for the callback, as log is */
     const char *log;

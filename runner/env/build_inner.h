@@ -113,10 +113,10 @@ void build_gate_close(struct build *self);
 
 /* Blames what an installer was refused, or could not reach, where that may be why it failed:
  * appends a line to `message` and changes `blame`. */
-void build_blame_reach(const struct build *self, struct blame *blame, struct buf *message);
+void build_blame_reach(const struct build *self, struct diagnosis *blame, struct buf *message);
 
 /* Whether lines of the lists may be left out, after a step that failed like that. */
-bool build_may_sift(const struct build *self, const struct blame *blame);
+bool build_may_sift(const struct build *self, const struct diagnosis *blame);
 
 /* Gets ready for sift.py; `output` is what the failed step said. */
 int build_sift_prepare(struct build *self, const char *output, struct err *err) ERR_CHECKED;

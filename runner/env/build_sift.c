@@ -13,7 +13,7 @@
 #define NOTES_MAX 200
 #define NOTE_MAX  600
 
-bool build_may_sift(const struct build *self, const struct blame *blame)
+bool build_may_sift(const struct build *self, const struct diagnosis *blame)
 {
     return !self->spec.is_strict && !blame->is_cluster && self->step != BUILD_SIFT &&
            self->sifted < ROUNDS_MAX && strcmp(blame->reason, "package-hash") != 0 &&

@@ -75,7 +75,7 @@ static void on_built(void *arg, const struct build_result *result)
         entry->message = mem_strdup(result->message);
         entry->log = mem_strdup(result->log);
         /* What is the cluster's may be over soon. */
-        uint64_t hold = result->blame == ENV_BLAME_CLUSTER && self->config.failure_ms > CLUSTER_MS
+        uint64_t hold = result->blame == BLAME_CLUSTER && self->config.failure_ms > CLUSTER_MS
                             ? CLUSTER_MS
                             : self->config.failure_ms;
         entry->until_ms = clock_mono_ms() + hold;
@@ -119,7 +119,7 @@ static void start_build(struct env_store *self, struct entry *entry)
     }
     entry->build = build_start(self->base, &spec, on_built, entry, &err);
     if (entry->build == NULL)
-        on_built(entry, &(struct build_result){.blame = ENV_BLAME_CLUSTER,
+        on_built(entry, &(struct build_result){.blame = BLAME_CLUSTER,
                                                .reason = "environment",
                                                .message = err.text,
                                                .log = ""});
@@ -152,7 +152,7 @@ static void answer(struct env_store *self, struct env_ticket *ticket)
     struct err refusal = ticket->refusal;
     free(ticket);
     if (entry == NULL) {
-        const struct env_failure failure = {.blame = ENV_BLAME_PROJECT,
+        const struct env_failure failure = {.blame = BLAME_PROJECT,
                                             .reason = err_name(&refusal),
                                             .message = refusal.text,
                                             .log = ""};

@@ -56,6 +56,7 @@
 #include "proto/base/err.h"
 #include "proto/base/hash.h"
 #include "proto/base/histogram.h"
+#include "proto/base/outcome.h"
 #include "runner/env/describe.h"
 #include "runner/env/python.h"
 
@@ -152,11 +153,9 @@ struct env {
     bool hit; /* existed when it was asked for */
 };
 
-enum env_blame { ENV_BLAME_PROJECT, ENV_BLAME_CLUSTER };
-
 /* Why there is none; the outcome is setup_failed. Borrowed, for the time of the callback. */
 struct env_failure {
-    enum env_blame blame;
+    enum blame blame;    /* BLAME_PROJECT or BLAME_CLUSTER */
     const char *reason;  /* stable: "package-not-found", "package-conflict", "package-build",
                             "requirement-…", "index-unreachable", "disk-full", "timeout", … */
     const char *message; /* one or a few lines for the user, with the installer's words */
@@ -249,7 +248,7 @@ struct env_stats {
     uint64_t hits;   /* requests whose environment was there */
     uint64_t misses; /* that waited for a build, or met one's failure */
     uint64_t built;
-    uint64_t failed[2]; /* by enum env_blame */
+    uint64_t failed[BLAME_COUNT];
     uint64_t evicted;
     struct histogram build; /* of those that were built, from the request on */
 };

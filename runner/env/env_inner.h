@@ -43,7 +43,7 @@ struct entry {
     char *work;
     uint64_t queued_ms;
     /* FAILED */
-    enum env_blame blame;
+    enum blame blame;
     const char *reason;
     char *message;
     char *log;

@@ -41,7 +41,7 @@ static bool may_leave_out; /* what the next request says of itself */
 struct answer {
     bool is_there;
     const struct env *env;
-    enum env_blame blame;
+    enum blame blame;
     char reason[64];
     char message[2048];
     bool has_log;
@@ -486,7 +486,7 @@ static void assert_project_fails(const char *requirements, const char *reason, c
     struct answer got = get(requirements);
     assert_null(got.env);
     assert_string_equal(got.reason, reason);
-    assert_int_equal(got.blame, ENV_BLAME_PROJECT);
+    assert_int_equal(got.blame, BLAME_PROJECT);
     if (strstr(got.message, words) == NULL)
         fail_msg("%s", got.message);
 }
@@ -579,7 +579,7 @@ static void too_much(const char *dir, enum env_installer installer, const char *
     open_store_with(&config);
     struct answer got = get(requirement);
     assert_null(got.env);
-    assert_int_equal(got.blame, ENV_BLAME_PROJECT);
+    assert_int_equal(got.blame, BLAME_PROJECT);
     if (strcmp(got.reason, "package-too-large") != 0)
         fail_msg("%s: %s", got.reason, got.message);
 }
@@ -639,7 +639,7 @@ static void unreachable(const char *dir, enum env_installer installer)
         struct answer got = get("plain\n");
         may_leave_out = false;
         assert_null(got.env);
-        assert_int_equal(got.blame, ENV_BLAME_CLUSTER);
+        assert_int_equal(got.blame, BLAME_CLUSTER);
         assert_string_equal(got.reason, "index-unreachable");
         assert_null(strstr(got.message, "secret77"));
     }

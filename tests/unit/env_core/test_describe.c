@@ -124,7 +124,7 @@ static void installers_words_tell_whose_fault_it_is(void **unused)
     };
     for (size_t i = 0; i < countof(rows); i++) {
         owned_buf message = BUF_INIT;
-        struct blame got = blame_read(rows[i].output, &message);
+        struct diagnosis got = blame_read(rows[i].output, &message);
         assert_string_equal(got.reason, rows[i].reason);
         assert_int_equal(got.is_cluster, rows[i].is_cluster);
         assert_non_null(strstr(buf_str(&message), rows[i].kept));
