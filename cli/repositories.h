@@ -24,6 +24,4 @@ int repositories_read(struct repositories *self, const struct opt_list *operands
                       const char *token_file, struct err *err) ERR_CHECKED;
 void repositories_fini(struct repositories *self);
 
-#define owned_repositories __attribute__((cleanup(repositories_fini))) struct repositories
-
 #endif

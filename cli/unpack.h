@@ -30,6 +30,4 @@ int unpack_bundle(const char *folder, const struct buf *bundle, const struct buf
 
 void unpack_fini(struct unpack *self);
 
-#define owned_unpack __attribute__((cleanup(unpack_fini))) struct unpack
-
 #endif

@@ -38,14 +38,6 @@ struct link {
     struct buf sealing; /* a piece with its flags */
 };
 
-const char *link_verdict_name(enum link_verdict verdict)
-{
-    static const char *const names[LINK_VERDICTS] = {"ok",        "not-mesh",  "version",
-                                                     "key",       "reflected", "forged",
-                                                     "oversized", "malformed", "truncated"};
-    return (unsigned)verdict < LINK_VERDICTS ? names[verdict] : "unknown";
-}
-
 static void send_prelude(const struct link *self, uint8_t kid, struct buf *out)
 {
     buf_append(out, LINK_MAGIC, LINK_MAGIC_LEN);

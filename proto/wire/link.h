@@ -40,11 +40,7 @@ enum link_verdict {
     LINK_OVERSIZED,       /* a frame or a body over its limit */
     LINK_MALFORMED,       /* an authentic frame that is none: empty, unknown flags, bad zstd */
     LINK_TRUNCATED,       /* the stream ended inside a prelude, a frame or a body */
-    LINK_VERDICTS
 };
-
-/* "not-mesh", "forged", …; static. */
-const char *link_verdict_name(enum link_verdict verdict);
 
 struct link_config {
     const struct keys *keys;

@@ -20,7 +20,6 @@ struct seal {
     uint64_t ctr;            /* of the last packet */
     uint8_t own[KEYS_BYTES]; /* derived from the first key */
     struct senders senders;
-    uint64_t counts[SEAL_VERDICTS];
 };
 
 struct head {
@@ -30,13 +29,6 @@ struct head {
     uint64_t boot;
     uint64_t ctr;
 };
-
-const char *seal_verdict_name(enum seal_verdict verdict)
-{
-    static const char *const names[SEAL_VERDICTS] = {"ok",     "short", "long", "version", "key",
-                                                     "forged", "own",   "old",  "replayed"};
-    return (unsigned)verdict < SEAL_VERDICTS ? names[verdict] : "unknown";
-}
 
 static void put(uint8_t *at, uint64_t number, int bytes)
 {
@@ -166,9 +158,10 @@ static enum seal_verdict admit(struct seal *self, const struct head *head,
     return stranger ? sender_note(sender, head->ctr) : SEAL_OK;
 }
 
-static enum seal_verdict open_packet(struct seal *self, const uint8_t *packet, size_t len,
-                                     struct seal_opened *out)
+enum seal_verdict seal_open(struct seal *self, const void *bytes, size_t len,
+                            struct seal_opened *out)
 {
+    const uint8_t *packet = bytes;
     struct head head;
     enum seal_verdict verdict = look_at(self, packet, len, &head);
     if (verdict != SEAL_OK)
@@ -193,15 +186,5 @@ static enum seal_verdict open_packet(struct seal *self, const uint8_t *packet, s
     out->len = (size_t)opened;
     return admit(self, &head, key);
 }
-
-enum seal_verdict seal_open(struct seal *self, const void *packet, size_t len,
-                            struct seal_opened *out)
-{
-    enum seal_verdict verdict = open_packet(self, packet, len, out);
-    self->counts[verdict]++;
-    return verdict;
-}
-
-const uint64_t *seal_counts(const struct seal *self) { return self->counts; }
 
 size_t seal_sender_count(const struct seal *self) { return self->senders.count; }

@@ -27,7 +27,7 @@
 #define SEAL_SENDERS 4096 /* windows kept; the one longest unheard gives way */
 #define SEAL_BOOTS   4    /* of them for one sender */
 
-/* What became of a packet; the index of a counter. */
+/* What became of a packet. */
 enum seal_verdict {
     SEAL_OK,
     SEAL_SHORT, /* no room for a header and a tag */
@@ -38,11 +38,7 @@ enum seal_verdict {
     SEAL_OWN,         /* our own packet came back */
     SEAL_OLD,         /* behind the window */
     SEAL_REPLAYED,    /* seen before */
-    SEAL_VERDICTS
 };
-
-/* "short", "forged", …; static. */
-const char *seal_verdict_name(enum seal_verdict verdict);
 
 struct seal_config {
     const struct keys *keys;
@@ -71,13 +67,10 @@ struct seal_opened {
     uint8_t body[WIRE_PACKET_BODY]; /* meaningful after SEAL_OK alone */
 };
 
-/* Opens a packet of any bytes. Only SEAL_OK may be acted upon; each verdict is counted. Nothing but
- * the counters changes unless the packet authenticates. */
-enum seal_verdict seal_open(struct seal *self, const void *packet, size_t len,
+/* Opens a packet of any bytes. Only SEAL_OK may be acted upon. Nothing changes unless the packet
+ * authenticates. */
+enum seal_verdict seal_open(struct seal *self, const void *bytes, size_t len,
                             struct seal_opened *out);
-
-/* Packets so far by verdict: SEAL_VERDICTS counters, borrowed. */
-const uint64_t *seal_counts(const struct seal *self);
 
 /* Windows kept now. */
 size_t seal_sender_count(const struct seal *self);

@@ -249,7 +249,6 @@ static void fill_result(struct child *self, struct child_result *result)
     const struct rusage *usage = &self->usage;
     *result = (struct child_result){.verdict = self->machine.verdict,
                                     .out_bytes = self->out.kept.total_bytes,
-                                    .err_bytes = self->err.kept.total_bytes,
                                     .wall_ms = clock_mono_ms() - self->started_ms};
     result->cpu_ms = larger(ms_of(usage->ru_utime) + ms_of(usage->ru_stime), self->seen.cpu_ms);
     result->max_rss_bytes = larger((uint64_t)usage->ru_maxrss * 1024, self->seen.rss_bytes);

@@ -83,7 +83,6 @@ struct child_result {
     struct buf out; /* collected; on CHILD_COLLECT only */
     struct buf err;
     uint64_t out_bytes; /* all that came, kept or not */
-    uint64_t err_bytes;
     uint64_t wall_ms;
     uint64_t cpu_ms; /* of what was reaped, and of the tree when it was last looked at */
     uint64_t

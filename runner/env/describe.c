@@ -101,7 +101,7 @@ int describe_decode(struct describe *self, const char *json, size_t len, struct 
         return err_wrap(err, "the description of a project");
     const json_t *wanted = json_object_get(root, "requirements");
     if (!json_is_object(wanted))
-        return err_set(err, ERR_INVALID, "the description of a project says no requirements");
+        return err_set(err, ERR_INVALID, "the description of a project lacks the requirements");
     self->name = dup_or_null(root, "name");
     self->requires_python = dup_or_null(root, "requires_python");
     self->python = dup_or_null(root, "python");
@@ -117,7 +117,6 @@ int describe_decode(struct describe *self, const char *json, size_t len, struct 
         json_out_value(&out, json_object_get(root, "run"));
         self->run = buf_steal(&text);
     }
-    self->src_layout = json_in_bool(root, "src_layout", false);
     self->editable = json_in_bool(root, "editable", false);
     const json_t *build = json_object_get(root, "build");
     self->build = take_list(json_object_get(build, "requires"));
@@ -126,7 +125,6 @@ int describe_decode(struct describe *self, const char *json, size_t len, struct 
                                     false, &self->build_path_count);
     self->build_makes = dup_or_null(build, "makes");
     self->manage = dup_or_null(root, "manage");
-    self->candidates_cut = json_in_bool(root, "candidates_cut", false);
     self->is_simple = json_in_bool(root, "simple", false);
     self->python_bytes = (uint64_t)json_in_int(root, "python_bytes", INT_MAX);
     self->candidates = take_strings(json_object_get(root, "candidates"), PATHS_MAX, PATH_MAX_, true,

@@ -56,7 +56,6 @@ struct describe {
     char *python;          /* the first of the versions that it was told of and takes, or NULL */
     bool is_python_wish;   /* another one may do: `python` is of the tools that the project uses */
     char *pytest_config;   /* the file that pytest takes its settings from, or NULL */
-    bool src_layout;       /* put <root>/src on the path too */
     bool editable;         /* testmesh.ini: install = editable */
     struct describe_list build; /* what its build needs */
     char *build_backend;        /* PEP 517: "module" or "module:object" */
@@ -66,7 +65,6 @@ struct describe {
     char *manage;      /* a manage.py whose `collectstatic` its tests need; or NULL */
     char **candidates; /* static test modules, relative, byte order */
     size_t candidate_count;
-    bool candidates_cut; /* there were more */
     bool is_simple;      /* pytest would find them and nothing else */
     uint64_t python_bytes; /* of its sources */
     char *near;          /* where there is none: what pytest takes, and what comes near; or NULL */

@@ -68,7 +68,6 @@
 /* Where an environment is seen in every jail, at build time and later: first lines of scripts and
  * byte code carry this path. */
 #define ENV_ROOT   "/env"
-#define ENV_PYTHON "/env/bin/python"
 #define ENV_MARKER ".testmesh.json"
 
 #define ENV_BINDS_MAX 12

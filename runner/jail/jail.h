@@ -102,7 +102,6 @@ int jail_write_runtime(const char *dir, struct err *err) ERR_CHECKED;
 /* What jails can do on this machine, found by trying. */
 struct jail_report {
     char tier;          /* 'A', or '-' for none */
-    bool confine_works; /* per-job sandboxes inside a template work */
     bool proc_works;    /* /proc can be mounted inside; else it is empty */
     char text[256];     /* for the banner: "A: namespaces, seccomp, cgroup v1 memory" */
     char problem[256];  /* why not, "" when all is well: "bwrap is not installed" */

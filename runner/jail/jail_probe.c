@@ -171,7 +171,6 @@ void jail_probe(const char *runtime_dir, const char *helper, uid_t uid, struct j
         attempt_run(&spec, &attempt);
         jail_refuse_proc(attempt.worked);
     }
-    out->confine_works = attempt.worked;
     if (attempt.worked) {
         out->tier = 'A';
         snprintf(out->text, sizeof out->text, "A: bubblewrap, own namespaces, seccomp, uid %s%s",

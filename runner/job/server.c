@@ -133,9 +133,8 @@ static void on_hello_due(evutil_socket_t unused, short what, void *arg)
     server_stop(self);
 }
 
-#define JAIL_RUNTIME   "/opt/harness"
-#define ARGUMENTS_MAX  8
-#define SERVER_ENV_MAX 6
+#define JAIL_RUNTIME  "/opt/harness"
+#define ARGUMENTS_MAX 8
 
 static void fill_arguments(const struct server *self, const char *python, const char *runtime,
                            char *script, const char **argv)

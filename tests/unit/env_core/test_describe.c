@@ -38,7 +38,6 @@ static void a_description_is_read(void **unused)
     assert_null(got.full.requirements);
     assert_string_equal(got.pytest_config, "tox.ini");
     assert_string_equal(got.list.requirements, "attrs\n");
-    assert_true(got.src_layout);
     assert_false(got.editable);
     assert_int_equal(got.candidate_count, 1);
     assert_string_equal(got.candidates[0], "tests/test_a.py");

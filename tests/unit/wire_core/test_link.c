@@ -419,14 +419,6 @@ static void after_a_refusal_nothing_comes_any_more(void **unused)
     expect_end(answerer, LINK_FORGED);
 }
 
-static void verdicts_have_names(void **unused)
-{
-    (void)unused;
-    for (int i = 0; i < LINK_VERDICTS; i++)
-        assert_non_null(link_verdict_name((enum link_verdict)i));
-    assert_string_equal(link_verdict_name(LINK_NOT_MESH), "not-mesh");
-}
-
 #define a_test(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -448,7 +440,6 @@ int main(void)
         a_test(a_stream_that_ends_inside_something_is_truncated),
         a_test(strangers_cannot_make_us_wait_for_a_megabyte),
         a_test(after_a_refusal_nothing_comes_any_more),
-        a_test(verdicts_have_names),
     };
     return cmocka_run_group_tests_name("link", tests, NULL, NULL);
 }

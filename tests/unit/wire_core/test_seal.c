@@ -87,7 +87,6 @@ static void what_one_member_seals_another_opens(void **unused)
         assert_int_equal(opened.len, lens[i]);
         assert_memory_equal(opened.body, body, lens[i]);
     }
-    assert_int_equal(seal_counts(bob)[SEAL_OK], countof(lens));
 }
 
 /* Another implementation of the same words, made once with the RFCs' algorithms in Python. */
@@ -159,7 +158,6 @@ static void a_packet_opens_once(void **unused)
     assert_int_equal(open_packet(bob, &packet), SEAL_OK);
     assert_int_equal(open_packet(bob, &packet), SEAL_REPLAYED);
     assert_int_equal(open_packet(bob, &packet), SEAL_REPLAYED);
-    assert_int_equal(seal_counts(bob)[SEAL_REPLAYED], 2);
 }
 
 static void packets_may_overtake_each_other_within_the_window(void **unused)
@@ -316,15 +314,6 @@ static void strangers_take_no_place(void **unused)
     }
     assert_int_equal(seal_sender_count(bob), 1);
     assert_int_equal(open_packet(bob, &first), SEAL_REPLAYED);
-    assert_int_equal(seal_counts(bob)[SEAL_FORGED], 2 * SEAL_SENDERS);
-}
-
-static void verdicts_have_names(void **unused)
-{
-    (void)unused;
-    for (int i = 0; i < SEAL_VERDICTS; i++)
-        assert_non_null(seal_verdict_name((enum seal_verdict)i));
-    assert_string_equal(seal_verdict_name(SEAL_FORGED), "forged");
 }
 
 #define a_test(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -347,7 +336,6 @@ int main(void)
         a_test(senders_are_bounded_and_the_one_longest_unheard_gives_way),
         a_test(one_node_s_many_boots_drive_nobody_else_out),
         a_test(strangers_take_no_place),
-        a_test(verdicts_have_names),
     };
     return cmocka_run_group_tests_name("seal", tests, NULL, NULL);
 }
