@@ -59,7 +59,7 @@ install_packages() {
     local -a missing
     local list
     if ! command -v dpkg-query >/dev/null; then
-        say "This is no Debian: make sure that what these name is there: $*"
+        say "This system is not Debian. Make sure that the packages listed in these files are installed: $*"
         return 0
     fi
     mapfile -t missing < <(for list in "$@"; do missing_packages "$list"; done)
@@ -73,7 +73,7 @@ install_packages() {
     step "installing ${#missing[@]} packages: ${missing[*]}"
     as_root "$root/deps/install.sh" "$state/apt.log" "${missing[@]}" || {
         tail -n 20 "$state/apt.log" >&2
-        die "apt-get failed; all it said is in $state/apt.log"
+        die "apt-get failed; the full output is in $state/apt.log"
     }
 }
 
@@ -123,7 +123,7 @@ install_uv() {
 set_up() {
     mkdir -p "$state"
     if [[ -n ${TESTMESH_PROGRAM:-} ]]; then
-        [[ -f $program && -x $program ]] || die "TESTMESH_PROGRAM $program is not there, or no program"
+        [[ -f $program && -x $program ]] || die "TESTMESH_PROGRAM $program does not exist or is not executable"
         return 0
     fi
     install_packages deps/debian.txt "$@"
@@ -144,7 +144,7 @@ build() {
     if ! { cmake --preset "$preset" && cmake --build --preset "$preset" --parallel "$jobs" \
         --target "$@"; } </dev/null >"$log" 2>&1; then
         grep -E 'error:|CMake Error|undefined reference' -A 4 "$log" | cut -c 1-300 | head -n 40 >&2 || true
-        printf 'boot.sh: building %s failed; all it said is in %s\n' "$preset" "$log" >&2
+        printf 'boot.sh: building %s failed; the full output is in %s\n' "$preset" "$log" >&2
         return 1
     fi
 }
@@ -230,7 +230,7 @@ launch() {
     start_mark="$(program_mark) $*"
     if running "$name" >/dev/null; then
         [[ -f $state/$name.start && $(<"$state/$name.start") == "$start_mark" ]] && return 0
-        say "    stopping $name of an older build or with other options"
+        say "    stopping $name, which has an older build or other options"
         end "$name" TERM
     fi
     say "    $name at $at"
@@ -276,7 +276,7 @@ check_ports() {
         fi
     done
     if ! running front >/dev/null && is_taken 127.0.0.1 "$front_port"; then
-        die "port $front_port is taken by another program; choose one: HTTP_PORT=8081 ./boot.sh"
+        die "port $front_port is taken by another program; choose another: HTTP_PORT=8081 ./boot.sh"
     fi
 }
 
@@ -318,7 +318,7 @@ start_front() {
         end front QUIT
     fi
     mv "$front/nginx.conf.new" "$front/nginx.conf"
-    step "starting nginx before them at $url"
+    step "starting nginx in front of them at $url"
     rotate "$front/access.log"
     rotate "$front/error.log"
     "$nginx" -p "$front/" -e "$front/error.log" -c "$front/nginx.conf" </dev/null >"$state/front.log" 2>&1 || {
@@ -337,10 +337,10 @@ start_front() {
 
 start_all() {
     if running member >/dev/null; then
-        die "this machine is a member of a mesh elsewhere (./boot.sh join): ./boot.sh stop ends that"
+        die "this machine is a member of another mesh (./boot.sh join); run ./boot.sh stop first"
     fi
     if [[ ! $node_count =~ ^[0-9]+$ ]] || ((node_count < 1 || node_count > 16)); then
-        die "TESTMESH_NODES: from 1 to 16"
+        die "TESTMESH_NODES must be a number from 1 to 16"
     fi
     adopt_old_folder
     check_ports
@@ -391,7 +391,7 @@ verb_lint() {
     TESTMESH_PROGRAM='' set_up deps/debian-test.txt deps/debian-lint.txt
     cmake --preset debug </dev/null >"$state/lint.log" 2>&1 || {
         tail -n 20 "$state/lint.log" >&2
-        die "the debug build cannot be configured; all it said is in $state/lint.log"
+        die "the debug build cannot be configured; the full output is in $state/lint.log"
     }
     "$python" tests/lint.py "$@" </dev/null
 }
@@ -412,7 +412,7 @@ verb_package() {
             rm -r build/dist/plain
     } </dev/null >"$log" 2>&1; then
         tail -n 20 "$log" >&2
-        die "the packages could not be built; all it said is in $log"
+        die "the packages could not be built; the full output is in $log"
     fi
     printf '    %s\n' build/dist/*
 }
@@ -443,13 +443,13 @@ take_key() {
     elif [[ -s $to ]]; then
         return 0
     elif [[ -t 0 ]]; then
-        read -rsp "The mesh's key (64 hexadecimal digits, .testmesh/cluster.key over there): " text
+        read -rsp "The mesh's key (64 hexadecimal digits, .testmesh/cluster.key on the other machine): " text
         printf '\n'
     else
         die "the mesh's key is needed: --key FILE, a copy of .testmesh/cluster.key of the other machine"
     fi
     if ! grep -qxE '[0-9A-Fa-f]{64}' <<<"$text" || grep -qvxE '[0-9A-Fa-f]{64}|#.*|[[:space:]]*' <<<"$text"; then
-        die "that is no key: a line of 64 hexadecimal digits is one"
+        die "invalid key: expected a line of 64 hexadecimal digits"
     fi
     rm -f "$to"
     (umask 077 && printf '%s\n' "$text" >"$to")
@@ -475,14 +475,14 @@ verb_join() {
         --key) key=${2:?--key needs a file} && shift ;;
         --token-file) exposure="$1 ${2:?--token-file needs a file}" && options+=("$1" "$2") && shift ;;
         --advertise) advertise=${2:?--advertise needs an address} && shift ;;
-        *) die "join knows no $1" ;;
+        *) die "join: unknown option $1" ;;
         esac
         shift
     done
     if [[ -n $(all_running | grep -vx member || true) ]]; then
-        die "nodes of this folder run as a mesh of their own: ./boot.sh stop first"
+        die "the nodes of this folder already form a mesh; run ./boot.sh stop first"
     fi
-    towards=$(address_towards "${target%:*}") || die "${target%:*}: no such host, or no way to it"
+    towards=$(address_towards "${target%:*}") || die "${target%:*}: unknown host, or no route to it"
     set_up
     [[ -n ${TESTMESH_PROGRAM:-} ]] || build release testmesh
     take_key "$key"
@@ -493,14 +493,14 @@ verb_join() {
         [[ $exposure == --open ]] && options+=(--open)
         options+=(--listen "0.0.0.0:$first_port")
     else
-        die "a member is reached by other machines: say --token-file FILE (clients need one of its" \
-            "tokens) or --open (whoever reaches port $first_port may run code in this node's sandboxes)"
+        die "other machines must reach this node: use --token-file FILE (clients need one of its" \
+            "tokens) or --open (anyone who reaches port $first_port can run code in this node's sandboxes)"
     fi
     step "joining the mesh at $target"
     cat <<END
     One node of this machine becomes a member: it runs modules for the mesh and keeps its results.
     It serves HTTP and the mesh at $advertise (TCP and UDP: both must get through firewalls).
-    The mesh's key is kept in $state/member.key, for its owner's eyes only.
+    The mesh's key is kept in $state/member.key, readable only by its owner.
 END
     launch member "http://127.0.0.1:$first_port" "${options[@]}" --advertise "$advertise" \
         --join "$target" --key-file "$state/member.key" --upload-max "$upload_max"
@@ -519,7 +519,7 @@ verb_stop() {
     local -a names
     mapfile -t names < <(all_running)
     if [[ ${#names[@]} -eq 0 ]] && ! running front >/dev/null; then
-        say "nothing of this folder runs"
+        say "nothing is running from this folder"
         return 0
     fi
     end front QUIT
@@ -544,7 +544,7 @@ verb_status() {
         some=$url
     fi
     if [[ -z $some ]]; then
-        say "nothing of this folder runs; ./boot.sh starts it"
+        say "nothing is running from this folder; ./boot.sh starts the nodes"
         return 1
     fi
     if [[ -x $program ]]; then

@@ -22,10 +22,9 @@ static const struct opt_row rows[] = {
 static const struct opt_table backup_table = {
     .program = "testmesh backup",
     .usage = "[options] FOLDER",
-    .about =
-        "Copies all that the node on this machine has stored to a folder, while it runs or not. "
-        "Saved to the same folder once more, only what is new is copied. Save all nodes of a "
-        "mesh to one folder to have all of it.",
+    .about = "Copies the data of the node on this machine to a folder. The node may be running. A "
+             "second backup to the same folder copies only what is new. For a complete backup of a "
+             "mesh, save all nodes to one folder.",
     .rows = rows,
     .row_count = countof(rows),
 };
@@ -33,8 +32,9 @@ static const struct opt_table backup_table = {
 static const struct opt_table restore_table = {
     .program = "testmesh restore",
     .usage = "[options] FOLDER",
-    .about = "Makes the data folder of a new node from a backup. Then start `testmesh node`; other "
-             "nodes that join it get the results from it.",
+    .about =
+        "Creates the data folder of a new node from a backup. Then start `testmesh node`; other "
+        "nodes that join it get the results from it.",
     .rows = rows,
     .row_count = countof(rows),
 };
@@ -72,7 +72,7 @@ const struct cli_verb backup_verb = {.name = "backup",
                                      .run = run_backup};
 
 const struct cli_verb restore_verb = {.name = "restore",
-                                      .summary = "Make the data of a node from a backup",
+                                      .summary = "Restore the data of a node from a backup",
                                       .table = &restore_table,
                                       .target_size = sizeof(struct backup_options),
                                       .operands_min = 1,

@@ -15,7 +15,7 @@ static const struct opt_row rows[] = {VERB_NODE_ROW(struct cancel_options)};
 static const struct opt_table table = {
     .program = "testmesh cancel",
     .usage = "[options] ID | NAME",
-    .about = "Stops an evaluation or a search. Results up to now are kept.",
+    .about = "Stops an evaluation or a search. Existing results are kept.",
     .rows = rows,
     .row_count = countof(rows),
 };

@@ -22,8 +22,9 @@ static const struct opt_row rows[] = {EXEC_ROWS};
 static const struct opt_table table = {
     .program = "testmesh exec",
     .usage = "[options] FILE [ARGUMENT…]",
-    .about = "Runs a Python script in the sandbox of a node, with the standard library alone. "
-             "Standard input is passed on. Exit codes: 0 it ended with 0, 1 it failed.",
+    .about =
+        "Runs a Python script in the sandbox of a node, with only the standard library. Standard "
+        "input is passed on. Exits with 0 if the script does, and with 1 if it fails.",
     .ends_at_operand = true,
     .rows = rows,
     .row_count = countof(rows),
@@ -171,10 +172,11 @@ static void tell_end(const struct exec_options *options, const json_t *result)
     if (strcmp(outcome, "output_limit") == 0)
         fprintf(stderr, "testmesh: the script printed too much\n");
     if (!options->out && count > 0)
-        fprintf(stderr, "testmesh: it wrote %zu file%s; --out FOLDER saves them\n", count,
+        fprintf(stderr, "testmesh: the script wrote %zu file%s; --out FOLDER saves them\n", count,
                 count == 1 ? "" : "s");
     if (left_out > 0)
-        fprintf(stderr, "testmesh: %d of its files are too many or too large\n", (int)left_out);
+        fprintf(stderr, "testmesh: %d of the script's files were left out: too many or too large\n",
+                (int)left_out);
 }
 
 int exec_source(const struct exec_options *options, const struct buf *source,

@@ -39,9 +39,9 @@ static const struct opt_row rows[] = {
      .type = OPT_CHOICE,
      .choices = "auto csv moodle canvas gradescope junit feedback",
      .fallback = "auto",
-     .help = "A table for a spreadsheet (auto without --into), for Moodle's or Canvas's gradebook; "
-             "one project for Gradescope; tests for a build server; a zip with a text for each "
-             "student",
+     .help = "Format. csv: for a spreadsheet (the default without --into); moodle, canvas: for "
+             "their gradebooks; gradescope: one project; junit: for a build server; feedback: a "
+             "zip with a text for each student",
      .offset = offsetof(struct export_options, form)},
     {.flag = "into",
      .type = OPT_STRING,
@@ -58,7 +58,7 @@ static const struct opt_row rows[] = {
     {.flag = "out-of",
      .type = OPT_STRING,
      .metavar = "MARK",
-     .help = "The best mark, such as 100; by default that of the evaluation",
+     .help = "The maximum mark, such as 100; by default that of the evaluation",
      .offset = offsetof(struct export_options, out_of)},
     {.flag = "project",
      .short_flag = 'p',
@@ -73,8 +73,8 @@ static const struct opt_row rows[] = {
     {.flag = "column",
      .type = OPT_STRING,
      .metavar = "TITLE",
-     .help = "The title of the marks' column, where --into does not find it; with canvas that of "
-             "the assignment",
+     .help = "Title of the column for the marks, if --into does not find it; with canvas, the "
+             "title of the assignment",
      .offset = offsetof(struct export_options, column)},
 };
 

@@ -44,7 +44,7 @@ static int read_rows(struct grid *self, struct err *err)
     json_object_foreach(projects, name, value)
     {
         if (!json_is_string(value) || json_string_length(value) != self->test_count)
-            return wrong("a project has not one letter for each test", err);
+            return wrong("a project does not have one letter for each test", err);
         self->rows[self->row_count++] = (struct grid_row){name, json_string_value(value)};
     }
     qsort(self->rows, self->row_count, sizeof *self->rows, by_project);
@@ -77,7 +77,7 @@ static int read_all(struct grid *self, struct err *err)
     int64_t waiting = json_in_int(self->json, "waiting", -1);
     self->tests = read_texts(json_object_get(self->json, "tests"), &self->test_count);
     if (self->tests == NULL || waiting < 0)
-        return wrong(waiting < 0 ? "waiting is not a count" : "tests is no list of names", err);
+        return wrong(waiting < 0 ? "waiting is not a count" : "tests is not a list of names", err);
     self->waiting = (size_t)waiting;
     int rc = read_rows(self, err);
     return rc != 0 ? rc : read_failures(self, err);

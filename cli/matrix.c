@@ -72,7 +72,8 @@ static int run(const void *options, const struct opt_list *operands, const struc
     else
         show(&grid, self);
     if (grid.waiting > 0)
-        fprintf(stderr, "testmesh: the tests of %zu module%s are not known here yet; ask again\n",
+        fprintf(stderr,
+                "testmesh: this node has not received the tests of %zu module%s yet; try again\n",
                 grid.waiting, grid.waiting == 1 ? "" : "s");
     return CLI_PASSED;
 }

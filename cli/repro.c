@@ -28,11 +28,10 @@ static const struct opt_row rows[] = {
 static const struct opt_table table = {
     .program = "testmesh repro",
     .usage = "[options] [ID | NAME] PROJECT MODULE",
-    .about =
-        "Makes a folder in which a module fails as it did on the node, which is not needed any "
-        "more: the files of the project with the instructor's tests, the versions of its "
-        "packages, and run.sh, which installs these and runs the module. It runs on this "
-        "machine as it is, without a sandbox.",
+    .about = "Creates a folder that reproduces the failure of a module without a node. It contains "
+             "the files of the project with the instructor's tests, the versions of its "
+             "packages, and run.sh, which installs these and runs the module. It runs on this "
+             "machine as it is, without a sandbox.",
     .rows = rows,
     .row_count = countof(rows),
 };
@@ -217,7 +216,8 @@ static int run(const void *options, const struct opt_list *operands, const struc
 }
 
 const struct cli_verb repro_verb = {.name = "repro",
-                                    .summary = "Put a module into a folder, to repeat its failure",
+                                    .summary =
+                                        "Put a module into a folder to reproduce its failure",
                                     .table = &table,
                                     .target_size = sizeof(struct repro_options),
                                     .operands_min = 2,

@@ -31,8 +31,8 @@ static const struct opt_row rows[] = {
      .short_flag = 'c',
      .type = OPT_STRING,
      .metavar = "ZIP|FOLDER",
-     .help = "Late and corrected submissions: they take the place of projects with the same name, "
-             "or are added; only what has changed runs",
+     .help = "Late and corrected submissions: they replace projects with the same name, or are "
+             "added; only changed projects run",
      .offset = offsetof(struct rerun_options, changed)},
     {.flag = "by",
      .type = OPT_STRING,
@@ -55,7 +55,8 @@ static const struct opt_table table = {
     .program = "testmesh rerun",
     .usage = "[options] ID | NAME",
     .about = "Runs an evaluation again, as a new one with the same options and instructor's tests. "
-             "What does not run keeps its results, so the marks are those of the whole class. The "
+             "Modules that do not run again keep their results, so the marks are those of the "
+             "whole class. The "
              "exit codes are those of `testmesh run`.",
     .rows = rows,
     .row_count = countof(rows),

@@ -17,9 +17,8 @@ static const struct opt_row rows[] = {VERB_NODE_ROW(struct rm_options)};
 static const struct opt_table table = {
     .program = "testmesh rm",
     .usage = "[options] ID…",
-    .about =
-        "Deletes evaluations and searches for good: results, sources and outputs, on all nodes, "
-        "also on those that are down now. One that still runs is stopped.",
+    .about = "Permanently deletes evaluations and searches with their results, sources and outputs "
+             "on all nodes, including nodes that are down now. Running ones are stopped first.",
     .rows = rows,
     .row_count = countof(rows),
 };
@@ -30,7 +29,7 @@ static int check(const char *text, struct err *err)
     uint64_t id;
     if (id_eval_parse(text, &id))
         return 0;
-    return err_set(err, ERR_INVALID, "\"%.60s\" is no id: `testmesh ls` shows them", text);
+    return err_set(err, ERR_INVALID, "\"%.60s\" is not an id; `testmesh ls` lists the ids", text);
 }
 
 static int run(const void *options, const struct opt_list *operands, const struct cli_parts *parts)

@@ -30,8 +30,8 @@ static const struct opt_row rows[] = {
     {.flag = "checker",
      .type = OPT_STRING,
      .metavar = "FILE",
-     .help = "Program that judges the outputs, where several are right: it gets the files INPUT "
-             "OUTPUT ANSWER, and exits with 0 for a right one",
+     .help = "Program that judges the output if several answers are correct: it gets the files "
+             "INPUT OUTPUT ANSWER and exits with 0 for a correct one",
      .offset = offsetof(struct stress_options, checker)},
     {.flag = "rounds",
      .short_flag = 'r',
@@ -92,8 +92,7 @@ static int put_program(struct json_out *json, const char *name, const char *path
     const char *ending = strrchr(base, '.');
     if (!ending || !ending[1])
         return err_set(err, ERR_INVALID,
-                       "%.300s: the ending of its name must say the language: .py, .c or .cpp",
-                       path);
+                       "%.300s: the file extension must name the language: .py, .c or .cpp", path);
     if (file_read(path, SOURCE_MAX, &bytes, err))
         return err->code;
     if (!saved_decode(bytes.data, bytes.len, &text))
@@ -136,7 +135,7 @@ static int submit(struct http_client *http, const char *body, char **id, struct 
     owned_json *accepted = json_in_parse(buf_str(&answer.body), answer.body.len, err);
     const char *given = json_in_str(accepted, "id", NULL);
     if (!given)
-        return err_set(err, ERR_IO, "%s gave no id: is it a testmesh node?", http_url(http));
+        return err_set(err, ERR_IO, "%s returned no id: is it a testmesh node?", http_url(http));
     *id = mem_strdup(given);
     return 0;
 }
@@ -170,8 +169,8 @@ static void show_example(const json_t *example, struct buf *out)
                    json_in_int(example, "first_seed", 0));
     buf_puts(out, json_in_bool(example, "confirmed", false)
                       ? "\n"
-                      : "\nWhen it ran again, the programs did something else: they do not depend "
-                        "on their input alone.\n");
+                      : "\nA second run gave a different result: the programs do not depend only "
+                        "on their input.\n");
 }
 
 /* The programs' own texts are in it. */

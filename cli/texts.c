@@ -51,7 +51,7 @@ static int run_completion(const void *options, const struct opt_list *operands,
     }
     if (out.len == 0) {
         struct err err = ERR_INIT;
-        err_set(&err, ERR_INVALID, "%.40s: no such shell; known are bash, zsh and fish", shell);
+        err_set(&err, ERR_INVALID, "%.40s: unknown shell; known are bash, zsh and fish", shell);
         return verb_fail(&err);
     }
     verb_print(&out);

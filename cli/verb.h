@@ -43,8 +43,8 @@ struct verb_shared {
     {                                                                                              \
         .flag = "node", .short_flag = 'n', .env = "TESTMESH_NODE", .type = OPT_STRING,             \
         .fallback = VERB_NODE_DEFAULT, .metavar = "URL[,URL…]",                                    \
-        .help = "Any node of the mesh; if it does not answer, the next one. Put the token of a "   \
-                "node that wants one into $TESTMESH_TOKEN",                                        \
+        .help = "Any node of the mesh; if it does not answer, the next one is tried. If a token "  \
+                "is required, set $TESTMESH_TOKEN",                                                \
         .offset = offsetof(type_, shared.node)                                                     \
     }
 

@@ -64,8 +64,8 @@ static void tell_report(const struct buf *body)
     fprintf(stderr, "  filled in for %lld: \"%s\"\n", (long long)json_in_int(report, "filled", 0),
             buf_str(&line));
     if (kept > 0)
-        fprintf(stderr, "  comments of yours that stay: %lld\n", (long long)kept);
-    tell_names(report, "without_row", "not in the worksheet, or not clear who it is");
+        fprintf(stderr, "  existing comments that were kept: %lld\n", (long long)kept);
+    tell_names(report, "without_row", "not in the worksheet, or ambiguous");
     tell_names(report, "without_mark", "without a mark");
     tell_names(report, "without_project", "without a project");
 }

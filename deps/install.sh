@@ -46,7 +46,7 @@ chmod 755 "$policy"
 
 export DEBIAN_FRONTEND=noninteractive
 apt-get update -q </dev/null >"$log" 2>&1 ||
-    printf '    (apt-get update did not go well: %s)\n' "$log"
+    printf '    (apt-get update failed; see %s)\n' "$log"
 # In the background, so that a signal is not kept waiting for apt's end.
 apt-get install -y --no-install-recommends "$@" </dev/null >>"$log" 2>&1 &
 apt=$!

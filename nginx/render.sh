@@ -24,7 +24,7 @@ fi
 if [[ $upload_max =~ ^([0-9]+)[Tt]$ ]]; then
     upload_max=$((BASH_REMATCH[1] * 1024))G
 elif [[ ! $upload_max =~ ^[0-9]+[KkMmGg]?$ ]]; then
-    printf 'nginx/render.sh: %s is no size: write 64K, 512M, 2G\n' "$upload_max" >&2
+    printf 'nginx/render.sh: %s is not a size: write for example 64K, 512M, 2G\n' "$upload_max" >&2
     exit 1
 fi
 

@@ -21,7 +21,7 @@ static int refuse(const struct http_exchange *x, enum http_scope scope, void *ar
     (void)scope;
     (void)arg;
     return err_refuse(err, ERR_UNAVAILABLE, "starting",
-                      "this node is reading what it has stored, which takes longer than usual");
+                      "this node is still loading its store, which is taking longer than usual");
 }
 
 static const struct http_route routes[] = {

@@ -42,7 +42,7 @@ detect_ip() {
     local ip
     ip=$(ip -o route get 192.0.2.1 2>/dev/null | sed -nE 's/.* src ([^ ]+).*/\1/p')
     [[ -n $ip ]] || ip=$(hostname -I 2>/dev/null | cut -d ' ' -f 1)
-    [[ -n $ip ]] || die "this machine's address cannot be told: give HOST_REAL_IP=…"
+    [[ -n $ip ]] || die "the address of this machine cannot be detected: set HOST_REAL_IP"
     printf '%s\n' "$ip"
 }
 
@@ -56,7 +56,7 @@ take_options() {
         --token-file) token_file=${2:?--token-file needs a file} && shift ;;
         --key) key=${2:?--key needs a file} && shift ;;
         --volumes) volumes=yes ;;
-        -*) die "docker knows no $1" ;;
+        -*) die "docker: unknown option $1" ;;
         *) words+=("$1") ;;
         esac
         shift
@@ -71,8 +71,8 @@ choose_addresses() {
         HOST_REAL_IP=${HOST_REAL_IP:-$(detect_ip)} # its failure ends this; that of an export's would not
         export TESTMESH_BIND=${TESTMESH_BIND:-0.0.0.0} HOST_REAL_IP
     elif [[ -n ${HOST_REAL_IP:-} ]]; then
-        die "HOST_REAL_IP makes this reachable from other machines: say --token-file FILE (clients need one" \
-            "of its tokens) or --open (whoever reaches the ports may run code in the nodes' sandboxes)"
+        die "HOST_REAL_IP makes this reachable from other machines: use --token-file FILE (clients need one" \
+            "of its tokens) or --open (anyone who reaches the ports can run code in the nodes' sandboxes)"
     else
         export TESTMESH_BIND=127.0.0.1 HOST_REAL_IP=
     fi
@@ -90,7 +90,7 @@ choose_settings() {
     TESTMESH_REVISION=$(git rev-parse HEAD 2>/dev/null || true)
     rm -f deploy/docker/local/ca.crt
     if [[ -n $bundle ]]; then
-        TESTMESH_CA_BUNDLE=$(realpath -e -- "$bundle") || die "TESTMESH_CA_BUNDLE $bundle is not there"
+        TESTMESH_CA_BUNDLE=$(realpath -e -- "$bundle") || die "TESTMESH_CA_BUNDLE $bundle does not exist"
         export TESTMESH_CA_BUNDLE
         install -m 0644 "$TESTMESH_CA_BUNDLE" deploy/docker/local/ca.crt
     fi
@@ -103,7 +103,7 @@ build_images() {
     step "building the images: $*"
     "${compose[@]}" build "$@" </dev/null >"$log" 2>&1 || {
         tail -n 20 "$log" >&2
-        die "an image could not be built; all it said is in $log"
+        die "an image could not be built; the full output is in $log"
     }
 }
 
@@ -148,7 +148,7 @@ wait_stack() {
     until answers "$stack_url/readyz" >/dev/null && (($(stack_members) >= $1)); do
         if ((waited++ >= 300)); then
             "${compose[@]}" logs --tail 20 >&2
-            die "the nodes do not find together at $stack_url; the lines above are from their logs"
+            die "the nodes did not find each other at $stack_url; the lines above are from their logs"
         fi
         sleep 0.2
     done
@@ -191,7 +191,7 @@ verb_docker() {
     choose_addresses
     choose_settings
     build_images node-1 front
-    step "stopping what runs of an earlier stack"
+    step "stopping any earlier stack"
     remove_nodes
     "${compose[@]}" down --remove-orphans >"$state/docker.log" 2>&1 || {
         cat "$state/docker.log" >&2
@@ -227,7 +227,7 @@ END
 
 # docker-scale N: so many nodes beside the four, with the settings that the stack was started with.
 verb_docker_scale() {
-    [[ ${1:-} =~ ^[0-9]+$ && $# -eq 1 ]] || die "docker-scale N: how many nodes there shall be beside the four"
+    [[ ${1:-} =~ ^[0-9]+$ && $# -eq 1 ]] || die "docker-scale N: N is the number of nodes in addition to the four"
     [[ -s $state/docker.env ]] || die "no stack was started here: ./boot.sh docker"
     find_engine
     find_compose
@@ -237,7 +237,7 @@ verb_docker_scale() {
         tail -n 20 "$state/docker.log" >&2
         die "the stack could not be scaled"
     }
-    say "4 nodes and $1 beside them"
+    say "4 nodes and $1 additional ones are running"
 }
 
 # What the compose file takes from the environment, as shell. The key is no part of it.
@@ -265,7 +265,7 @@ verb_docker_stop() {
         tail -n 20 "$state/docker.log" >&2
         die "the stack could not be stopped"
     }
-    say "stopped${volumes:+, and the data is gone}"
+    say "stopped${volumes:+, and the data is deleted}"
 }
 
 # ---- one container --------------------------------------------------------------------------------
@@ -295,8 +295,8 @@ verb_docker_node() {
         join=$join:${target##*:}
     elif [[ -n $target ]]; then
         join=$target
-        [[ -n $exposure ]] || die "$target is another machine, which must reach this one: say --token-file FILE" \
-            "(clients need one of its tokens) or --open (whoever reaches port $port may run code in its sandbox)"
+        [[ -n $exposure ]] || die "$target is another machine, which must reach this one: use --token-file FILE" \
+            "(clients need one of its tokens) or --open (anyone who reaches port $port can run code in its sandbox)"
     fi
     choose_addresses
     choose_settings
@@ -305,7 +305,7 @@ verb_docker_node() {
     is_taken 127.0.0.1 "$port" && die "port $port is taken by another program"
     make_node "$container" "$network" "$join" "$port" "$name"
     say "    it is part of a mesh of $(node_members "$port" "$name") at http://127.0.0.1:$port"
-    say "    (./boot.sh docker-stop ends it; docker logs $name)"
+    say "    (./boot.sh docker-stop stops it; docker logs $name shows its log)"
 }
 
 # As `member`, and nothing that compose would not give it, too.

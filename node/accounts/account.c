@@ -83,7 +83,7 @@ int account_read(struct account *self, const char *text, struct err *err)
     self->hash = mem_strdup(json_in_str(json, "hash", ""));
     self->created_ms = created_ms > 0 ? (uint64_t)created_ms : 0;
     if (account_check(self->name, self->email, err) || account_change(self, json, err))
-        return err_set(err, ERR_INVALID, "an account that is none");
+        return err_set(err, ERR_INVALID, "the account record is invalid");
     return strlen(self->hash) <= ACCOUNT_HASH_MAX
                ? 0
                : err_set(err, ERR_INVALID, "the hash is too long");

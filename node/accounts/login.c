@@ -33,7 +33,7 @@ static int decode(struct login *self, struct err *err)
     const char *text = buf_str(encoded);
     struct query query = {0};
     if (strlen(text) != encoded->len || !chars_escapes_ok(text, encoded->len))
-        return err_refuse(err, ERR_INVALID, "login-fields", "the form is not encoded as a URL is");
+        return err_refuse(err, ERR_INVALID, "login-fields", "the form is not URL-encoded");
     buf_reserve(&query.text, encoded->len + (size_t)2 * QUERY_PARAMS_MAX + 2); /* likewise */
     int rc = query_parse(&query, text, err);
     take(&self->fields[LOGIN_NAME], &query, "username");

@@ -135,7 +135,7 @@ struct password_job *passwords_start(struct passwords *self, const char *passwor
                                      password_done_fn *done, void *arg, struct err *err)
 {
     if (self->count >= AT_ONCE + PASSWORDS_WAITING) {
-        err_refuse(err, ERR_BUSY, "busy-passwords", "too many log-ins wait on this node");
+        err_refuse(err, ERR_BUSY, "busy-passwords", "too many log-ins are waiting on this node");
         return NULL;
     }
     struct password_job *job = mem_new(sizeof *job), **end = &self->jobs;

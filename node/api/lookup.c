@@ -67,7 +67,7 @@ static void finish(struct api *api, struct http_exchange *x, uint64_t id, enum w
     struct err err = ERR_INIT;
     const struct doc *doc = store_find(api->config.store, id, &err);
     if (doc && (!is_wanted(doc, wanted) || !is_theirs(api, x, doc)))
-        err_set(&err, ERR_NOT_FOUND, "it is of another kind, or of another person");
+        err_set(&err, ERR_NOT_FOUND, "it is of another kind, or belongs to another account");
     else if (doc) { /* perhaps without its request, which a damaged disk took */
         then(api, x, doc, stale_ms);
         return;

@@ -53,10 +53,11 @@ static int check_fields(const struct upload *upload, struct err *err)
     } others[] = {{UPLOAD_TESTS, "tests"}, {UPLOAD_NAME, "name"}};
     for (size_t i = 0; i < countof(others); i++)
         if (upload_has(upload, others[i].field))
-            return err_refuse(err, ERR_UNPROCESSABLE, "unprocessable",
-                              "the field \"%s\" is that of the earlier run; to change it, send a "
-                              "new evaluation",
-                              others[i].name);
+            return err_refuse(
+                err, ERR_UNPROCESSABLE, "unprocessable",
+                "the field \"%s\" is taken from the earlier run; to change it, send a "
+                "new evaluation",
+                others[i].name);
     if (upload->rerun->request.has_changes && !upload_has(upload, UPLOAD_FILE))
         return err_refuse(err, ERR_INVALID, "field-missing",
                           "changes: the form has no field \"file\" with the changed files");
@@ -99,7 +100,7 @@ static const struct doc *find(const struct upload *upload, struct err *err)
         return doc;
     if (doc && !doc->req)
         err_refuse(err, ERR_NOT_FOUND, "sources-gone",
-                   "no reachable node knows what the projects of the earlier run were");
+                   "no reachable node has the list of projects of the earlier run");
     else if (doc || err->code == ERR_NOT_FOUND)
         refuse_unknown(err, id_eval_format(upload->rerun->of, text));
     return NULL;
@@ -134,7 +135,8 @@ static void unpack_changes(struct upload *upload, const struct doc *doc)
     struct doc_project project;
     if (doc->req->project_count != 1) {
         err_refuse(&err, ERR_UNPROCESSABLE, "unprocessable",
-                   "changes: the earlier run has %zu projects; changes can only be sent of one",
+                   "changes: the earlier run has %zu projects; changes can only be sent for a run "
+                   "with one project",
                    doc->req->project_count);
         submit_refuse(upload, &err);
         return;
@@ -198,7 +200,7 @@ static bool is_here(const struct upload *upload, const struct hash *bundle)
 static void refuse_gone(struct upload *upload, const struct hash *bundle)
 {
     const struct doc_req *req = upload->rerun->delta.req;
-    const char *whose = "the tests that were sent along";
+    const char *whose = "the instructor's tests";
     struct err err = ERR_INIT;
     for (size_t p = 0; p < req->project_count; p++)
         if (memcmp(&req->projects[p].bundle, bundle, sizeof *bundle) == 0)

@@ -123,7 +123,7 @@ static int merge(struct rerun *self, struct err *err)
     }
     if (self->count > DOC_PROJECTS_MAX)
         return err_refuse(err, ERR_UNPROCESSABLE, "archive-too-many-projects",
-                          "together with those of the earlier run there are %zu projects",
+                          "the earlier run and this upload have %zu projects in total",
                           self->count);
     qsort(self->entries, self->count, sizeof *self->entries, by_name);
     return 0;
@@ -245,7 +245,7 @@ static void say_what_came(const struct rerun *self, struct rows *to)
         if (entry->sent)
             add_row(to, entry->project.name,
                     entry->earlier < 0  ? "new: the earlier run has no project of this name"
-                    : entry->is_changed ? "takes the place of the earlier submission"
+                    : entry->is_changed ? "replaces the earlier submission"
                                         : "has the same files as before and keeps its results");
     }
 }

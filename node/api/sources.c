@@ -74,7 +74,8 @@ static void show(struct api *self, struct http_exchange *x, const struct doc *do
             send_bundle(self, x, doc->id, hash);
         else
             refuse(x, "not-found",
-                   is_tests ? "no tests were sent along" : "the project has no files");
+                   is_tests ? "the evaluation has no instructor's tests"
+                            : "the project has no files");
     }
 }
 

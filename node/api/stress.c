@@ -23,7 +23,7 @@ static int check_mesh(const struct api *self, struct err *err)
         if (view.member.st <= WIRE_STATE_SUSPECT && view.is_compatible && !view.is_self &&
             view.version < DOC_VERSION_SEARCH)
             return err_refuse(err, ERR_UNAVAILABLE, "mesh-upgrading",
-                              "%s has an earlier release, which knows no searches",
+                              "%s runs an earlier release, which does not support searches",
                               view.member.address);
     }
     return 0;

@@ -53,7 +53,7 @@ static int take_points(struct submit_grading *self, const struct ini_row *row, s
     if (!submit_read_points(row->value, &milli) || milli == 0)
         return refuse(self, row, "must be a number of points above 0 and up to 1000", err);
     if (self->doc.point_count == DOC_GRADING_ROWS)
-        return refuse(self, row, "is one row too many", err);
+        return refuse(self, row, "exceeds the number of rows that a section may have", err);
     self->points = mem_grow(self->points, &self->point_capacity, self->doc.point_count + 1,
                             sizeof *self->points);
     self->points[self->doc.point_count++] =
@@ -68,7 +68,7 @@ static int take_hidden(struct submit_grading *self, const struct ini_row *row, s
     if (!is_named && strcasecmp(row->value, "count") != 0)
         return refuse(self, row, "must be name or count: what students see of the test", err);
     if (self->doc.hidden_count == DOC_GRADING_ROWS)
-        return refuse(self, row, "is one row too many", err);
+        return refuse(self, row, "exceeds the number of rows that a section may have", err);
     self->hidden = mem_grow(self->hidden, &self->hidden_capacity, self->doc.hidden_count + 1,
                             sizeof *self->hidden);
     self->hidden[self->doc.hidden_count++] =
@@ -122,7 +122,8 @@ static int take_key(struct submit_grading *self, const struct ini_row *row, stru
     }
     if (strcasecmp(row->key, "scale") == 0) {
         if (!opt_read_int(row->value, &number) || number < 1 || number > DOC_SCALE_MAX)
-            return refuse(self, row, "must be the best mark, a whole number from 1 to 1000", err);
+            return refuse(self, row, "must be the maximum mark, a whole number from 1 to 1000",
+                          err);
         self->doc.scale = (uint32_t)number;
         return 0;
     }
@@ -196,7 +197,7 @@ static char *say_field(const char *name)
 {
     size_t len = 0;
     if (submit_option_is(name))
-        return mem_printf("the form field \"%.100s\" is ignored: it belongs into the JSON of the "
+        return mem_printf("the form field \"%.100s\" is ignored: it belongs in the JSON of the "
                           "field \"options\"",
                           name);
     const char *nearest = opt_nearest(name, FIELDS, &len);

@@ -112,7 +112,7 @@ static int read_grading(struct submit_options *self, const char *name, const jso
     }
     if (strcmp(name, "scale") == 0) {
         if (read_number(value, 1, DOC_SCALE_MAX, &number))
-            return bad(err, "scale must be the best mark, a whole number from 1 to 1000");
+            return bad(err, "scale must be the maximum mark, a whole number from 1 to 1000");
         self->scale = (uint32_t)number;
         return 0;
     }

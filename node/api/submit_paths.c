@@ -40,7 +40,7 @@ int submit_paths_read(struct submit_paths *self, const json_t *list, struct err 
         if (strstr(path, "::"))
             return bad(err, text, "is a single test; name its file here, and the test with -k");
         if (strlen(path) > ARCHIVE_PATH_MAX || !path_is_below(path))
-            return bad(err, text, "is no file or folder of a project");
+            return bad(err, text, "is not a file or folder of a project");
     }
     return 0;
 }

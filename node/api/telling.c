@@ -16,7 +16,7 @@ int telling_out_of(const struct http_exchange *x, const struct summary *summary,
     return !text || mark_read_out_of(text, out)
                ? 0
                : err_refuse(err, ERR_INVALID, "bad-query",
-                            "out_of: \"%.40s\" is not a best mark such as 100", text);
+                            "out_of: \"%.40s\" is not a maximum mark such as 100", text);
 }
 
 static int find_project(const struct http_exchange *x, struct telling *self, struct err *err)

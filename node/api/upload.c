@@ -259,7 +259,7 @@ static int finish_form(void *state, struct err *err)
     struct upload *self = state;
     if (upload_has(self, UPLOAD_REPOSITORIES) && self->is_preview)
         return err_refuse(err, ERR_UNPROCESSABLE, "unprocessable",
-                          "what repositories contain is known only after they are cloned");
+                          "the content of repositories is known only after they are cloned");
     if (upload_has(self, UPLOAD_REPOSITORIES))
         return finish_repositories(self, err);
     hash_final(&self->hashing, &self->digest);

@@ -31,7 +31,7 @@ static int take_field(struct multipart *parts, const struct buf *body, struct bu
     }
     const char *reason = multipart_finish(parts);
     if (reason)
-        return err_refuse(err, ERR_INVALID, reason, "the form is not whole");
+        return err_refuse(err, ERR_INVALID, reason, "the form is incomplete");
     return is_found ? 0
                     : err_refuse(err, ERR_INVALID, "worksheet-missing",
                                  "the form has no field \"worksheet\"");

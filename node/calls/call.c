@@ -197,7 +197,8 @@ static void refuse(struct call *self)
 static void fail(struct call *self)
 {
     struct err err = ERR_INIT;
-    err_refuse(&err, ERR_INTERNAL, "call-lost", "the script ended twice by a fault of its node");
+    err_refuse(&err, ERR_INTERNAL, "call-lost",
+               "the script was aborted twice by a fault of its node");
     call_tell(self, &err, NULL);
 }
 
@@ -304,7 +305,7 @@ struct call *call_start(struct call_host *self, struct call_spec *spec, call_don
         call_free(call);
     call = call_find(self, event.id);
     if (!call)
-        err_refuse(err, ERR_BUSY, "busy-calls", "too many scripts wait on this node already");
+        err_refuse(err, ERR_BUSY, "busy-calls", "too many scripts are waiting on this node");
     return call;
 }
 

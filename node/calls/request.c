@@ -35,7 +35,7 @@ int request_read_args(const char *text, size_t len, struct buf *out, struct err 
         is_good = put_arg(json_array_get(args, i), out);
     if (!is_good)
         return err_refuse(err, ERR_UNPROCESSABLE, "bad-call",
-                          "the field \"args\" must be a list of texts, such as [\"-n\", \"3\"]");
+                          "the field \"args\" must be a list of strings, such as [\"-n\", \"3\"]");
     if (out->len - before > REQUEST_ARGS_MAX)
         return err_refuse(err, ERR_UNPROCESSABLE, "bad-call",
                           "the arguments have more than %d bytes", REQUEST_ARGS_MAX);

@@ -168,7 +168,7 @@ static int start_child(struct clone *self, const struct doc_req *req, struct err
     if (rc) {
         struct err why = *err;
         return err_refuse(err, ERR_UNAVAILABLE, "repo-secret",
-                          "this node cannot open the token of the request: %s", why.text);
+                          "this node cannot decrypt the token of the request: %s", why.text);
     }
     bool is_its_host =
         secret.host && strcmp(secret.host, self->url.host) == 0 && secret.port == self->url.port;
@@ -197,13 +197,13 @@ static void start(struct clone *self)
     if (doc && doc->req && self->work.p < doc->req->project_count)
         doc_project(doc, self->work.p, &project);
     else
-        rc = err_set(&err, ERR_INTERNAL, "its request is not here");
+        rc = err_set(&err, ERR_INTERNAL, "this node does not have the request");
     found_begin(&self->found, project.name);
     if (!rc &&
         (rc = git_url_parse(&self->url, project.source, &self->owner->config.policy.hosts, &err))) {
         struct err why = err;
         (void)err_refuse(&err, ERR_UNAVAILABLE, "repo-elsewhere",
-                         "the node that had to fetch it may not: %.400s", why.text);
+                         "the node that has to clone it is not allowed to: %.400s", why.text);
     }
     if (!rc)
         rc = start_child(self, doc->req, &err);

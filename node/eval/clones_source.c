@@ -64,7 +64,7 @@ void found_take(struct found *self, const char *text, const struct intake_result
     if (project->path)
         self->path = mem_strdup(project->path);
     else if (!self->failure)
-        self->failure = mem_strdup("nothing of it was packed");
+        self->failure = mem_strdup("no files were packed");
     *source = (struct doc_source){.source = self->text,
                                   .bytes = project->source_bytes,
                                   .files = project->file_count,

@@ -257,7 +257,7 @@ static const struct env *choose_python(struct prepare_work *work, const struct e
         return wished;
     }
     if (first)
-        prepare_note(&work->self, mem_printf("Python %s is used: not all that is needed can be "
+        prepare_note(&work->self, mem_printf("Python %s is used: some requirements cannot be "
                                              "installed for %s, which the project names",
                                              describe->python, python));
     if (wished)

@@ -89,7 +89,7 @@ static int read_end(struct search_report *out, const struct search_batch *batch,
         .confirmed = json_in_bool(found, "confirmed", false)};
     if (!out->found.verdict || !out->found.program || seed < first_seed ||
         seed > (int64_t)ID_EVAL_MAX || !is_seed_of(batch, first_seed))
-        return err_set(err, ERR_INVALID, "its report makes no sense");
+        return err_set(err, ERR_INVALID, "its report is invalid");
     bool has_run = strcmp(out->found.verdict, "compile_error") != 0;
     out->found.size = has_run ? doc_search_size(batch->search, out->found.seed) : 0;
     put_texts(out, found);
@@ -100,10 +100,10 @@ static int read_end(struct search_report *out, const struct search_batch *batch,
 static const char *why_ended(enum outcome outcome)
 {
     if (outcome == OUTCOME_TIMEOUT)
-        return "it ran when the time for all rounds of the batch was over";
+        return "it was running when the batch of rounds timed out";
     if (outcome == OUTCOME_OOM)
-        return "it and its children took all memory of their sandbox";
-    return "it killed the processes around it";
+        return "it and its child processes used all the memory of their sandbox";
+    return "it killed the other processes in its sandbox";
 }
 
 /* It ended before: by whoever ran last. */
@@ -114,7 +114,7 @@ static int read_break(struct search_report *out, const struct search_batch *batc
         one_of(search_programs, SEARCH_PROGRAMS, json_in_str(line, "program", NULL));
     int64_t seed = json_in_int(line, "seed", -1);
     if (!program || !is_seed_of(batch, seed))
-        return err_set(err, ERR_INVALID, "nobody knows which program ended it");
+        return err_set(err, ERR_INVALID, "the program that ended it is unknown");
     uint64_t at = (uint64_t)seed;
     out->passed = (uint32_t)(at - batch->search->seed + 1) - batch->first;
     out->has_found = true;

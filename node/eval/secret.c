@@ -110,7 +110,7 @@ int secret_unseal(const struct secret_place *place, const struct hash *body,
     }
     if (!plain || (size_t)PLAIN_MIN + plain[2] > len) {
         sodium_free(plain);
-        return err_set(err, ERR_CORRUPT, "the sealed token does not open");
+        return err_set(err, ERR_CORRUPT, "the stored token cannot be decrypted");
     }
     size_t host_len = plain[2];
     out->port = (uint16_t)(plain[0] << 8 | plain[1]);

@@ -105,8 +105,8 @@ static void say_incompatible(const struct wire_member *member)
 {
     bool is_older = member->pv.max < WIRE_VERSION_MIN;
     log_warn("member_incompatible",
-             "address=%s node=%016" PRIx64 " versions=%u-%u ours=%u-%u nothing is shared with it: "
-             "upgrade %s",
+             "address=%s node=%016" PRIx64
+             " versions=%u-%u ours=%u-%u the nodes share no work or data: upgrade %s",
              member->address, id_node_short(&member->node), member->pv.min, member->pv.max,
              WIRE_VERSION_MIN, WIRE_VERSION_MAX,
              is_older ? "that node, which runs an older release"

@@ -27,7 +27,7 @@ static void on_written(void *arg)
     struct ended *ended = arg;
     struct store *store = ended->host->config.store;
     if (!is_kept(store, &ended->delta)) {
-        store_give_up(store, "what tests left could not be written");
+        store_give_up(store, "the results of tests could not be written");
         ended->event.ending.end = WORK_LOST;
         ended->event.ending.blame = BLAME_CLUSTER;
         ended->event.delta = NULL;

@@ -18,13 +18,14 @@ static const struct {
     {{offsetof(struct net_stats, datagrams_keyless), offsetof(struct net_stats, datagrams_forged),
       offsetof(struct net_stats, links_forged)},
      "other_key",
-     "somebody speaks with another key or in another cluster: compare --key-file and --cluster"},
+     "a sender has another key or belongs to another cluster: compare --key-file and --cluster"},
     {{offsetof(struct net_stats, links_mismatched), 0, 0},
      "other_node",
      "another node, another cluster or another version of the protocol answers at an address"},
     {{offsetof(struct net_stats, datagrams_foreign), offsetof(struct net_stats, links_foreign), 0},
      "other_machine",
-     "somebody speaks from another machine: without --key-file a node meets others on its own"},
+     "a sender is on another machine: without --key-file, a node joins only nodes on its own "
+     "machine"},
 };
 
 static uint64_t count_of(const struct net_stats *stats, size_t reason)

@@ -173,7 +173,7 @@ static void end(void *state, const struct summary_module *module, bool is_whole)
     if (hidden && !hidden->is_named)
         of->hidden += bad;
     else
-        buf_printf(&of->text, "\n%s\n    %" PRIu64 " failed; the details cannot be had now\n",
+        buf_printf(&of->text, "\n%s\n    %" PRIu64 " failed; the details are not available now\n",
                    module->path, bad);
 }
 

@@ -127,8 +127,8 @@ void fetch_fail(struct fetch *self, enum err_code code)
     struct err err = ERR_INIT;
     char hex[HASH_HEX];
     const char *why = code == ERR_NOT_FOUND   ? "no node has it"
-                      : code == ERR_CORRUPT   ? "no node sent what its name says"
-                      : code == ERR_TOO_LARGE ? "it is larger than is taken"
+                      : code == ERR_CORRUPT   ? "no peer sent data that matches the hash"
+                      : code == ERR_TOO_LARGE ? "it exceeds the size limit"
                                               : "no node that has it could be reached";
     (void)err_set(&err, code, "blob %.16s: %s", hash_hex(&self->hash, hex), why);
     fetch_finish(self, &err);

@@ -273,9 +273,10 @@ int net_listen(struct net *self, const char *address, bool links, uint16_t *port
     if (!self->has_key && is_any(&at))
         narrow(&at);
     if (!net_may_speak(self, &at))
-        return err_set(err, ERR_INVALID,
-                       "the mesh at %.100s needs a key file: without one it is for this machine",
-                       address);
+        return err_set(
+            err, ERR_INVALID,
+            "the mesh at %.100s needs a key file: without one, it is limited to this machine",
+            address);
     if (!links)
         return udp_open(self, &at, port, err);
     rc = ERR_CONFLICT;

@@ -217,7 +217,7 @@ static int copy_records(const char *data, const char *to, struct err *err)
     for (int i = 0; i < TRIES_MAX && rc == ERR_NOT_FOUND; i++)
         rc = copy_records_once(data, fresh, err);
     if (rc == ERR_NOT_FOUND)
-        return err_set(err, ERR_BUSY, "the log in %s changes all the time: try again", data);
+        return err_set(err, ERR_BUSY, "the log in %s keeps changing: try again", data);
     if (rc || file_remove_tree(to, err))
         return err->code;
     if (rename(fresh, to))
@@ -255,8 +255,10 @@ static int check_format(const char *folder, struct err *err)
     owned_json *json = json_in_parse(buf_str(&text), text.len, NULL);
     int64_t format = json_in_int(json, "format", 0);
     if (format < 1 || format > FORMAT)
-        return err_set(err, ERR_INVALID,
-                       "the backup in %s is of a later release: use that or a newer one", folder);
+        return err_set(
+            err, ERR_INVALID,
+            "the backup in %s was made by a later release: use that release or a newer one",
+            folder);
     return 0;
 }
 
@@ -282,7 +284,7 @@ int backup_save(const char *data, const char *folder, struct buf *said, struct e
     struct copied copied = {0};
     owned_mem char *node = node_of(data);
     if (!node)
-        return err_set(err, ERR_NOT_FOUND, "%s is no data folder of a node: set --data", data);
+        return err_set(err, ERR_NOT_FOUND, "%s is not the data folder of a node: set --data", data);
     owned_mem char *records = mem_printf("%s/nodes/%s", folder, node);
     /* The log first: what leaves it for a file of its own is there by then, and so are the files
      * that both name. */

@@ -194,7 +194,7 @@ static uint64_t number_at(struct take *in, const json_t *array, size_t at, uint6
     if (json_is_integer(value) && json_integer_value(value) >= 0 &&
         (uint64_t)json_integer_value(value) <= max)
         return (uint64_t)json_integer_value(value);
-    take_refuse(in, "functions", "holds what is no number in its range");
+    take_refuse(in, "functions", "contains a value that is not a number in the allowed range");
     return 0;
 }
 

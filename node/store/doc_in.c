@@ -98,7 +98,7 @@ static const struct doc_fence *take_fence(struct take *in, const json_t *delta)
     for (size_t i = 0; i < to->rep_count; i++) {
         const char *hex = json_string_value(json_array_get(array, i));
         if (!hex || !id_node_parse(hex, &reps[i]))
-            take_refuse(in, "reps", "holds what is no node");
+            take_refuse(in, "reps", "contains an invalid node id");
     }
     to->reps = reps;
     return to;

@@ -21,7 +21,7 @@ uint64_t take_uint(struct take *in, const json_t *object, const char *key, uint6
         return 0;
     if (!json_is_integer(value) || json_integer_value(value) < 0 ||
         (uint64_t)json_integer_value(value) > max) {
-        take_refuse(in, key, "is no number in its range");
+        take_refuse(in, key, "is not a number in the allowed range");
         return 0;
     }
     return (uint64_t)json_integer_value(value);
@@ -34,7 +34,7 @@ int32_t take_int(struct take *in, const json_t *object, const char *key, int32_t
         return 0;
     if (!json_is_integer(value) || json_integer_value(value) < -(int64_t)max ||
         json_integer_value(value) > max) {
-        take_refuse(in, key, "is no number in its range");
+        take_refuse(in, key, "is not a number in the allowed range");
         return 0;
     }
     return (int32_t)json_integer_value(value);

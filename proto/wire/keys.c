@@ -24,7 +24,7 @@ static int add_key(struct keys *self, const uint8_t bytes[KEYS_BYTES], struct er
     if (same && memcmp(same->bytes, bytes, KEYS_BYTES) == 0)
         return err_set(err, ERR_INVALID, "a key is there twice");
     if (same) /* one new key in 256 */
-        return err_set(err, ERR_INVALID, "two keys look alike in a packet's head: draw another");
+        return err_set(err, ERR_INVALID, "two keys have the same short id: generate another key");
     self->count++;
     return 0;
 }
@@ -36,9 +36,9 @@ static int add_line(void *arg, const char *line, struct err *err)
     bool fine = len == 2 * sizeof bytes &&
                 sodium_hex2bin(bytes, sizeof bytes, line, len, NULL, &got, NULL) == 0 &&
                 got == sizeof bytes;
-    int failed =
-        fine ? add_key(arg, bytes, err)
-             : err_set(err, ERR_INVALID, "not a key: %d hex digits are wanted", 2 * KEYS_BYTES);
+    int failed = fine ? add_key(arg, bytes, err)
+                      : err_set(err, ERR_INVALID, "not a key: expected %d hexadecimal digits",
+                                2 * KEYS_BYTES);
     sodium_memzero(bytes, sizeof bytes);
     return failed;
 }

@@ -86,7 +86,7 @@ int wire_packet_open(struct wire_packet_reader *self, const void *body, size_t l
     cursor_init(&in.in, body, len);
     size_t elements;
     if (!read_head(&in, head, &elements))
-        return err_set(err, ERR_INVALID, "packet: the head is not as it should be");
+        return err_set(err, ERR_INVALID, "packet: invalid header");
     *self = (struct wire_packet_reader){
         .at = in.in.at, .end = in.in.end, .left = elements - HEAD_ELEMENTS};
     for (size_t i = 0; i < self->left; i++)
@@ -95,7 +95,7 @@ int wire_packet_open(struct wire_packet_reader *self, const void *body, size_t l
     if (cursor_done(&in.in))
         return 0;
     self->left = 0;
-    return err_set(err, ERR_INVALID, "packet: not made of whole messages");
+    return err_set(err, ERR_INVALID, "packet: incomplete message");
 }
 
 int wire_packet_next(struct wire_packet_reader *self, struct wire_msg *out, struct err *err)

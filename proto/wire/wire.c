@@ -51,8 +51,8 @@ int wire_decode(const void *bytes, size_t len, struct wire_msg *out, struct err 
     enum wire_kind kind = out->kind;
     size_t at = len - (size_t)(in.in.end - in.in.at);
     wire_msg_fini(out);
-    return err_set(err, ERR_INVALID, "message %s: not as it should be at byte %zu of %zu",
-                   wire_kind_name(kind), at, len);
+    return err_set(err, ERR_INVALID, "message %s: invalid at byte %zu of %zu", wire_kind_name(kind),
+                   at, len);
 }
 
 enum wire_kind wire_peek(const void *bytes, size_t len)

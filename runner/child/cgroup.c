@@ -97,7 +97,8 @@ static bool find_v2(struct cgroup_root *out, const char *name)
     if (cgroup_read(parent, "cgroup.controllers", &controllers) != 0 ||
         !strstr(buf_str(&controllers), "memory")) {
         if (!cgroup_mount_of("cgroup", "memory", mount, sizeof mount)) /* else version 1 has said why */
-            snprintf(out->why, sizeof out->why, "cgroup v2: the memory controller is not here");
+            snprintf(out->why, sizeof out->why,
+                     "cgroup v2: the memory controller is not available");
         return false;
     }
     bool has_pids = strstr(buf_str(&controllers), "pids") != NULL;

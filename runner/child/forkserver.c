@@ -197,7 +197,7 @@ pid_t forkserver_start(const struct setup *setup)
     if (server.fd >= 0 && send_order(&order, fds, list_fds(setup, fds)))
         pid = receive_pid();
     if (pid < 0) {
-        log_warn("forkserver_ended", "helpers are executed until another one is ready");
+        log_warn("forkserver_ended", "helpers start more slowly until a new fork server is ready");
         end();
         launch();
     }

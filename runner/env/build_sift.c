@@ -40,7 +40,7 @@ static int take_no_build(struct build *self, const json_t *names, struct err *er
     {
         const char *text = json_string_value(name);
         if (text == NULL || (strcmp(text, ALL) != 0 && !requirements_is_name(text)))
-            return err_set(err, ERR_INVALID, "sift.py names what is no package");
+            return err_set(err, ERR_INVALID, "sift.py returned an invalid package name");
         buf_printf(&self->no_build, "--only-binary %s\n", text);
     }
     return 0;

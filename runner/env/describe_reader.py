@@ -128,7 +128,7 @@ def read_item(line: str, said: List[str]) -> str:
     text += " @ " + found.url if found.url else ""
     text += " ; %s" % found.marker if found.marker else ""
     if not PLAIN.match(text) or re.search(r" [-#]|[$\\`]", text):
-        raise Wrong("syntax", "requirement-syntax", "a character that no requirement has %s" % SYNTAX, "")
+        raise Wrong("syntax", "requirement-syntax", "a character that is not allowed in a requirement %s" % SYNTAX, "")
     text += "".join(" --hash=" + value for value in hashes)
     if found.url:
         host = re.match(r"https://([^/?#]*)", found.url).group(1)[:100]  # type: ignore[union-attr]

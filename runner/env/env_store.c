@@ -73,7 +73,7 @@ static int find_installer(struct env_store *self, const struct env_config *confi
             return (int)err->code;
         free(steal_ptr(&self->uv));
         char *before = steal_ptr(&self->warning);
-        self->warning = mem_printf("%s%suv was not found: pip installs, which takes longer",
+        self->warning = mem_printf("%s%suv was not found: pip is used, which is slower",
                                    before != NULL ? before : "", before != NULL ? "; " : "");
         free(before);
         if (config->installer == ENV_INSTALLER_UV)

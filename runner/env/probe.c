@@ -69,6 +69,6 @@ int probe_run(const struct probe *spec, struct buf *out, struct err *err)
         continue;
     if (rc == 0 && (!WIFEXITED(status) || WEXITSTATUS(status) != 0))
         rc = err_set(err, ERR_UNPROCESSABLE, "%s cannot be run%s", spec->argv[0],
-                     spec->uid != (uid_t)-1 ? " by the user that jobs have" : "");
+                     spec->uid != (uid_t)-1 ? " by the user that runs tests" : "");
     return rc;
 }

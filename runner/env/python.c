@@ -30,7 +30,8 @@ static json_t *ask(const char *program, uid_t uid, const char *const *envp, stru
         return NULL;
     json_t *out = json_in_parse(buf_str(&answer), answer.len, err);
     if (out == NULL)
-        err_set(err, ERR_INTERNAL, "%s answered something else than what it is", program);
+        err_set(err, ERR_INTERNAL, "%s gave an invalid answer when asked for its version and paths",
+                program);
     return out;
 }
 
@@ -73,7 +74,8 @@ static int take_answer(struct python *self, const json_t *answer, struct err *er
     self->platform = mem_strdup(json_in_str(answer, "platform", ""));
     self->tag = mem_strdup(json_in_str(answer, "tag", ""));
     if (self->executable[0] != '/' || self->base_prefix[0] != '/' || *self->version == '\0')
-        return err_set(err, ERR_INTERNAL, "%s does not know where it is", self->asked);
+        return err_set(err, ERR_INTERNAL, "%s does not report the path of its executable",
+                       self->asked);
     if (strcmp(json_in_str(answer, "implementation", ""), "cpython") != 0)
         return err_set(err, ERR_UNPROCESSABLE, "%s is no CPython", self->asked);
     if (strncmp(self->version, "3.", 2) == 0 && strtoul(self->version + 2, NULL, 10) < 8)
@@ -106,7 +108,7 @@ static char *find_interpreter(const char *program, struct err *err)
     owned_json *answer = ask(program, (uid_t)-1, (const char *const *)environ, err);
     const char *real = answer != NULL ? json_in_str(answer, "executable", NULL) : NULL;
     if (answer != NULL && real == NULL)
-        err_set(err, ERR_INTERNAL, "%s does not know where it is", program);
+        err_set(err, ERR_INTERNAL, "%s does not report the path of its executable", program);
     return real != NULL ? mem_strdup(real) : NULL;
 }
 
@@ -174,8 +176,7 @@ struct python *python_probe_all(const char *const *names, size_t name_count, uid
     if (*count > 0)
         return all;
     free(all);
-    err_set(err, ERR_NOT_FOUND, "no Python that can be used: %s",
-            *warning != NULL ? *warning : last.text);
+    err_set(err, ERR_NOT_FOUND, "no usable Python: %s", *warning != NULL ? *warning : last.text);
     free(steal_ptr(warning));
     return NULL;
 }

@@ -77,7 +77,7 @@ int requirements_check(const char *text, bool allow_urls, struct err *err)
     while (next_line(&text, &line)) {
         if (!is_plain(&line, allow_urls))
             return err_refuse(err, ERR_UNPROCESSABLE, "requirement-syntax",
-                              "the list of packages has a line that is not taken: %.*s",
+                              "the list of packages has an unsupported line: %.*s",
                               line.len < 100 ? (int)line.len : 100, line.text);
     }
     return 0;

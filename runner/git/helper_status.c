@@ -217,7 +217,7 @@ static int read_request(struct task *self, const struct buf *text, struct err *e
     self->ca_file = json_in_str(root, "ca_file", NULL);
     self->ca_dir = json_in_str(root, "ca_dir", NULL);
     if (!self->url || strncmp(self->url, "https://", 8) != 0 || !self->token || !self->body)
-        return err_set(err, ERR_INVALID, "a member is absent or wrong");
+        return err_set(err, ERR_INVALID, "a field is missing or invalid");
     return request_read_networks(root, &self->networks, &self->network_count, err);
 }
 

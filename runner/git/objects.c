@@ -33,7 +33,7 @@ int objects_error(const char *what, struct err *err)
     if (is_system)
         return err_set(err, ERR_IO, "%s: %s", what, strerror(code));
     return err_refuse(err, ERR_UNPROCESSABLE, "repo-damaged", "%s: %s", what,
-                      error && error->message ? error->message : "it makes no sense");
+                      error && error->message ? error->message : "invalid data");
 }
 
 /* All of libgit2's settings, in one place: nothing of the machine's configuration is read. */

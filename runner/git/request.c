@@ -94,7 +94,7 @@ int request_read(struct request *self, const char *text, size_t len, struct err 
         !read_number(root, "objects_max", &self->objects_max) ||
         !read_number(root, "timeout_ms", &self->timeout_ms) ||
         !read_number(root, "silence_ms", &self->silence_ms))
-        return err_set(err, ERR_INVALID, "a member is absent or wrong");
+        return err_set(err, ERR_INVALID, "a field is missing or invalid");
     return request_read_networks(root, &self->networks, &self->network_count, err);
 }
 

@@ -51,16 +51,17 @@ int git_treename_check(const char *path, uint32_t depth_max, struct err *err)
     name_show((const uint8_t *)path, len, shown);
     if (name_decode((const uint8_t *)path, len, depth_max, again, &folder, &why))
         return err_refuse(err, ERR_UNPROCESSABLE, why.reason,
-                          "the repository has \"%s\", a path that is not taken", shown);
+                          "the repository has \"%s\", a path that is not allowed", shown);
     if (strcmp(path, again) != 0)
         return err_refuse(err, ERR_UNPROCESSABLE, "archive-bad-name",
-                          "the repository has \"%s\", which is another path elsewhere", shown);
+                          "the repository has \"%s\", which other systems read as a different path",
+                          shown);
     for (const char *at = path; *at;) {
         size_t part = strcspn(at, "/");
         if (git_treename_is_dot_git(at, part))
-            return err_refuse(err, ERR_UNPROCESSABLE, "archive-bad-name",
-                              "the repository has \"%s\", which git would take for its own folder",
-                              shown);
+            return err_refuse(
+                err, ERR_UNPROCESSABLE, "archive-bad-name",
+                "the repository has \"%s\", which git would mistake for its own folder", shown);
         at += part + (at[part] == '/');
     }
     return 0;

@@ -191,7 +191,7 @@ int bundle_reader_end(struct bundle_reader *self, const struct hash *want, struc
         ZSTD_outBuffer room = {&byte, 1, 0};
         size_t rc = ZSTD_decompressStream(self->context, &room, &self->in);
         if (ZSTD_isError(rc) || room.pos > 0)
-            return err_set(err, ERR_CORRUPT, "the bundle is damaged: bytes behind its end");
+            return err_set(err, ERR_CORRUPT, "the bundle is damaged: extra bytes after its end");
         self->frame_over = rc == 0;
         ssize_t got = self->frame_over ? 1 : refill(self, err);
         if (got < 0)
@@ -205,7 +205,6 @@ int bundle_reader_end(struct bundle_reader *self, const struct hash *want, struc
     struct hash got;
     hash_final(&self->bundle, &got);
     if (more > 0 || memcmp(&got, want, sizeof got) != 0)
-        return err_set(err, ERR_CORRUPT,
-                       "the bundle's bytes are not those that its name stands for");
+        return err_set(err, ERR_CORRUPT, "the content of the bundle does not match its hash");
     return 0;
 }

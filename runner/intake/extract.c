@@ -135,7 +135,7 @@ static int make_link(struct extract *self, const struct tar_item *item, const ch
                      struct err *err)
 {
     if (!layout_link_stays(item->path, item->target))
-        return err_set(err, ERR_CORRUPT, "the bundle is damaged: a link leaves it");
+        return err_set(err, ERR_CORRUPT, "the bundle is damaged: a link leads out of it");
     if (symlinkat(item->target, self->folder_fd, base) ||
         utimensat(self->folder_fd, base, times, AT_SYMLINK_NOFOLLOW))
         return failed(err, "link", item->path);
@@ -187,7 +187,7 @@ static int check_item(struct extract *self, const struct tar_item *item, struct 
     if (name_decode((const uint8_t *)item->path, strlen(item->path), UINT32_MAX, again, &folder,
                     NULL) ||
         folder || strcmp(again, item->path) != 0)
-        return err_set(err, ERR_CORRUPT, "the bundle is damaged: a name that no bundle has");
+        return err_set(err, ERR_CORRUPT, "the bundle is damaged: invalid file name");
     return 0;
 }
 

@@ -144,7 +144,7 @@ static int check_total(const struct layout *self, const struct archive_limits *l
         return 0;
     return REFUSED("archive-too-large",
                    "the projects have %" PRIu64 " MiB; at most %" PRIu64
-                   " are taken (the largest is %s with %" PRIu64 ")",
+                   " are allowed (the largest is %s with %" PRIu64 ")",
                    total >> MIB, limits->total_bytes >> MIB, largest->name,
                    largest->size_bytes >> MIB);
 }

@@ -149,7 +149,7 @@ static int get_pax(struct tar_item *item, char *name, const struct tar_source *s
     ssize_t link = take_record(&text, end, "linkpath", item->target, ARCHIVE_LINK_MAX);
     ssize_t path = take_record(&text, end, "path", name, ARCHIVE_PATH_MAX + 1);
     if (text != end || (link < 0 && path < 0))
-        return corrupt(err, "an extended header makes no sense");
+        return corrupt(err, "an extended header is invalid");
     return 0;
 }
 
@@ -192,7 +192,7 @@ static int get_end(const struct tar_source *source, const char *first, struct er
         return rc;
     for (size_t i = 0; i < sizeof block; i++)
         if (block[i])
-            return corrupt(err, "its end is no end");
+            return corrupt(err, "its end marker is invalid");
     return 0;
 }
 

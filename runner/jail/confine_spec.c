@@ -29,7 +29,7 @@ int confine_spec_build(const struct confine_spec *wanted, struct buf *out, struc
 {
     owned_buf filter = BUF_INIT;
     if (!memchr(wanted->hostname, 0, sizeof wanted->hostname) || !is_hostname(wanted->hostname))
-        return err_set(err, ERR_INVALID, "the sandbox's host name is none");
+        return err_set(err, ERR_INVALID, "the sandbox's host name is invalid");
     int failed = filter_compile(&filter, err);
     if (failed)
         return failed;

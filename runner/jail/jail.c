@@ -155,7 +155,8 @@ static int add_binds(struct line *line, const struct jail_spec *spec, struct err
         if (!file_exists(bind->source)) {
             if (bind->optional)
                 continue;
-            return err_set(err, ERR_NOT_FOUND, "a jail needs %s, which is not there", bind->source);
+            return err_set(err, ERR_NOT_FOUND, "a jail needs %s, which does not exist",
+                           bind->source);
         }
         add_bind(line, bind->writable ? "--bind" : "--ro-bind", bind->source, target);
     }

@@ -146,7 +146,7 @@ void record_order_init(struct record_order *self) { *self = (struct record_order
 const char *record_order_take(struct record_order *self, const struct record *record)
 {
     if (self->ended)
-        return "a record behind the last one";
+        return "a record after the last one";
     if (record->number < self->next)
         return "a record came twice";
     if (record->number > self->next)

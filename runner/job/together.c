@@ -100,7 +100,7 @@ static bool take_modules(struct together *self, struct verdict *process,
                          const struct record *record)
 {
     if (self->now == 0)
-        return tampered(process, "a test that is of no module");
+        return tampered(process, "a test that belongs to no module");
     struct verdict *verdict = &self->modules[self->now - 1].verdict;
     size_t before = bytes_of(verdict);
     if (self->bytes >= TOGETHER_BYTES / 2 && record->kind == RECORD_PHASE)

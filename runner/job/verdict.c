@@ -147,7 +147,7 @@ static bool take_end(struct verdict *self, const struct record *record)
     self->exit_status = record->end.exit_status;
     self->deselected = (uint32_t)record->end.deselected;
     if (record->end.collected != self->case_count && self->kind == JOB_RUN)
-        return tampered(self, "the figures of the end do not fit the tests");
+        return tampered(self, "the final counts do not match the tests");
     return false;
 }
 
@@ -275,14 +275,14 @@ bool verdict_take(struct verdict *self, const void *packet, size_t len)
     struct cursor in;
     bool has_finished = false;
     if (len > RECORD_BYTES_MAX)
-        return self->tampered ? false : tampered(self, "bytes that are no record");
+        return self->tampered ? false : tampered(self, "bytes that are not a record");
     cursor_init(&in, packet, len);
     do {
         struct record record;
         if (self->tampered)
             return false;
         if (!record_decode(&record, &in))
-            return tampered(self, "bytes that are no record");
+            return tampered(self, "bytes that are not a record");
         has_finished |= take(self, &record);
     } while (!cursor_done(&in));
     return has_finished;

@@ -60,7 +60,7 @@ def test_a_mesh_from_its_backup(tmp_path: Path) -> None:
 def test_what_is_refused(tmp_path: Path) -> None:
     with Node(tmp_path / "a", is_warm=True) as node:
         nothing = command("backup", "--data", str(tmp_path), str(tmp_path / "b"))
-        assert nothing.returncode == 4 and "no data folder" in nothing.stderr
+        assert nothing.returncode == 4 and "not the data folder" in nothing.stderr
         save(node, tmp_path / "b")
         there = command("restore", "--data", node.data, str(tmp_path / "b"))
         assert there.returncode == 4 and "has the data of a node" in there.stderr

@@ -169,8 +169,8 @@ def test_restart_and_stop_leave_the_data_and_nothing_else(boot):
     assert not any(is_alive(pid) for pid in pids.values())
     assert not boot.pids()
     code, said = boot.run("status")
-    assert code == 1 and "nothing of this folder runs" in said
-    assert "nothing of this folder runs" in boot.must("stop")
+    assert code == 1 and "nothing is running from this folder" in said
+    assert "nothing is running from this folder" in boot.must("stop")
 
 
 @needs_nginx
@@ -184,7 +184,7 @@ def test_a_machine_joins(tmp_path):
         code, said = away.run("join", target)
         assert code != 0 and "key" in said
         code, said = away.run("join", target, TESTMESH_CLUSTER_KEY="0123")
-        assert code != 0 and "no key" in said
+        assert code != 0 and "invalid key" in said
         said = away.must("join", target, "--key", os.path.join(home.state, "cluster.key"))
         assert "sees 2 nodes" in said
         assert len(home.get("/network")) == 2
@@ -239,7 +239,7 @@ def test_what_join_refuses(tmp_path):
     with open(wrong, "a") as file:
         file.write("zz\n")
     code, said = away.run("join", target, "--key", wrong)
-    assert code == 1 and "no key" in said and not away.pids()
+    assert code == 1 and "invalid key" in said and not away.pids()
     code, said = away.run("join", target, "--opne")
     assert code == 1 and "--opne" in said
 
@@ -259,7 +259,7 @@ def test_unknown_words(tmp_path):
 def test_a_program_that_is_not_there(tmp_path):
     for verb in ("build", "start"):
         code, said = Boot(tmp_path).run(verb, TESTMESH_PROGRAM=str(tmp_path / "absent"))
-        assert code == 1 and "absent is not there" in said
+        assert code == 1 and "absent does not exist" in said
 
 
 # ---- a fresh machine ----

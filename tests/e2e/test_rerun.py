@@ -68,7 +68,7 @@ def test_late_and_corrected_submissions(node: Node) -> None:
     assert marks(after) == {"ana": 20, "eva": 20, "max": 20, "rui": 10, "tom": 10, "zoe": 20}
     assert after["rerun_of"] == first and after["name"] == before["name"]
     told = {row["path"]: row["why"] for row in after["remarks"]}
-    assert "takes the place" in told["max"] and "new" in told["tom"] and "same files" in told["zoe"]
+    assert "replaces the earlier" in told["max"] and "new" in told["tom"] and "same files" in told["zoe"]
     assert node.evaluation(first) == before  # the earlier marks stay readable
     assert {item["project"] for item in node.tests(after["id"], outcome="failed")} == {"rui", "tom"}
 

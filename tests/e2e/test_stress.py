@@ -180,7 +180,7 @@ def test_the_client_ends_with_1_where_there_is_an_example(node: Node, tmp_path: 
 
 def test_the_client_names_a_file_without_a_language(node: Node, tmp_path: str) -> None:
     wrong = client(node, tmp_path, "", "--checker", "generator")
-    assert wrong.returncode == 4 and "generator: the ending of its name must say the language" in wrong.stderr
+    assert wrong.returncode == 4 and "generator: the file extension must name the language" in wrong.stderr
 
 
 # ---- many nodes ----

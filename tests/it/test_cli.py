@@ -438,7 +438,7 @@ def test_rm_takes_whole_ids():
                "/evaluation/44": (404, {"detail": "no such evaluation"}), "/stress/44": (200, {"id": "44", "status": "deleted"})}
     with FakeNode([document(MIXED)], answers, [FAILURE]) as node:
         named = client("rm", "42", "calc", node=node)
-        assert named.returncode == 4 and "is no id" in named.stderr and not node.requests
+        assert named.returncode == 4 and "is not an id" in named.stderr and not node.requests
         some = client("rm", "42", "43", "44", node=node)
     assert some.stdout == "deleted 42\ndeleted 44\n"
     assert some.returncode == 4 and "no such evaluation" in some.stderr

@@ -44,8 +44,8 @@ def test_a_script_travels_with_its_words_and_its_input(tmp_path: Path) -> None:
     ({"outcome": "failed", "error": "ValueError\n"}, 1, b"ValueError\n"),
     ({"outcome": "timeout", "error": "Execution time out, code 500\n\n"}, 1, b"Execution time out, code 500\n\n"),
     ({"outcome": "oom"}, 1, b"testmesh: the script used too much memory\n"),
-    ({"files": [{"filename": "a", "content": ""}]}, 0, b"testmesh: it wrote 1 file; --out FOLDER saves them\n"),
-    ({"files_left_out": 2}, 0, b"testmesh: 2 of its files are too many or too large\n"),
+    ({"files": [{"filename": "a", "content": ""}]}, 0, b"testmesh: the script wrote 1 file; --out FOLDER saves them\n"),
+    ({"files_left_out": 2}, 0, b"testmesh: 2 of the script's files were left out: too many or too large\n"),
 ])
 def test_how_it_ends(more: dict[str, Any], code: int, errors: bytes) -> None:
     with answering(**more) as node:
@@ -75,6 +75,6 @@ def test_no_file_leads_out_of_the_folder(tmp_path: Path, name: str) -> None:
 def test_refusals_and_json() -> None:
     with answering() as node:
         assert json.loads(client(node, "eval", "--json", "1").stdout) == GOOD
-        node.answers["/execute"] = (429, {"detail": "too many scripts wait on this node already"})
+        node.answers["/execute"] = (429, {"detail": "too many scripts are waiting on this node"})
         done = client(node, "eval", "1")
         assert done.returncode == 3 and b"too many scripts" in done.stderr

@@ -52,7 +52,7 @@ def test_a_table_of_nodes():
     (node("n2", agrees=False), "n2 sees different members"),
     (node("n2", "incompatible", compatible=False), "n2 uses another version of the protocol"),
     (node("n2", "repairing"), "n2 is repairing its store"),
-    (node("n2", "full"), "n2 has no room on its disk"),
+    (node("n2", "full"), "n2 has a full disk"),
     (me({"net": {"datagrams_keyless": 2, "datagrams_forged": 1}}), "3 refused packets or links have another key"),
     (me({"net": {"links_mismatched": 4}}), "4 refused packets or links belong to another node"),
     (me({"net": {"datagrams_foreign": 5, "links_foreign": 1}}), "6 refused packets or links come from other machines"),

@@ -169,7 +169,7 @@ class Node:
         try:
             return json.loads(text)
         except ValueError:
-            raise NoNode(f"what answers at {self.name} is no node of a mesh") from None
+            raise NoNode(f"the server at {self.name} is not a testmesh node") from None
 
     def ping(self) -> None:
         self.ask("GET", "/ping", timeout=CONNECT_S)

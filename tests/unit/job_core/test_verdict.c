@@ -506,11 +506,11 @@ static void records_that_do_not_fit_are_tampered_with(void **unused)
     given_a_job(JOB_RUN);
     ended(0);
     collected(1);
-    tampered_when("a record behind the last one");
+    tampered_when("a record after the last one");
 
     given_a_job(JOB_RUN);
     verdict_take(&verdict, "garbage", 7);
-    tampered_when("bytes that are no record");
+    tampered_when("bytes that are not a record");
 
     given_a_job(JOB_RUN);
     phase(0, RECORD_CALL, RECORD_PASSED);

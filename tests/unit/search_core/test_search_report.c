@@ -61,7 +61,7 @@ static void whoever_ended_all_of_it_is_named(void **unused)
     assert_string_equal(report.found.program, "tested");
     assert_string_equal(report.found.verdict, "runtime_error");
     assert_string_equal(buf_str(&report.texts),
-                        "{\"error\":\"it killed the processes around it\"}");
+                        "{\"error\":\"it killed the other processes in its sandbox\"}");
     assert_int_equal(read_as(OUTCOME_TIMEOUT, RUN), 0);
     assert_string_equal(report.found.verdict, "time_limit");
 }

@@ -129,7 +129,7 @@ static void test_form_fields_that_nobody_reads_are_noted(void **unused)
     assert_int_equal(grading.note_count, 3);
     assert_string_equal(grading.notes[0].why,
                         "unknown form field \"layuot\"; did you mean \"layout\"?");
-    assert_non_null(strstr(grading.notes[1].why, "belongs into the JSON of the field \"options\""));
+    assert_non_null(strstr(grading.notes[1].why, "belongs in the JSON of the field \"options\""));
     assert_non_null(strstr(grading.notes[2].why, "known are file tests name"));
 }
 

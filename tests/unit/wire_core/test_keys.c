@@ -83,7 +83,7 @@ static void two_keys_of_one_kid_are_refused(void **unused)
         twins++;
         snprintf(text, sizeof text, ONE "\n%064x\n", i);
         assert_int_equal(parse(text), ERR_INVALID);
-        assert_non_null(strstr(err.text, "draw another"));
+        assert_non_null(strstr(err.text, "same short id"));
     }
     assert_int_equal(twins, 1);
 }
