@@ -91,7 +91,7 @@ def run_check(check: Check, root: str, pool: concurrent.futures.Executor) -> lis
         lines = output.replace(root + os.sep, "").splitlines()
         found = [line for line in lines if FINDING.match(line)]
         if code != 0 and not found:
-            found = [f"{check.name} ended with {code}; the full output is in build/test-logs/{log}: {' '.join(lines[-3:])}"]
+            found = [f"{check.name} ended with {code}; see build/test-logs/{log}: {' '.join(lines[-3:])}"]
         return found
 
     return sorted({line for found in pool.map(run, enumerate(check.commands)) for line in found})
