@@ -50,6 +50,7 @@ FUZZ_SHOWN = 4000  # the end says it all; before it stand thousands of lines of 
 LANES = 6  # jobs beside each other, which wait more than they work; each lane has its own users (tests/lib/node.py)
 VENV = threading.Lock()
 RUNNING = set()  # process groups; they end with us
+STARTING = threading.RLock()  # stop() keeps it, or the lanes would begin their next jobs
 SLOWEST = 10  # that the end names
 AGAIN_MAX = 20  # tests that may run again, alone: with more, something is broken
 SHOWN = 20000  # characters of a failing program's output; all of it is in its log
@@ -85,9 +86,10 @@ def run_command(argv, log, timeout, env=None, cwd=ROOT):
     Returns (exit code, or None for the time limit; output; seconds of processor time of all that it waited for)."""
     os.makedirs(LOGS, exist_ok=True)
     with open(os.path.join(LOGS, log), "w+b") as out:
-        process = subprocess.Popen(argv, stdin=subprocess.DEVNULL, stdout=out, stderr=out, cwd=cwd,
-                                   env=env or os.environ, start_new_session=True)
-        RUNNING.add(process.pid)
+        with STARTING:
+            process = subprocess.Popen(argv, stdin=subprocess.DEVNULL, stdout=out, stderr=out, cwd=cwd,
+                                       env=env or os.environ, start_new_session=True)
+            RUNNING.add(process.pid)
         late = threading.Timer(timeout, kill_group, [process.pid])
         late.start()
         _, status, used = os.wait4(process.pid, 0)
@@ -110,6 +112,7 @@ def kill_group(pid):
 
 def stop(number, frame):
     """Who ends us ends the tests: they are in sessions of their own."""
+    STARTING.acquire()
     for pid in list(RUNNING):
         kill_group(pid)
     surroundings.remove_temporary_folder()
@@ -382,7 +385,7 @@ TOGETHER = [["test_api.py", "test_bad_input.py", "test_diff.py", "test_events.py
             ["test_cli.py", "test_cli_exec.py", "test_cli_mesh.py", "test_intake_names.py", "test_package.py"],
             ["test_begin.py", "test_describe.py", "test_describe_build.py", "test_describe_lists.py",
              "test_describe_reader.py", "test_describe_settings.py", "test_excerpt.py", "test_names.py",
-             "test_problems.py", "test_sift.py", "test_source.py"]]
+             "test_problems.py", "test_run.py", "test_sift.py", "test_source.py"]]
 
 
 def suite_pytest_side_by_side(name, pattern):
