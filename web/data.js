@@ -28,6 +28,17 @@ export async function ask(path, { method = 'GET', json, body, headers = {} } = {
   return value;
 }
 
+/** Gives `show` what each promise comes to, unless a later promise was faster. */
+export function latest(show) {
+  let asked = 0, shown = 0;
+  return async promise => {
+    const turn = ++asked, value = await promise;
+    if (turn < shown) return;
+    shown = turn;
+    show(value);
+  };
+}
+
 /** The last five runs of the same name before this one. */
 export const earlier = async ({ name, submitted_at }) => (await ask('/evaluation?' + new URLSearchParams({ name, limit: 50 }))).items
   .filter(item => item.submitted_at < submitted_at).slice(0, 5);

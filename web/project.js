@@ -1,6 +1,6 @@
 // One project of a run: what failed and why, and the output of its files.
 import { address, coloured, copied, duration, folded, isolated, link, make, mark, moment, plural, state } from './text.js';
-import { ask, earlier, watch } from './data.js';
+import { ask, earlier, latest, watch } from './data.js';
 
 const FAILURES_MAX = 200;
 const OUTPUT_MAX = 1 << 20;
@@ -78,8 +78,13 @@ export function project(main, id, name) {
   const failures = make('ol', { className: 'failures' }), files = make('div'), notes = make('ul', { className: 'quiet' }), rows = new Map();
   const failed = make('h2', { hidden: true }, 'What failed');
   main.replaceChildren(make('div', { className: 'head' }, title, others), about, past, notes, failed, failures, make('h2', {}, 'Files'), files);
+  const showFailures = latest(items => {
+    failures.replaceChildren(...items.map(item => failure(item, chosen)));
+    failed.hidden = !items.length;
+    if (chosen) failures.querySelector('.chosen')?.scrollIntoView({ block: 'center' });
+  });
   let seen;
-  return watch('evaluation', id, async doc => {
+  return watch('evaluation', id, doc => {
     const own = doc.projects[name], scale = doc._run_info.scale;
     if (!own) return void about.replaceChildren('This run has no such project.');
     const names = Object.keys(doc.projects), at = names.indexOf(name), run = doc.name || id;
@@ -98,9 +103,6 @@ export function project(main, id, name) {
     if (now === seen) return;
     if (!seen) history(doc, name).then(marks => past.replaceChildren(...marks));
     seen = now;
-    const items = own.failed || own.errors ? await askFailures(base, name) : [];
-    failures.replaceChildren(...items.map(item => failure(item, chosen)));
-    failed.hidden = !items.length;
-    if (chosen) failures.querySelector('.chosen')?.scrollIntoView({ block: 'center' });
+    showFailures(own.failed || own.errors ? askFailures(base, name) : []);
   });
 }

@@ -1,6 +1,6 @@
 // A run: how far it is, marks, and who fails what.
 import { address, busy, byId, choice, duration, folded, isolated, link, make, mark, moment, notes, plural, state } from './text.js';
-import { ask, earlier, watch } from './data.js';
+import { ask, earlier, latest, watch } from './data.js';
 import { compared } from './compare.js';
 import { Matrix, whoFails } from './matrix.js';
 
@@ -43,7 +43,7 @@ function marks(rows, scale) {
   for (const value of known) steps[Math.min(19, Math.floor(value / scale * 20))]++;
   const mean = known.reduce((sum, value) => sum + value, 0) / known.length;
   return [make('p', { className: 'quiet' }, known.length ? `mean ${mark(mean, scale)}` : 'none yet'),
-    make('div', { className: 'bars', role: 'img', ariaLabel: `${plural(known.filter(value => value < scale / 2).length, 'project')} below half of the best mark` },
+    make('div', { className: 'bars', role: 'img', ariaLabel: `${plural(known.filter(value => value < scale / 2).length, 'project')} below half of the maximum mark` },
       ...steps.map(count => bar('height', count / Math.max(1, ...steps)))),
     make('p', { className: 'axis quiet', ariaHidden: 'true' }, ...[0, scale / 2, scale].map(value => make('span', {}, String(value))))];
 }
@@ -76,7 +76,7 @@ export function run(main, id) {
     make('div', { className: 'tools' }, make('h2', {}, 'Projects and tests'), chips, since, make('label', {}, 'Order ', order), make('label', { className: 'find' }, 'Find ', find)),
     ...matrix.parts, below);
 
-  let doc, asking = false, asked, told = 0, isAnswered = false;
+  let doc, asking = false, asked, told = 0, isAnswered = false, hasLetters = false;
   function draw() {
     const kind = kinds[view.get('show')] ? view.get('show') : 'all', rows = Object.entries(doc.projects), text = find.value.toLowerCase();
     const shown = rows.filter(([name, project]) => kinds[kind][1](project) && name.toLowerCase().includes(text));
@@ -92,10 +92,10 @@ export function run(main, id) {
     who.replaceChildren(...test ? whoFails(id, matrix.letters, test, () => choose('')) : []);
   }
 
-  async function compare() {
-    const id = before.value;
-    difference.hidden = !id;
-    if (id) difference.replaceChildren(...await compared({ doc, letters: matrix.letters }, id).catch(error => [error.message]));
+  const showChanges = latest(parts => difference.replaceChildren(...parts));
+  function compare() {
+    difference.hidden = !before.value || !hasLetters;
+    if (!difference.hidden) showChanges(compared({ doc, letters: matrix.letters }, before.value).catch(error => [error.message]));
   }
 
   /** What to compare with; a link may name any run. */
@@ -118,6 +118,7 @@ export function run(main, id) {
     isAnswered = true;
     if (!letters || letters === matrix.letters) return isFirst && draw();
     matrix.learn(letters);
+    hasLetters = true;
     compare();
     most.replaceChildren(...worst(matrix, choose));
     choose(view.get('test') ?? '');

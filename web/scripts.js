@@ -1,6 +1,6 @@
 // Scripts, and searches for an input for which two programs disagree.
 import { busy, choice, coloured, duration, isolated, make, plural, state } from './text.js';
-import { ask, logIn, watch } from './data.js';
+import { ask, latest, logIn, watch } from './data.js';
 
 const languages = { py: 'Python', cpp: 'C++', c: 'C' };
 
@@ -55,11 +55,11 @@ async function keep(place, form, parts) {
   if (!account) return place.append(make('button', { onclick: async () => await logIn() && location.reload() }, 'Log in'), ' to keep the programs in your rooms.');
   const list = make('datalist', { id: 'rooms' }, rooms.map(value => make('option', { value }))), room = make('input', { placeholder: 'the first one' });
   const path = verb => `/rooms/${verb}?` + new URLSearchParams(room.value && { name: room.value });
-  const load = room.onchange = async () => {
-    const kept = room.value && !rooms.includes(room.value) ? {} : await ask(path('get')); // a change makes a new one
+  const show = latest(kept => {
     parts.checker = kept.checker_src && { source: kept.checker_src, language: kept.checker_lang };
     if (kept.tested_src) for (const { key, code, language } of parts) [code.area.value, language.value] = [kept[key + '_src'], kept[key + '_lang']];
-  };
+  });
+  const load = room.onchange = () => show(room.value && !rooms.includes(room.value) ? {} : ask(path('get'))); // a change makes a new one
   form.onchange = () => {
     rooms.push(room.value);
     ask(path('update'), { method: 'PUT', json: Object.fromEntries(parts.flatMap(({ key, code, language }) => [[key + '_src', code.area.value], [key + '_lang', language.value]])) });

@@ -1,6 +1,6 @@
 // The form for a new run, and what the node makes of a file.
 import { address, choice, folded, isolated, make, notes, plural } from './text.js';
-import { ask, logIn, Refusal } from './data.js';
+import { ask, latest, logIn, Refusal } from './data.js';
 
 /** A labelled field; `name` is what the node calls it in an error. */
 function field(name, text, input) {
@@ -46,11 +46,11 @@ function understood({ projects, tests, ignored, remarks }) {
     folded('All projects', notes(names.map(why => ({ path: '', why })))), ignored.length ? folded('Left out', notes(ignored)) : ''];
 }
 
-/** Suggests the test modules of the last run of that name. */
-async function suggest(name, list) {
+/** The test modules of the last run of that name. */
+async function suggestions(name) {
   const { items: [last] } = await ask('/evaluation?limit=1' + (name && '&name=' + encodeURIComponent(name)));
   const { tests } = last ? await ask(address('evaluation', last.id, 'matrix')) : { tests: [] };
-  list.replaceChildren(...[...new Set(tests.map(test => test.split('::')[0]))].map(value => make('option', { value })));
+  return [...new Set(tests.map(test => test.split('::')[0]))].map(value => make('option', { value }));
 }
 
 export function submission() {
@@ -92,7 +92,8 @@ export function submission() {
     look();
   };
   paths.setAttribute('list', list.id);
-  paths.onfocus = () => suggest(name.value, list);
+  const suggest = latest(options => list.replaceChildren(...options));
+  paths.onfocus = () => suggest(suggestions(name.value));
   file.onchange = () => choose(file.files[0]);
   tests.onchange = layout.onchange = look;
   drop.ondragover = drop.ondragleave = drop.ondrop = event => {
