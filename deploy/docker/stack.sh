@@ -237,7 +237,7 @@ verb_docker_scale() {
         tail -n 20 "$state/docker.log" >&2
         die "the stack could not be scaled"
     }
-    say "4 nodes and $1 additional ones are running"
+    say "4 nodes and $1 more are running"
 }
 
 # What the compose file takes from the environment, as shell. The key is no part of it.
