@@ -12,7 +12,7 @@ the last line is "N passed, N failed, N skipped". Logs of everything, and the fo
 in build/test-logs.
 
 Tests run beside each other on a machine that has few cores. One that fails runs again when all others have
-ended; if it passes alone it has passed, and the end names it. Crashes, leaks and time limits stay failures.
+ended, for diagnosis only: the end says whether it passed alone, and it counts as failed in any case.
 """
 
 import argparse
@@ -155,7 +155,7 @@ def run_program(name, path):
             result.fail(test, cut(output))
     counted = result.passed + result.failed + result.skipped
     if code == result.failed:  # what cmocka ends with when nothing else is wrong
-        result.again = lambda tests: run_program(name, path)
+        result.again = lambda tests: run_program(name + "-again", path)
     if code is None:
         result.fail(name, f"does not end within {PROGRAM_S} s\n" + cut(output))
     elif code != 0 and result.failed == 0:
@@ -534,8 +534,7 @@ def main(argv):
         show_slowest(all_results, processor_seconds() - begin_s)
         alone = run_again(all_results)
         if alone:
-            print("failed beside others, and passed alone: " + ", ".join(alone))
-            totals = [totals[0] + len(alone), totals[1] - len(alone), totals[2]]
+            print("failed, but passed alone on a second try (look for a race): " + ", ".join(alone))
     print("%d passed, %d failed, %d skipped" % tuple(totals))
     return 1 if totals[1] or not any(totals) else 0
 

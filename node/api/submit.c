@@ -18,6 +18,7 @@
 #include "proto/base/rand.h"
 #include "runner/intake/nested.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -35,6 +36,7 @@ void submit_free_all(struct api *self)
 
 void submit_refuse(struct upload *self, const struct err *err)
 {
+    assert(self->adopting == 0); /* the disk thread would call back into freed memory */
     log_info("submit_refused", "%s: %s", err_name(err), err->text);
     if (self->x) {
         http_on_gone(self->x, NULL, NULL);
@@ -205,6 +207,18 @@ static void adopt_bundles(struct upload *self, const struct intake_result *resul
     }
 }
 
+static void put_secret(struct upload *self)
+{
+    const struct secret secret = {
+        .host = self->token_for.host, .port = self->token_for.port, .token = self->git.token};
+    struct secret_place place = host_secrets(self->api->config.host);
+    owned_buf sealed = BUF_INIT;
+    secret_seal(&place, &self->digest, &secret, &sealed);
+    self->secret = hash_of(sealed.data, sealed.len);
+    self->adopting++;
+    store_put_blob(self->api->config.store, sealed.data, sealed.len, SECRET_EXT, on_adopted, self);
+}
+
 /* How the tests count is known before anything is kept: what is wrong in their settings is said at
  * once. */
 void submit_adopt(struct upload *self)
@@ -224,6 +238,9 @@ void submit_adopt(struct upload *self)
         return;
     }
     self->adopting++; /* so that it cannot come to nought before all are asked for */
+    if (self->git.token)
+        put_secret(self);
+    git_request_fini(&self->git);
     adopt_bundles(self, &self->result);
     adopt_bundles(self, &self->overlay);
     on_adopted(self, NULL, NULL);
@@ -331,31 +348,14 @@ void submit_unpack(struct upload *self) { unpack(self, false); }
 
 /* ---- repositories ---------------------------------------------------------------------------- */
 
-static void put_secret(struct upload *self, struct git_url *first)
-{
-    const struct secret secret = {
-        .host = first->host, .port = first->port, .token = self->git.token};
-    struct secret_place place = host_secrets(self->api->config.host);
-    owned_buf sealed = BUF_INIT;
-    secret_seal(&place, &self->digest, &secret, &sealed);
-    self->secret = hash_of(sealed.data, sealed.len);
-    self->adopting++;
-    store_put_blob(self->api->config.store, sealed.data, sealed.len, SECRET_EXT, on_adopted, self);
-}
-
-/* The token is for the first host: a second one that the request names shall not learn it. */
 static void start_repositories(struct upload *self)
 {
-    struct git_url first;
-    if (repositories_name(&self->git, &self->api->config.git_hosts, &self->result, &first,
+    if (repositories_name(&self->git, &self->api->config.git_hosts, &self->result, &self->token_for,
                           &self->failure)) {
         submit_refuse(self, &self->failure);
         return;
     }
-    if (self->git.token)
-        put_secret(self, &first);
     self->statuses = self->git.statuses;
-    git_request_fini(&self->git);
     submit_adopt(self);
 }
 

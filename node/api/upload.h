@@ -45,6 +45,7 @@ struct upload {
     char *key;                     /* Idempotency-Key, or NULL */
     char user[HASH_HEX];           /* whose key it is */
     struct git_request git;        /* of UPLOAD_REPOSITORIES */
+    struct git_url token_for;      /* the first repository: its host alone gets the token */
     uint64_t who;                  /* submitter.h */
     struct hash secret;            /* its token's blob, sealed, once it is asked for; or none */
     bool is_submitted;             /* it is the mesh's now */

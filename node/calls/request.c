@@ -63,7 +63,7 @@ int request_read_code(const char *text, size_t len, struct buf *out, struct err 
 {
     owned_json *body = json_in_parse(text, len, err);
     const json_t *code = json_object_get(body, "code");
-    if (!json_is_string(code))
+    if (json_string_length(code) == 0)
         return err_refuse(err, ERR_INVALID, "bad-json",
                           "the body must be JSON such as {\"code\": \"print(1)\"}");
     buf_append(out, json_string_value(code), json_string_length(code));

@@ -16,8 +16,8 @@ struct purge {
     uint64_t id;
     struct hash *blobs; /* sorted, each once */
     size_t count, room;
-    char **files; /* documents of others, of which one is read at a time */
-    size_t file_count, next;
+    char **files; /* other documents, read one at a time; sorted up to `next` between rounds */
+    size_t file_count, file_room, next;
 };
 
 static int by_hash(const void *a, const void *b) { return memcmp(a, b, sizeof(struct hash)); }
@@ -67,16 +67,45 @@ static void run_read(struct disk_job *job, struct segments *log)
         keep_named(self, buf_str(&text), text.len);
 }
 
-static bool keep_doc(void *arg, const struct doc *doc)
+static bool is_other(const struct purge *self, const struct entry *entry)
 {
-    doc_each_blob(doc, keep_blob, arg);
-    return true;
+    return entry->shown.id != self->id && !entry->is_gone;
 }
 
+static int by_name(const void *a, const void *b)
+{
+    return strcmp(*(char *const *)a, *(char *const *)b);
+}
+
+/* Adds the files that have not been read: a document may become final, or get a new file, while
+ * others are read. Returns whether there are any. */
+static bool list_unread(struct purge *self)
+{
+    const struct entries *entries = &self->store->entries;
+    size_t read = self->file_count;
+    if (read > 0)
+        qsort(self->files, read, sizeof *self->files, by_name);
+    for (size_t i = 0; i < entries->count; i++) {
+        const struct entry *entry = entries->order[i];
+        if (!entry->file || !is_other(self, entry) ||
+            (read > 0 && bsearch(&entry->file, self->files, read, sizeof *self->files, by_name)))
+            continue;
+        self->files =
+            mem_grow(self->files, &self->file_room, self->file_count + 1, sizeof *self->files);
+        self->files[self->file_count++] = mem_strdup(entry->file);
+    }
+    return self->file_count > read;
+}
+
+/* Called when every file has been read. A document in memory may be newer than its file. */
 static void keep_needed(struct purge *self)
 {
     const struct store *store = self->store;
-    store_each_unsealed(self->store, keep_doc, self);
+    for (size_t i = 0; i < store->entries.count; i++) {
+        const struct entry *entry = store->entries.order[i];
+        if (entry->doc && is_other(self, entry))
+            doc_each_blob(entry->doc, keep_blob, self);
+    }
     for (size_t i = 0; i < store->pin_count; i++)
         keep_blob(self, &store->pins[i].hash);
     size_t kept = 0;
@@ -104,7 +133,7 @@ static void remove_blobs(const struct purge *self)
 static void done_read(struct disk_job *job)
 {
     struct purge *self = (struct purge *)job;
-    if (self->next < self->file_count && self->count > 0) {
+    if (self->count > 0 && (self->next < self->file_count || list_unread(self))) {
         disk_submit(self->store->disk, job);
         return;
     }
@@ -131,11 +160,5 @@ void store_purge_files(struct store *self, const struct doc *doc)
         if (kept == 0 || by_hash(&purge->blobs[kept - 1], &purge->blobs[i]) != 0)
             purge->blobs[kept++] = purge->blobs[i];
     purge->count = kept;
-    purge->files = mem_new_array(self->entries.count + 1, sizeof *purge->files);
-    for (size_t i = 0; i < self->entries.count; i++) {
-        const struct entry *entry = self->entries.order[i];
-        if (entry->file && entry->shown.id != doc->id && !entry->is_gone)
-            purge->files[purge->file_count++] = mem_strdup(entry->file);
-    }
     disk_submit(self->disk, &purge->job);
 }

@@ -8,7 +8,13 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(
 import wrong  # noqa: E402
 import zips  # noqa: E402
 from browser import Browser  # noqa: E402
-from node import Node  # noqa: E402
+from node import Node, Process  # noqa: E402
+
+
+@pytest.fixture(autouse=True)
+def no_node_ends_unexpectedly():
+    yield
+    Process.check_all()
 
 
 @pytest.fixture(scope="session")

@@ -8,7 +8,7 @@ import time
 
 import pytest
 import zips
-from node import FULL, Node
+from node import FULL, Node, NodeFailed
 from processes import Processes, describe, of_folder, wait_gone
 
 ROUNDS = 20 if FULL else 3
@@ -183,3 +183,11 @@ def test_an_idle_node_stops_at_once(tmp_path):
     node = Node(tmp_path, is_warm=True)
     assert node.stop(20) == 0  # a drain may take 30 s
     assert not of_folder(node.data)
+
+
+@pytest.mark.parametrize("number", [signal.SIGSEGV, signal.SIGKILL])
+def test_an_unexpected_end_fails_the_test(own_node, number):
+    os.kill(own_node.pid, number)
+    own_node.process.wait()
+    with pytest.raises(NodeFailed, match="ended unexpectedly"):
+        own_node.stop()

@@ -16,7 +16,7 @@ MANY = 1000 if FULL else 100
 def test_what_was_printed(node: Node) -> None:
     assert printed(node, "print(1)") == "1"
     assert printed(node, "print(' a ')\nprint('b  \\n')") == " a \nb"
-    assert printed(node, "") == ""
+    assert printed(node, "pass") == ""
 
 
 def test_both_streams_are_in_their_order(node: Node) -> None:
@@ -32,7 +32,8 @@ def test_so_is_a_time_limit(node: Node) -> None:
 
 
 @pytest.mark.parametrize("body", [
-    b"", b"{", b"[]", b'{"source": "print(1)"}', b'{"code": 1}', b'{"code": null}', b"\xff"])
+    b"", b"{", b"[]", b'{"source": "print(1)"}', b'{"code": 1}', b'{"code": null}', b'{"code": ""}',
+    b"\xff"])
 def test_a_payload_that_is_none(node: Node, body: bytes) -> None:
     answer = node.request("POST", "/eval", body, {"Content-Type": "application/json"})
     assert (answer.status, answer.json()) == (400, {"status": "error", "message": "Invalid payload."})

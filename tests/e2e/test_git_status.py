@@ -206,7 +206,7 @@ def test_github_wants_a_minute(node, server, api):
 def test_options_that_make_no_sense(tmp_path, options):
     node = Node(tmp_path, *options, start=False, is_warm=True)
     begin = node.launch()
-    assert node.process.wait(20) == 4, node.tail()
+    assert node.process.expect_end(20) == 4, node.tail()
     assert options[0] in node.tail() and begin == 0
 
 

@@ -232,3 +232,14 @@ def test_peers_get_the_bundle_and_never_the_token(server, tmp_path, monkeypatch)
     assert packets.flows.keys() != packets.without(mine).keys(), "it does see packets"
     for ports, data in packets.without(mine).items():
         clean(data, secrets, ports)
+
+
+def test_refused_settings_leave_no_token_and_a_living_node(server, tmp_path):
+    request = json.dumps({"auth_token": server.token, "projects": [server.url("private/calc")]}).encode()
+    tests = zips.of_files({"test_a.py": "def test_a(): pass\n", "testmesh.ini": "[testmesh]\nscale = twenty\n"})
+    kind, body = form([("projects", None, "application/json", request), ("tests", "t.zip", "application/zip", tests)])
+    with Node(tmp_path, *server.node_options(), env=server.node_env(), is_warm=True) as node:
+        answer = node.request("POST", "/evaluation", body, {"Content-Type": kind})
+        assert (answer.status, answer.json()["code"]) == (422, "bad-settings")
+        node.wait_done(node.submit(zips.of_files(zips.project("after", test_a=zips.passing(1)))))
+        assert not [path for path in node.files(flat=["envs"]) if path.endswith(".sealed")]

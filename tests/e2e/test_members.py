@@ -248,7 +248,7 @@ def test_a_copied_data_folder_ends_with_words(tmp_path, start):
             return ended
 
         b.wait_until(one_has_ended, "one of the two has ended", 30)
-        assert ended[0].process.returncode == 78
+        assert ended[0].process.expect_end(0) == 78
         assert "identity of this data folder" in ended[0].tail(), ended[0].tail()
         assert b.is_alive() and b.get("/readyz").status == 200
         survivor = copy if ended[0] is a else a

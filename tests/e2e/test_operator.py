@@ -81,4 +81,4 @@ def test_drain_stays_and_answers(node):
 
 def test_kill_ends_it(node):
     assert ask(node, "/kill", token_of(node)).status == 202
-    assert node.process.wait(30) == 0
+    assert node.process.expect_end(30) == 0

@@ -23,3 +23,32 @@ def test_a_stopped_run_begins_no_further_job(tmp_path: pathlib.Path) -> None:
     done = subprocess.run([sys.executable, "-c", STOPPED, tmp_path], cwd=TESTS, timeout=30, check=False)
     assert done.returncode == 128 + signal.SIGTERM
     assert not (tmp_path / "begun").exists()
+
+
+# Two programs, of which one fails at first and passes on its second try.
+SECOND_TRY = """
+import sys
+import run
+
+def passing(*unused):
+    result = run.Result("passing")
+    result.passed = 1
+    return result
+
+def flaky(lane):
+    result = run.Result("flaky")
+    result.fail("test_flaky", "Segmentation fault")
+    result.again = passing
+    return [result, passing()]
+
+run.surroundings.put_python_first = lambda: None
+run.SUITES = {"suite": lambda options: [run.Job(1, flaky)]}
+sys.exit(run.main([]))
+"""
+
+
+def test_a_pass_on_the_second_try_is_a_failure() -> None:
+    done = subprocess.run([sys.executable, "-c", SECOND_TRY], cwd=TESTS, timeout=30, check=False, capture_output=True,
+                          text=True)
+    assert done.returncode == 1, done
+    assert done.stdout.endswith("(look for a race): test_flaky\n1 passed, 1 failed, 0 skipped\n")

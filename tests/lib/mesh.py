@@ -8,6 +8,7 @@
 Nodes are on loopback with a key of their own, or, with a Network (netns.py), in a namespace each.
 """
 
+import contextlib
 import json
 import os
 import random
@@ -151,8 +152,9 @@ class Mesh:
                 if node.is_stopped:
                     node.resume()
                 node.process.send_signal(signal.SIGTERM)
-        for node in self.nodes:
-            node.stop(20)
+        with contextlib.ExitStack() as stack:  # a node that crashed does not keep the others running
+            for node in self.nodes:
+                stack.callback(node.stop, 20)
 
     def kill_all(self):
         for node in self.alive():

@@ -77,6 +77,44 @@ def wait_for(condition, what, timeout, tail, pause=None):
         time.sleep(pause or min(max(0.02, waited / 10), 0.25))
 
 
+class Process(subprocess.Popen):
+    """A node's process. It may end only after the test has sent it a signal that ends it, or while the test waits for
+    its end; it may never crash by itself."""
+    unchecked = []
+    CRASHES = (signal.SIGSEGV, signal.SIGABRT, signal.SIGBUS, signal.SIGFPE, signal.SIGILL)
+
+    def __init__(self, tail, *words, **more):
+        super().__init__(*words, **more)
+        self.tail = tail
+        self.may_end = False
+        self.crashes = set(self.CRASHES)
+        self.unchecked.append(self)
+
+    def send_signal(self, number):
+        if self.poll() is None and number not in (signal.SIGSTOP, signal.SIGCONT, signal.SIGHUP):
+            self.may_end = True
+            self.crashes.discard(number)
+        super().send_signal(number)
+
+    def expect_end(self, timeout):
+        """Returns the exit code of a node that has a reason to end."""
+        self.may_end = True
+        return self.wait(timeout)
+
+    def check(self):
+        """Raises NodeFailed, once, if it has ended unexpectedly."""
+        if self.poll() is None or self not in self.unchecked:
+            return
+        self.unchecked.remove(self)
+        if not self.may_end or -self.returncode in self.crashes:
+            raise NodeFailed(f"the node ended unexpectedly with {self.returncode}:\n{self.tail()}")
+
+    @classmethod
+    def check_all(cls):
+        for process in list(cls.unchecked):
+            process.check()
+
+
 class Node:
     prefix = []  # a program that starts it, with its words
 
@@ -120,9 +158,8 @@ class Node:
         argv = [self.program, "node", "--listen", listen, "--data", self.data]
         begin = os.path.getsize(self.log) if os.path.exists(self.log) else 0
         with open(self.log, "ab") as log:
-            self.process = subprocess.Popen(self.prefix + argv + self.options + list(more),
-                                            stdout=log, stderr=log, stdin=subprocess.DEVNULL,
-                                            cwd="/", **self.identity())
+            self.process = Process(self.tail, self.prefix + argv + self.options + list(more),
+                                   stdout=log, stderr=log, stdin=subprocess.DEVNULL, cwd="/", **self.identity())
         self.address = None
         return begin
 
@@ -130,6 +167,7 @@ class Node:
         deadline = time.monotonic() + START_S
         while not self.is_ready(begin):
             if self.process.poll() is not None:
+                self.process.may_end = True  # reported here
                 raise NodeFailed(f"the node ended with {self.process.returncode}:\n{self.tail()}")
             if time.monotonic() > deadline:
                 self.kill()
@@ -170,12 +208,15 @@ class Node:
             process.kill()
             process.wait()
             return None
+        finally:
+            process.check()
 
     def kill(self):
         """kill -9, as a crash or a power cut would."""
         process, self.process = self.process, None
         process.kill()
         process.wait()
+        process.check()
 
     @property
     def pid(self):

@@ -363,6 +363,33 @@ static void what_is_deleted_stays_deleted(void **unused)
     }
 }
 
+/* The purge reads one file in each turn of the disk thread, so it outlasts the sealing of 8. */
+static void a_purge_spares_what_becomes_final_meanwhile(void **unused)
+{
+    (void)unused;
+    opened();
+    for (uint64_t id = 10; id < 30; id++)
+        said_up_to(id, WORLD_STEPS);
+    said_up_to(7, WORLD_STEPS);
+    said_up_to(8, 3);
+    struct hash shared = put("shared"), own = put("own");
+    struct doc_plan plans[] = {{.p = 1, .ballot = WORLD_BALLOT, .setup = {.log = shared}},
+                               {.p = 2, .ballot = WORLD_BALLOT, .setup = {.log = own}}};
+    store_apply(store, &(struct delta){.id = 7, .plans = plans, .plan_count = 2}, NULL, NULL);
+    store_apply(store, &(struct delta){.id = 8, .plans = plans, .plan_count = 1}, NULL, NULL);
+    store_flush(store);
+    struct delta purge;
+    doc_purge(7, &purge);
+    store_apply(store, &purge, NULL, NULL);
+    struct statement rest[WORLD_STEPS];
+    for (unsigned step = 3; step < WORLD_STEPS; step++)
+        store_apply(store, say(&rest[step], 8, step), NULL, NULL);
+    store_flush(store);
+    assert_true(doc_is_final(store_find(store, 8, NULL)));
+    assert_true(store_has_blob(store, &shared, "txt"));
+    assert_false(store_has_blob(store, &own, "txt"));
+}
+
 static void what_is_let_go_stays_in_the_totals(void **unused)
 {
     (void)unused;
@@ -454,6 +481,7 @@ int main(void)
         STORY(a_survey_tells_what_blobs_are_good_for),
         STORY(a_survey_measures_trees),
         STORY(what_is_deleted_stays_deleted),
+        STORY(a_purge_spares_what_becomes_final_meanwhile),
         STORY(what_is_let_go_stays_in_the_totals),
         STORY(durations_are_averaged_and_outlive_the_process),
     };
