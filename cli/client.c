@@ -79,7 +79,7 @@ static void put_repositories(const struct client_upload *upload, struct buf *out
     json_out_close_object(&json);
 }
 
-#define PARTS_MAX 6
+#define PARTS_MAX 7
 
 /* The parts of a form; the last one is empty. `repositories` is their JSON, "" for none. */
 static void list_parts(const struct client_upload *upload, const char *repositories,
@@ -89,7 +89,7 @@ static void list_parts(const struct client_upload *upload, const char *repositor
     if (upload->zip != NULL)
         parts[count++] =
             (struct http_part){.name = "file", .path = upload->zip, .file_name = upload->zip_name};
-    else
+    else if (upload->rerun_of == NULL)
         parts[count++] = (struct http_part){.name = "projects", .text = repositories};
     if (upload->tests != NULL)
         parts[count++] =
@@ -98,7 +98,9 @@ static void list_parts(const struct client_upload *upload, const char *repositor
         parts[count++] = (struct http_part){.name = "name", .text = upload->name};
     if (upload->zip != NULL && upload->by != NULL)
         parts[count++] = (struct http_part){.name = "by", .text = upload->by};
-    if (upload->zip != NULL && upload->options != NULL)
+    if (upload->env != NULL)
+        parts[count++] = (struct http_part){.name = "env", .text = upload->env};
+    if ((upload->zip != NULL || upload->rerun_of != NULL) && upload->options != NULL)
         parts[count++] = (struct http_part){.name = "options", .text = upload->options};
     parts[count] = (struct http_part){0};
 }
@@ -136,7 +138,7 @@ int client_submit(struct http_client *http, const struct client_upload *upload, 
     if (upload->zip == NULL && upload->rerun_of == NULL)
         put_repositories(upload, &repositories);
     list_parts(upload, buf_str(&repositories), parts);
-    if (upload->zip == NULL && upload->tests == NULL)
+    if (upload->zip == NULL && upload->tests == NULL && upload->env == NULL)
         request.json = upload->rerun_of != NULL ? upload->options : buf_str(&repositories);
     else
         request.parts = parts;

@@ -30,9 +30,10 @@ struct client_upload {
     const char *name;     /* of the evaluation; NULL: none */
     const char *by;       /* who asks for it; NULL: nobody says */
     const char *options;  /* JSON; NULL: none */
+    const char *env;      /* JSON with secret variables; NULL: none */
     uint64_t patience_ms; /* with a node that has no room; 0: ten minutes */
-    const char *rerun_of; /* an evaluation that is to run again: only `zip` (or NULL) and `options`,
-                             which say what of it, count besides; NULL: a new one */
+    const char *rerun_of; /* an evaluation that is to run again: only `zip` (or NULL), `env` and
+                             `options`, which say what of it, count besides; NULL: a new one */
 };
 
 /* Submits projects, again and again while the node has no room, and says so on standard error.

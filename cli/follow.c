@@ -27,6 +27,7 @@
 #define FAULTS_SHOWN       20    /* of a class, at the end */
 #define REAL_DIGITS        12    /* a node writes 5 behind the point */
 #define FLAKY_SHOWN        5
+#define RETRY_AFTER_MAX_S  600   /* of one pause, and of all in a row */
 
 struct failure {
     char *project, *test, *outcome, *message;
@@ -45,7 +46,9 @@ struct follow {
     struct result result; /* the last one */
     struct buf body;
     char etag[HTTP_ETAG_MAX];
-    uint64_t start_ms, answered_ms, told_ms;
+    uint64_t start_ms, told_ms;
+    uint64_t heard_ms;    /* when the node last answered */
+    uint64_t answered_ms; /* the same, plus the pauses that it has asked for since */
     unsigned ticks;
     struct seen seen; /* modules that have been told of */
     struct failure *failures;
@@ -188,7 +191,8 @@ static void show_news(struct follow *self)
         if (module->state != RESULT_DONE || !seen_add(&self->seen, project, module->path))
             continue;
         bool bad = module->counts.failed + module->counts.errors > 0;
-        if (!quiet && (bad || !self->terminal.live)) {
+        bool is_empty = strcmp(module->outcome, "no_tests") == 0;
+        if (!quiet && (bad || (!self->terminal.live && !is_empty))) {
             owned_buf line = BUF_INIT;
             report_module(&self->result, module, self->terminal.colour, &line);
             terminal_print(&self->terminal, &line);
@@ -232,9 +236,33 @@ static void pause_ms(uint64_t ms)
     nanosleep(&time, NULL);
 }
 
-static bool gives_hope(const struct follow *self, const struct err *err)
+/* A node that has never answered is taken to be a wrong address. */
+static bool gives_hope(const struct follow *self, const struct http_answer *answer,
+                       const struct err *err)
 {
-    return self->result.id != NULL && client_may_return(err, self->answered_ms);
+    bool was_there = self->result.id != NULL || answer->status != 0 || self->options->is_accepted;
+    return was_there && client_may_return(err, self->answered_ms);
+}
+
+/* Waits as long as the response asks for, at least `least_ms`. The patience does not run out
+ * meanwhile. */
+static void pause_after(struct follow *self, const struct http_answer *answer, uint64_t least_ms)
+{
+    uint64_t asked_ms = answer->retry_after_s > 0 && answer->retry_after_s <= RETRY_AFTER_MAX_S
+                            ? (uint64_t)answer->retry_after_s * 1000
+                            : 0;
+    uint64_t until_ms = clock_mono_ms() + (asked_ms > least_ms ? asked_ms : least_ms);
+    terminal_status(&self->terminal, "the node does not answer; retrying");
+    while (clock_mono_ms() < until_ms && !follow_interrupted() && !is_over(self))
+        pause_ms(PAUSE_MS / 3);
+    if (clock_mono_ms() - self->heard_ms < RETRY_AFTER_MAX_S * 1000)
+        self->answered_ms += asked_ms;
+}
+
+/* A reverse proxy says so while its node restarts. */
+static bool is_away(const struct http_answer *answer)
+{
+    return answer->status == 429 || (answer->status >= 502 && answer->status <= 504);
 }
 
 /* Asks once for news; the node holds its answer for a second, or until all is done. Returns 0 also
@@ -248,14 +276,15 @@ static int ask(struct follow *self, struct err *err)
     struct http_request request = {.path = path, .if_none_match = self->etag};
     uint64_t asked_ms = clock_mono_ms();
     int rc = http_expect(self->http, &request, &answer, err);
-    if (rc != 0 && gives_hope(self, err)) {
-        terminal_status(&self->terminal, "the node does not answer; retrying");
-        pause_ms(PAUSE_MS * 3);
+    if (rc != 0 && is_away(&answer))
+        rc = err->code = ERR_UNAVAILABLE;
+    if (rc != 0 && gives_hope(self, &answer, err)) {
+        pause_after(self, &answer, PAUSE_MS * 3);
         return 0;
     }
     if (rc != 0)
         return rc;
-    self->answered_ms = clock_mono_ms();
+    self->heard_ms = self->answered_ms = clock_mono_ms();
     if (answer.status != 304)
         rc = take_answer(self, &answer, err);
     show_status(self);
@@ -271,7 +300,7 @@ static bool take_event(void *arg, const char *name, const char *id, const struct
     struct follow *self = arg;
     struct result result = {0};
     struct err err = ERR_INIT;
-    self->answered_ms = clock_mono_ms();
+    self->heard_ms = self->answered_ms = clock_mono_ms();
     self->is_streamed = true;
     snprintf(self->event_id, sizeof(self->event_id), "%s", id);
     self->document =
@@ -314,13 +343,14 @@ static int listen(struct follow *self, struct err *err)
     if (rc == 0 && !self->is_streamed) {
         /* A busy node has no room now for one more who watches; an earlier release has no events. */
         self->has_ended = answer.status < 500;
+        if (answer.status >= 500)
+            pause_after(self, &answer, 0);
         return ask(self, err);
     }
-    if (rc != 0 && !gives_hope(self, err))
+    if (rc != 0 && !gives_hope(self, &answer, err))
         return rc;
     http_turn(self->stream);
-    terminal_status(&self->terminal, "the node does not answer; retrying");
-    pause_ms(PAUSE_MS);
+    pause_after(self, &answer, PAUSE_MS);
     return 0;
 }
 
@@ -399,6 +429,7 @@ static void show_end(struct follow *self)
         show_failures_again(self);
     show_flaky(self);
     owned_buf table = BUF_INIT;
+    report_faults(&self->result, self->terminal.colour, &table);
     slowest_put(&self->result, &table);
     buf_putc(&table, '\n');
     report_table(&self->result, terminal_width(&self->terminal), self->terminal.colour, &table);
@@ -449,7 +480,7 @@ int follow_evaluation(struct http_client *http, const struct follow_options *opt
 {
     struct follow self = {.http = http, .options = options, .start_ms = clock_mono_ms()};
     struct err err = ERR_INIT;
-    self.answered_ms = self.start_ms;
+    self.heard_ms = self.answered_ms = self.start_ms;
     terminal_init(&self.terminal, options->json ? stderr : stdout);
     follow_catch_signals();
     http_on_tick(http, on_tick, &self);

@@ -152,14 +152,40 @@ void report_failure(const struct report_failure *failure, bool colour, struct bu
     }
 }
 
+/* The details of one project's; of a class's only the first lines. */
+void report_faults(const struct result *result, bool colour, struct buf *out)
+{
+    size_t shown = 0;
+    for (size_t i = 0; i < result->project_count; i++) {
+        const struct result_project *project = &result->projects[i];
+        for (size_t j = 0; j < project->fault_count; j++) {
+            const char *rest = project->faults[j];
+            buf_puts(out, shown++ == 0 ? "\nErrors outside of the tests:\n  " : "  ");
+            text_styled(TEXT_BAD, "error", colour, out);
+            buf_putc(out, ' ');
+            text_safe(project->name, NAME_SHOWN, out);
+            for (size_t n = 0; n == 0 || result->project_count == 1; n++) {
+                owned_mem char *line = next_line(&rest);
+                if (line == NULL)
+                    break;
+                buf_puts(out, n == 0 ? "  " : "\n         ");
+                text_safe(line, MESSAGE_SHOWN, out);
+            }
+            buf_putc(out, '\n');
+        }
+    }
+}
+
 /* "2 timeout, 1 crashed": outcomes of a project's modules that the counts do not show. */
 static void put_outcomes(const struct result *result, size_t project, struct buf *out)
 {
     static const char *const plain[] = {"", "passed", "failed", "error", "skipped"};
+    const struct result_counts *counts = &result->projects[project].counts;
+    bool has_tests = counts->passed + counts->failed + counts->errors + counts->skipped > 0;
     owned_buf seen = BUF_INIT;
     for (size_t i = 0; i < result->module_count; i++) {
         const char *outcome = result->modules[i].outcome;
-        bool known = false;
+        bool known = has_tests && strcmp(outcome, "no_tests") == 0;
         for (size_t j = 0; j < countof(plain); j++)
             known = known || strcmp(outcome, plain[j]) == 0;
         owned_mem char *mark = mem_printf("|%s|", outcome);
@@ -213,6 +239,10 @@ static void put_note(const struct result *result, size_t index, struct buf *out)
         buf_puts(&note, note.len > 0 ? ": " : "");
         put_note_lines(words, &note);
     }
+    if (project->fault_count > 0)
+        buf_printf(&note, "%serror outside of the tests", note.len > 0 ? "; " : "");
+    if (project->coverage >= 0)
+        buf_printf(&note, "%scoverage %.2f %%", note.len > 0 ? "; " : "", project->coverage);
     if (project->modules_done < project->modules)
         buf_printf(&note, "%s%zu of %zu modules", note.len > 0 ? "; " : "", project->modules_done,
                    project->modules);

@@ -31,4 +31,7 @@ void report_failure(const struct report_failure *failure, bool colour, struct bu
 void report_status(const struct result *result, double elapsed_s, double left_s, unsigned tick,
                    size_t width, struct buf *out);
 
+/* The errors that belong to no test, under a heading; nothing where there are none. */
+void report_faults(const struct result *result, bool colour, struct buf *out);
+
 #endif

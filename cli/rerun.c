@@ -1,4 +1,5 @@
 #include "cli/run.h"
+#include "cli/secrets.h"
 #include "cli/verb.h"
 #include "cli/which.h"
 #include "proto/base/mem.h"
@@ -11,6 +12,7 @@ struct rerun_options {
     struct opt_list projects;
     char *changed;
     char *by;
+    struct opt_list env;
     bool wait;
 };
 
@@ -39,6 +41,7 @@ static const struct opt_row rows[] = {
      .metavar = "NAME",
      .help = "Who asks for it, for lists",
      .offset = offsetof(struct rerun_options, by)},
+    SECRETS_ROW(struct rerun_options),
     VERB_TIMEOUT_ROW(
         struct rerun_options,
         "Stop waiting after this time and show partial results; the evaluation continues"),
@@ -96,6 +99,10 @@ static int run(const void *options, const struct opt_list *operands, const struc
     struct client_upload upload = {.rerun_of = id, .options = buf_str(&request)};
     if (id == NULL || (changed != NULL && run_pack(&paths, &pack, &upload, &err) != 0))
         return verb_fail(&err);
+    owned_buf env = BUF_INIT;
+    if (secrets_put(&self->env, http, &env, &err) != 0)
+        return verb_fail(&err);
+    upload.env = env.len > 0 ? buf_str(&env) : NULL;
     struct follow_options follow = {
         .timeout_ms = self->shared.timeout_ms, .fail_under = -1, .json = self->shared.json};
     return run_upload(http, &upload, &follow, self->wait);

@@ -172,6 +172,16 @@ static void read_notes(struct result_project *out, const json_t *notes)
     }
 }
 
+static void read_faults(struct result_project *out, const json_t *faults)
+{
+    out->faults = mem_new_array(json_array_size(faults) + 1, sizeof(*out->faults));
+    for (; out->fault_count < json_array_size(faults); out->fault_count++) {
+        const json_t *fault = json_array_get(faults, out->fault_count);
+        out->faults[out->fault_count] = mem_printf("%s\n%s", json_in_str(fault, "message", ""),
+                                                   json_in_str(fault, "detail", ""));
+    }
+}
+
 static void read_rows(struct result_rows *out, const json_t *rows)
 {
     size_t i;
@@ -200,6 +210,8 @@ static int read_project(struct result_project *out, const char *name, const json
         return rc;
     out->note = mem_strdup(find_note(object));
     read_notes(out, json_object_get(object, "notes"));
+    read_faults(out, json_object_get(object, "faults"));
+    out->coverage = json_in_real(object, "coverage", -1);
     out->name = mem_strdup(name);
     return 0;
 }
@@ -328,6 +340,9 @@ void result_fini(struct result *self)
         for (size_t j = 0; j < self->projects[i].note_count; j++)
             free(self->projects[i].notes[j]);
         free(self->projects[i].notes);
+        for (size_t j = 0; j < self->projects[i].fault_count; j++)
+            free(self->projects[i].faults[j]);
+        free(self->projects[i].faults);
         free(self->projects[i].name);
         free(self->projects[i].note);
         free(self->projects[i].fetch.phase);
@@ -385,6 +400,10 @@ int result_exit_code(const struct result *self, double fail_under)
     for (size_t i = 0; i < self->project_count; i++) {
         if (!self->projects[i].has_nota)
             return CLI_CLUSTER;
+    }
+    for (size_t i = 0; i < self->project_count; i++) {
+        if (self->projects[i].fault_count > 0)
+            return CLI_FAILED;
     }
     uint64_t counted = self->counts.passed + self->counts.failed + self->counts.errors;
     if (fail_under >= 0 && counted > 0)

@@ -42,6 +42,9 @@ struct result_project {
     char *note;   /* the node's own words about it, "" for none */
     char **notes; /* what was noticed about it, as on its requirements */
     size_t note_count;
+    char **faults; /* errors that belong to no test: a line, then details */
+    size_t fault_count;
+    double coverage; /* percent; below 0: not measured */
     struct result_fetch fetch;
     struct result_counts counts;
     size_t modules, modules_done;

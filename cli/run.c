@@ -3,6 +3,7 @@
 #include "cli/own.h"
 #include "cli/pack.h"
 #include "cli/repositories.h"
+#include "cli/secrets.h"
 #include "cli/text.h"
 #include "cli/verb.h"
 #include "proto/base/json.h"
@@ -28,6 +29,13 @@ struct run_options {
     int layout;
     int own_tests;
     bool strict_requirements;
+    bool strict;
+    int dist;
+    bool cov;
+    char *python;
+    struct opt_list env;
+    struct opt_list extras;
+    struct opt_list groups;
     int64_t fail_under;
     bool statuses;
     bool wait;
@@ -100,6 +108,37 @@ static const struct opt_row rows[] = {
      .help = "Fail a project if one of its required packages cannot be installed; by default the "
              "package is left out, with a note",
      .offset = offsetof(struct run_options, strict_requirements)},
+    {.flag = "strict",
+     .type = OPT_BOOL,
+     .help = "Judge as pytest does: a failed test gets no second run alone, and a package that "
+             "cannot be installed or a failed build is an error",
+     .offset = offsetof(struct run_options, strict)},
+    {.flag = "dist",
+     .type = OPT_CHOICE,
+     .choices = "load no",
+     .fallback = "load",
+     .help = "Whether a suite is divided among slots, or runs in one process",
+     .offset = offsetof(struct run_options, dist)},
+    {.flag = "cov",
+     .type = OPT_BOOL,
+     .help = "Measure and show the coverage of each project; each suite runs in one process",
+     .offset = offsetof(struct run_options, cov)},
+    SECRETS_ROW(struct run_options),
+    {.flag = "python",
+     .type = OPT_STRING,
+     .metavar = "VERSION",
+     .help = "The version of Python that must run the tests, such as 3.13",
+     .offset = offsetof(struct run_options, python)},
+    {.flag = "extra",
+     .type = OPT_LIST,
+     .metavar = "NAME",
+     .help = "Also install this extra of the project; can be repeated",
+     .offset = offsetof(struct run_options, extras)},
+    {.flag = "group",
+     .type = OPT_LIST,
+     .metavar = "NAME",
+     .help = "Also install this dependency group of the project; can be repeated",
+     .offset = offsetof(struct run_options, groups)},
     {.flag = "token-file",
      .type = OPT_STRING,
      .metavar = "PATH",
@@ -146,8 +185,8 @@ static const struct opt_table table = {
         "project or a folder of projects; version control, virtual environments and caches are not "
         "sent. URL is a repository that the node clones (https://github.com/owner/name, followed "
         "by /tree/BRANCH for a branch). @FILE contains URLs, one per line or in a column of a "
-        "table; @- is standard input. Exit codes: 0 all tests passed, 1 some failed, 2 the "
-        "evaluation was cancelled, 3 the node failed, 4 wrong usage, 5 no tests, 7 requirements "
+        "table; @- is standard input. Exit codes: 0 all tests passed, 1 some failed or there is an "
+        "error outside of the tests, 2 the evaluation was cancelled, 3 the node failed, 4 wrong usage, 5 no tests, 7 requirements "
         "could not be installed, 8 no node answered, 9 --timeout expired.",
     .rows = rows,
     .row_count = countof(rows),
@@ -170,6 +209,7 @@ int run_upload(struct http_client *http, const struct client_upload *upload,
             printf("evaluation %s at %s\n", id, http_url(http));
         fflush(stdout);
         follow->id = id;
+        follow->is_accepted = true;
         return follow_evaluation(http, follow);
     }
     if (!follow->json) {
@@ -344,14 +384,14 @@ static void put_selection(const struct run_options *self, struct json_out *json)
     json_out_close_array(json);
 }
 
-static void put_paths(const struct opt_list *paths, struct json_out *json)
+static void put_list(struct json_out *json, const char *key, const struct opt_list *list)
 {
-    if (paths->count == 0)
+    if (list->count == 0)
         return;
-    json_out_key(json, "paths");
+    json_out_key(json, key);
     json_out_open_array(json);
-    for (size_t i = 0; i < paths->count; i++)
-        json_out_str(json, paths->items[i]);
+    for (size_t i = 0; i < list->count; i++)
+        json_out_str(json, list->items[i]);
     json_out_close_array(json);
 }
 
@@ -373,7 +413,17 @@ static void put_options(const struct run_options *self, struct buf *out)
     if (self->layout > 0)
         json_out_key_str(&json, "layout", layouts[self->layout]);
     put_selection(self, &json);
-    put_paths(&self->paths, &json);
+    if (self->strict)
+        json_out_key_bool(&json, "strict", true);
+    if (self->dist > 0)
+        json_out_key_str(&json, "dist", "no");
+    if (self->cov)
+        json_out_key_str(&json, "coverage", "report");
+    if (self->python != NULL)
+        json_out_key_str(&json, "python", self->python);
+    put_list(&json, "paths", &self->paths);
+    put_list(&json, "extras", &self->extras);
+    put_list(&json, "groups", &self->groups);
     json_out_close_object(&json);
 }
 
@@ -391,6 +441,12 @@ static int run(const void *options, const struct opt_list *operands, const struc
     if (http == NULL)
         return verb_fail(&err);
     warn_of_token(&sources.repositories, http);
+    owned_buf env = BUF_INIT;
+    if (secrets_put(&self->env, http, &env, &err) != 0)
+        return verb_fail(&err);
+    if (env.len > 0 && self->tests != NULL)
+        fputs("testmesh: warning: the students' code can read the values of --env\n", stderr);
+    sources.upload.env = env.len > 0 ? buf_str(&env) : NULL;
     owned_buf more = BUF_INIT;
     put_options(self, &more);
     sources.upload.options = more.len > 2 ? buf_str(&more) : NULL; /* more than "{}" */

@@ -19,6 +19,7 @@
  * - else with it others of its project, in the plan's order, as many as session.h says. They run
  *   one after the other, and those that it has no time for come back. (A node of the first release
  *   has no sessions, and gets one module for each slot.)
+ * - of an undivided project: all that waits, in one session that nobody takes anything from.
  * - of the last project, once each of its modules was measured: all that LPT gives to the slot
  *   until the end (longest_first.h), so that it starts once.
  * - where nothing waits: the last modules of the session that has the most left of what it has not
@@ -92,7 +93,8 @@ enum queue_event_kind {
     QUEUE_ADD_EVAL, /* eval, ballot, weight, timeout_ms, is_adopted: now ours; again with a higher
                        ballot: what runs is kept */
     QUEUE_ADD_PROJECT,  /* eval, p, has_plan, estimate_ms (of all its modules; 0: unknown), home */
-    QUEUE_ADD_MODULES,  /* eval, p, modules: the project has its plan, these have no record */
+    QUEUE_ADD_MODULES,  /* eval, p, modules, is_undivided: the project has its plan, these have no
+                           record */
     QUEUE_MODULE_OVER,  /* eval, p, m, took_ms: has a durable record */
     QUEUE_PROJECT_OVER, /* eval, p: nothing of it will run any more */
     QUEUE_DROP,         /* eval, is_kept: sealed, cancelled, or no longer ours */
@@ -148,6 +150,7 @@ struct queue_event {
     /* ADD_MODULES */
     const struct queue_module *modules;
     size_t module_count;
+    bool is_undivided;
     /* PEER, PEER_LOST */
     struct queue_load load;
     enum queue_loss loss;

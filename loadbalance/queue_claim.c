@@ -135,6 +135,12 @@ static bool give_slot(struct grant *grant)
     struct queue_project *project = &grant->eval->projects[p];
     (void)queue_project_head(project, &m);
     const struct queue_task *task = &project->modules[m];
+    if (project->is_undivided) {
+        if (grant->given > 0 && grant->given + project->waiting >= QUEUE_ASSIGN_MAX)
+            return false; /* the next claim gets all of it */
+        give_session(grant, project, m, UINT32_MAX, 0);
+        return true;
+    }
     if (grant->peer->load.has_sessions && task->losses == 0) {
         double pace = queue_pace(grant->self, project, grant->eval, grant->now_ms);
         if (give_part(grant, project, pace))

@@ -41,6 +41,7 @@ struct queue_project {
     bool is_known;
     bool has_plan;
     bool is_over;
+    bool is_undivided;
     bool is_unready; /* needs a chore, and nobody does it: counted in its evaluation */
     uint8_t failures;
     uint64_t held_until_ms;

@@ -76,8 +76,8 @@ export function project(main, id, name) {
   const base = address('evaluation', id), chosen = new URLSearchParams(location.search).get('test');
   const title = make('h1'), about = make('p', { className: 'big' }), past = make('p', { className: 'quiet' }), others = make('nav', { ariaLabel: 'Projects', className: 'others' });
   const failures = make('ol', { className: 'failures' }), files = make('div'), notes = make('ul', { className: 'quiet' }), rows = new Map();
-  const failed = make('h2', { hidden: true }, 'What failed');
-  main.replaceChildren(make('div', { className: 'head' }, title, others), about, past, notes, failed, failures, make('h2', {}, 'Files'), files);
+  const failed = make('h2', { hidden: true }, 'What failed'), faults = make('div');
+  main.replaceChildren(make('div', { className: 'head' }, title, others), about, past, faults, notes, failed, failures, make('h2', {}, 'Files'), files);
   const showFailures = latest(items => {
     failures.replaceChildren(...items.map(item => failure(item, chosen)));
     failed.hidden = !items.length;
@@ -92,7 +92,9 @@ export function project(main, id, name) {
     title.replaceChildren(...names.length > 1 ? [link(address('run', id), isolated(run)), ' / '] : [], isolated(name));
     others.replaceChildren(...[['‹ ', names[at - 1]], ['› ', names[at + 1]]].filter(([, other]) => other).map(([sign, other]) => link(address('run', id, other), sign, isolated(other))));
     about.replaceChildren(make('b', {}, mark(own.nota, scale)), ' ', state(own.status === 'done' ? own.outcome : own.status), ' ',
-      counts(own), own.message ? ' · ' + own.message : '');
+      counts(own), own.coverage === undefined ? '' : ` · coverage ${own.coverage} %`, own.message ? ' · ' + own.message : '');
+    faults.replaceChildren(...(own.faults ?? []).map(fault => make('div', {},
+      make('p', {}, state('error'), ' outside of the tests: ', fault.message), fault.detail ? make('pre', { tabIndex: 0 }, fault.detail) : '')));
     notes.replaceChildren(...[own.requirements && 'Packages: ' + own.requirements, ...own.notes ?? []].filter(Boolean).map(note => make('li', {}, note)));
     for (const [path, module] of Object.entries(doc.module_results?.[name] ?? {})) {
       if (!rows.has(path)) { rows.set(path, moduleRow(path, base, name)); files.append(rows.get(path).row); }

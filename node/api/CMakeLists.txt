@@ -79,7 +79,8 @@ testmesh_room(submit_core
         submit_grading.c
         submit_options.c
         submit_paths.c
-    USES store_core job_core git_core search_core languages)
+        submit_run.c
+    USES asked_core store_core job_core git_core search_core languages)
 
 # Pure: what is new in a document.
 testmesh_room(changes_core

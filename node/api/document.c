@@ -74,6 +74,11 @@ static void put_module(struct json_out *out, const struct summary_module *module
         json_out_key_str(out, "tier", tier[0] ? tier : NULL);
         json_out_key_int(out, "exit_code", module->rec->exit_code);
         doc_limit_encode(&module->rec->limit, out);
+        char files[HASH_HEX];
+        if (doc_hash_is_set(&module->rec->files))
+            json_out_key_str(out, "files", hash_hex(&module->rec->files, files));
+        if (module->rec->python)
+            json_out_key_str(out, "python", module->rec->python);
     }
     json_out_close_object(out);
 }
@@ -107,6 +112,33 @@ bool document_has_mean(enum summary_status status)
     return status == SUMMARY_DONE || status == SUMMARY_FAILED;
 }
 
+static void put_only(struct json_out *out, uint64_t count, const char *how)
+{
+    owned_mem char *note =
+        count > 0 ? mem_printf("tests that failed %s: %llu", how, (unsigned long long)count) : NULL;
+    if (note)
+        json_out_str(out, note);
+}
+
+static void put_faults(struct json_out *out, const struct summary_project *project)
+{
+    if (project->fault_count == 0)
+        return;
+    json_out_key(out, "faults");
+    json_out_open_array(out);
+    for (size_t i = 0; i < project->fault_count; i++) {
+        const char *text = project->faults[i]->text;
+        size_t len = strcspn(text, "\n");
+        json_out_open_object(out);
+        json_out_key(out, "message");
+        json_out_strn(out, text, len);
+        json_out_key_str(out, "detail", text + len + strspn(text + len, "\n"));
+        json_out_key_int(out, "exit_code", project->faults[i]->exit_code);
+        json_out_close_object(out);
+    }
+    json_out_close_array(out);
+}
+
 static void put_project(struct json_out *out, const struct summary_project *project,
                         const struct host_live *live, size_t p)
 {
@@ -123,7 +155,12 @@ static void put_project(struct json_out *out, const struct summary_project *proj
     json_out_open_array(out);
     for (size_t i = 0; i < project->note_count; i++)
         json_out_str(out, project->notes[i]);
+    put_only(out, project->only_alone, "with other files and passed when their file ran alone");
+    put_only(out, project->only_together, "without other files and passed together with them");
     json_out_close_array(out);
+    put_faults(out, project);
+    if (project->coverage > 0)
+        json_out_key_real(out, "coverage", (project->coverage - 1) / 1e2, 2);
     json_out_key_uint(out, "passed", summary_good(&project->tally));
     json_out_key_uint(out, "failed", project->tally.failed);
     json_out_key_uint(out, "errors", project->tally.errors);

@@ -206,6 +206,7 @@ void matrix_show(struct http_exchange *x, void *arg);
 
 /* logs.c */
 void logs_module(struct http_exchange *x, void *arg);
+void logs_files(struct http_exchange *x, void *arg);
 void logs_set_up(struct http_exchange *x, void *arg);
 void printed_free_all(struct api *self);
 

@@ -1,4 +1,4 @@
-/* logs: what modules printed, and what a project's set-up said. */
+/* logs: what modules printed and returned, and what a project's set-up said. */
 #include "node/api/logs.h"
 
 #include "proto/base/mem.h"
@@ -21,11 +21,12 @@ static void answer_file(struct api *self, struct http_exchange *x, const struct 
     owned_mem char *path = store_blob_path(self->config.store, &blob->hash, blob->ext);
     owned_fd int fd = open(path, O_RDONLY | O_CLOEXEC);
     struct stat st;
+    bool is_zip = strcmp(blob->ext, STORE_EXT_FILES) == 0;
     if (fd < 0 || fstat(fd, &st))
-        logs_none(x, "no reachable node has the log");
+        logs_none(x, is_zip ? "no reachable node has the files" : "no reachable node has the log");
     else
-        http_reply_file(x, 200, "text/plain; charset=utf-8", steal_fd(&fd), 0,
-                        (uint64_t)st.st_size);
+        http_reply_file(x, 200, is_zip ? "application/zip" : "text/plain; charset=utf-8",
+                        steal_fd(&fd), 0, (uint64_t)st.st_size);
 }
 
 static void on_gathered(struct api *self, struct http_exchange *x, void *state)
@@ -102,6 +103,21 @@ static void answer_module_log(struct api *self, struct http_exchange *x,
                                                     : "the module has not finished");
 }
 
+static void answer_files(struct api *self, struct http_exchange *x, const struct summary *summary,
+                         const struct summary_project *project)
+{
+    const struct summary_module *module =
+        logs_find_module(summary, project, http_param(x, "module"));
+    if (module && module->rec && doc_hash_is_set(&module->rec->files))
+        answer_blob(self, x, summary,
+                    &(struct gather_blob){.hash = module->rec->files,
+                                          .ext = STORE_EXT_FILES,
+                                          .node = module->rec->node});
+    else
+        logs_none(x, module ? "the module's process returned no files"
+                            : "the project has no such module");
+}
+
 static void answer_build_log(struct api *self, struct http_exchange *x,
                              const struct summary *summary, const struct summary_project *project)
 {
@@ -125,6 +141,15 @@ static void build_log(struct api *self, struct http_exchange *x, const struct do
     (void)stale_ms;
     answer_log(self, x, doc, answer_build_log);
 }
+
+static void files(struct api *self, struct http_exchange *x, const struct doc *doc,
+                  uint64_t stale_ms)
+{
+    (void)stale_ms;
+    answer_log(self, x, doc, answer_files);
+}
+
+void logs_files(struct http_exchange *x, void *arg) { lookup_evaluation(arg, x, files); }
 
 /* With a place to begin at it comes in pieces. */
 void logs_module(struct http_exchange *x, void *arg)

@@ -62,7 +62,7 @@ static int check_fields(const struct upload *upload, struct err *err)
         return err_refuse(err, ERR_INVALID, "field-missing",
                           "changes: the form has no field \"file\" with the changed files");
     if (upload->seen && !upload_has(upload, UPLOAD_FILE) && !upload_has(upload, UPLOAD_OPTIONS) &&
-        !upload_has(upload, UPLOAD_REPOSITORIES))
+        !upload_has(upload, UPLOAD_REPOSITORIES) && !upload_has(upload, UPLOAD_ENV))
         return err_refuse(err, ERR_INVALID, "field-missing",
                           "the form has no field \"file\" with a zip of projects");
     return 0;
@@ -82,7 +82,8 @@ int rerun_finish_form(void *state, struct err *err)
     const struct buf *text = is_json ? &upload->json : &upload->options_text;
     if (rerun_request_read(&self->request, buf_str(text), text->len, err) ||
         check_fields(upload, err) || read_options(upload, err) ||
-        submit_check_by(buf_str(&upload->by), err) || upload_read_layout(upload, err))
+        submit_check_by(buf_str(&upload->by), err) || upload_read_layout(upload, err) ||
+        upload_read_env(upload, err))
         return (int)err->code;
     hash_update(&upload->hashing, &self->of, sizeof self->of);
     hash_update(&upload->hashing, buf_str(text), text->len);

@@ -144,13 +144,29 @@ static int check_names(const struct rerun *self, struct err *err)
     return 0;
 }
 
+/* No node has the values any more. */
+static int check_env(const struct rerun *self, struct err *err)
+{
+    const struct doc_words before = self->earlier->req->env, now = self->sent->env;
+    for (size_t i = 0; i < before.count; i++) {
+        size_t at = 0;
+        while (at < now.count && strcmp(now.items[at], before.items[i]) != 0)
+            at++;
+        if (at == now.count)
+            return err_refuse(err, ERR_UNPROCESSABLE, "env-missing",
+                              "the earlier run had the variable %.100s, whose value is not stored",
+                              before.items[i]);
+    }
+    return 0;
+}
+
 /* ---- what is kept ---------------------------------------------------------------------------- */
 
 static bool has_passed(const struct doc_rec *rec)
 {
     return (rec->outcome == OUTCOME_PASSED || rec->outcome == OUTCOME_SKIPPED ||
             rec->outcome == OUTCOME_NO_TESTS) &&
-           rec->tally.failed + rec->tally.errors == 0;
+           rec->tally.failed + rec->tally.errors == 0 && !rec->fault.text;
 }
 
 static void keep_results(const struct rerun *self, uint32_t p, const struct doc_plan *plan,
@@ -177,7 +193,7 @@ static void keep(const struct rerun *self, uint32_t p, struct doc_plan *plans, s
     const struct doc_plan *plan =
         entry->earlier >= 0 ? doc_plan(self->earlier, (uint32_t)entry->earlier) : NULL;
     if (!plan || self->request->options || entry->is_changed ||
-        (wanted && !self->request->is_failed))
+        (wanted && (!self->request->is_failed || plan->fault.text)))
         return;
     size_t before = out->res_count;
     bool is_broken = plan->setup.outcome != OUTCOME_NONE;
@@ -284,6 +300,8 @@ static void build(const struct rerun *self, struct delta *out)
     req.by = self->sent->by;
     req.who = self->sent->who;
     req.rerun_of = self->earlier->id;
+    req.rules = before->rules > self->sent->rules ? before->rules : self->sent->rules;
+    req.env = self->sent->env;
     req.secret = (struct hash){0};
     req.statuses = false;
     req.projects = projects;
@@ -303,7 +321,7 @@ int rerun_delta(const struct doc *earlier, const struct rerun_request *request,
     owned_mem struct entry *entries = mem_new_array(most + 1, sizeof *entries);
     struct rerun self = {.earlier = earlier, .request = request, .sent = sent, .entries = entries};
     *out = (struct delta){0};
-    if (merge(&self, err) || check_names(&self, err))
+    if (check_env(&self, err) || merge(&self, err) || check_names(&self, err))
         return (int)err->code;
     build(&self, out);
     return 0;

@@ -34,7 +34,8 @@ void rerun_request_fini(struct rerun_request *self);
  * are those of `sent`. Of `sent` count the projects, what was left out of
  * them, created_ms, body, key and by. What the cluster is to blame for is never kept. The caller
  * gives the delta its id.
- * Errors: ERR_NOT_FOUND project-not-found, ERR_UNPROCESSABLE archive-too-many-projects. */
+ * Errors: ERR_NOT_FOUND project-not-found, ERR_UNPROCESSABLE archive-too-many-projects and
+ * env-missing. */
 int rerun_delta(const struct doc *earlier, const struct rerun_request *request,
                 const struct doc_req *sent, struct delta *out, struct err *err) ERR_CHECKED;
 

@@ -16,17 +16,12 @@
 /* A node that does not know searches would lack each of them. */
 static int check_mesh(const struct api *self, struct err *err)
 {
-    const struct swim *swim = host_members(self->config.host);
-    for (size_t i = 0; i < swim_count(swim); i++) {
-        struct swim_view view;
-        swim_at(swim, i, &view);
-        if (view.member.st <= WIRE_STATE_SUSPECT && view.is_compatible && !view.is_self &&
-            view.version < DOC_VERSION_SEARCH)
-            return err_refuse(err, ERR_UNAVAILABLE, "mesh-upgrading",
-                              "%s runs an earlier release, which does not support searches",
-                              view.member.address);
-    }
-    return 0;
+    struct swim_view older;
+    if (!host_find_older(self->config.host, DOC_VERSION_SEARCH, &older))
+        return 0;
+    return err_refuse(err, ERR_UNAVAILABLE, "mesh-upgrading",
+                      "%s runs an earlier release, which does not support searches",
+                      older.member.address);
 }
 
 static int check_compilers(const struct stress_request *request, struct err *err)

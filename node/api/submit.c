@@ -12,6 +12,7 @@
 
 #include "node/api/auth.h"
 #include "node/api/stress.h"
+#include "node/api/submit_run.h"
 #include "proto/base/clock.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
@@ -161,6 +162,9 @@ static void submit_request(struct upload *self)
     __attribute__((cleanup(upload_request_fini))) struct upload_request request;
     upload_request_init(&request, self);
     struct delta delta = self->rerun ? self->rerun->delta : (struct delta){.req = &request.req};
+    struct doc_req req = *delta.req;
+    req.secret = self->secret; /* a rerun was put together before that was known */
+    delta.req = &req;
     self->id = delta.id = self->key ? id_of_key(self) : submit_draw_id(self->api->config.store);
     self->is_submitted = true;
     host_submit(self->api->config.host, &delta, on_submitted, self);
@@ -209,8 +213,11 @@ static void adopt_bundles(struct upload *self, const struct intake_result *resul
 
 static void put_secret(struct upload *self)
 {
-    const struct secret secret = {
-        .host = self->token_for.host, .port = self->token_for.port, .token = self->git.token};
+    char none[] = "";
+    const struct secret secret = {.host = self->git.token ? self->token_for.host : none,
+                                  .port = self->token_for.port,
+                                  .token = self->git.token ? self->git.token : none,
+                                  .env = self->env};
     struct secret_place place = host_secrets(self->api->config.host);
     owned_buf sealed = BUF_INIT;
     secret_seal(&place, &self->digest, &secret, &sealed);
@@ -230,7 +237,14 @@ void submit_adopt(struct upload *self)
         submit_refuse(self, &self->failure);
         return;
     }
+    const struct doc_req asked = {.options = self->options.doc, .grading = &self->grading.doc};
+    if (submit_run_check(self->rerun ? self->rerun->delta.req : &asked, &self->failure)) {
+        submit_refuse(self, &self->failure);
+        return;
+    }
     submit_grading_note_fields(&self->grading, &self->others);
+    if (self->env.len > 0 && self->grading.doc.module_count > 0)
+        submit_grading_note_env(&self->grading);
     if (!self->rerun && !upload_has(self, UPLOAD_REPOSITORIES) && upload_refuse_paths(self))
         return;
     if (self->is_preview) {
@@ -238,8 +252,9 @@ void submit_adopt(struct upload *self)
         return;
     }
     self->adopting++; /* so that it cannot come to nought before all are asked for */
-    if (self->git.token)
+    if (self->git.token || self->env.len > 0)
         put_secret(self);
+    variables_fini(&self->env);
     git_request_fini(&self->git);
     adopt_bundles(self, &self->result);
     adopt_bundles(self, &self->overlay);

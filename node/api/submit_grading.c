@@ -1,12 +1,13 @@
 #include "node/api/submit_grading.h"
 
+#include "node/eval/variables.h"
 #include "proto/base/ini.h"
 #include "proto/base/mem.h"
 
 #include <string.h>
 #include <strings.h>
 
-#define FIELDS         "file tests name by options layout projects"
+#define FIELDS         "file tests name by options layout projects env"
 #define KEYS           "own_tests test_timeout scale requirements dependencies python install"
 #define TIMEOUT_MAX_MS 86400000u
 
@@ -77,6 +78,17 @@ static int take_hidden(struct submit_grading *self, const struct ini_row *row, s
     return 0;
 }
 
+static int take_variable(struct submit_grading *self, const struct ini_row *row, struct err *err)
+{
+    owned_mem char *both = mem_printf("%s=%s", row->key, row->value);
+    if (!variables_is_name(row->key, strlen(row->key)))
+        return refuse(self, row, "is not the name of a variable", err);
+    if (strlen(both) > DOC_TEXT_MAX || self->variables.count == DOC_WORDS_MAX)
+        return refuse(self, row, "exceeds the limit of 128 variables of 2 KB each", err);
+    opt_list_add(&self->variables, both);
+    return 0;
+}
+
 static int take_test_timeout(struct submit_grading *self, const struct ini_row *row,
                              struct err *err)
 {
@@ -139,10 +151,13 @@ static int take_row(void *arg, const struct ini_row *row, struct err *err)
         return take_points(self, row, err);
     if (strcasecmp(row->section, "hidden") == 0)
         return take_hidden(self, row, err);
+    if (strcasecmp(row->section, "env") == 0)
+        return take_variable(self, row, err);
     if (row->section[0] == '\0' || strcasecmp(row->section, "testmesh") == 0)
         return take_key(self, row, err);
     note(self, self->path,
-         mem_printf("line %u: unknown section [%.100s]; known are testmesh, points and hidden",
+         mem_printf("line %u: unknown section [%.100s]; known are testmesh, env, points and "
+                    "hidden",
                     row->line, row->section));
     return 0;
 }
@@ -212,8 +227,14 @@ void submit_grading_note_fields(struct submit_grading *self, const struct opt_li
         note(self, "", say_field(names->items[i]));
 }
 
+void submit_grading_note_env(struct submit_grading *self)
+{
+    note(self, "", mem_strdup("the students' code can read the values of the variables"));
+}
+
 void submit_grading_fini(struct submit_grading *self)
 {
+    opt_list_fini(&self->variables);
     for (size_t i = 0; i < self->doc.point_count; i++)
         free((char *)(uintptr_t)self->points[i].what);
     for (size_t i = 0; i < self->doc.hidden_count; i++)

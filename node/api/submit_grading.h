@@ -15,6 +15,7 @@ struct submit_note {
 };
 
 struct submit_grading {
+    struct opt_list variables; /* NAME=VALUE, of the section [env] */
     struct doc_grading doc; /* borrows from the rest, and from what it was made of */
     bool is_said;           /* false: `doc` says nothing, and a document needs none */
     struct doc_points *points;
@@ -35,6 +36,9 @@ int submit_grading_read(struct submit_grading *self, const struct given *given,
 
 /* Notes the names of form fields that nobody reads: one may be a known name with a slip. */
 void submit_grading_note_fields(struct submit_grading *self, const struct opt_list *names);
+
+/* Adds the warning that secret variables are no secret to the projects. */
+void submit_grading_note_env(struct submit_grading *self);
 
 void submit_grading_fini(struct submit_grading *self);
 

@@ -1,15 +1,17 @@
 #include "node/api/submit_options.h"
 
+#include "node/api/submit_run.h"
+#include "node/store/arena.h"
 #include "proto/base/json.h"
 #include "proto/base/mem.h"
 #include "proto/base/opt.h"
-#include "runner/job/engine.h"
 
 #include <string.h>
 #include <strings.h>
 
 #define NAMES                                                                                      \
-    "timeout_s pytest_args priority strict_requirements layout own_tests test_timeout_s scale"
+    "timeout_s priority strict_requirements layout own_tests test_timeout_s scale "                \
+    "paths " SUBMIT_RUN_NAMES
 #define TIMEOUT_MAX_S 86400
 #define PRIORITY_MAX  100
 #define BY_MAX        100
@@ -25,27 +27,6 @@ static int read_number(const json_t *value, int64_t min, int64_t max, int64_t *o
         json_integer_value(value) > max)
         return -1;
     *out = json_integer_value(value);
-    return 0;
-}
-
-static int read_args(struct submit_options *self, const json_t *list, struct err *err)
-{
-    if (!json_is_array(list) || json_array_size(list) > JOB_ARGS_MAX)
-        return bad(err, "pytest_args must be a list of at most 32 strings");
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        const char *arg = json_string_value(json_array_get(list, i));
-        if (!arg)
-            return bad(err, "pytest_args must be a list of strings");
-        if (!job_arg_allowed(arg))
-            return err_refuse(err, ERR_UNPROCESSABLE, "bad-option",
-                              "options: pytest_args: \"%.80s\" is not allowed", arg);
-        self->args[self->doc.pytest_arg_count++] = mem_strdup(arg);
-    }
-    union {
-        char **in;
-        const char *const *out;
-    } list_of = {.in = self->args};
-    self->doc.pytest_args = list_of.out;
     return 0;
 }
 
@@ -76,7 +57,8 @@ bool submit_read_layout(const char *word, enum intake_layout *out)
 {
     static const char *const words[] = {[INTAKE_LAYOUT_AUTO] = "auto",
                                         [INTAKE_LAYOUT_ONE] = "one",
-                                        [INTAKE_LAYOUT_CLASS] = "class"};
+                                        [INTAKE_LAYOUT_CLASS] = "class",
+                                        [INTAKE_LAYOUT_WHOLE] = "whole"};
     for (size_t i = 0; word && i < countof(words); i++) {
         if (strcasecmp(words[i], word) == 0) {
             *out = (enum intake_layout)i;
@@ -95,7 +77,7 @@ static int read_grading(struct submit_options *self, const char *name, const jso
     if (strcmp(name, "layout") == 0)
         return submit_read_layout(word, &self->layout)
                    ? 0
-                   : bad(err, "layout must be \"one\", \"class\" or \"auto\"");
+                   : bad(err, "layout must be \"one\", \"class\", \"whole\" or \"auto\"");
     if (strcmp(name, "own_tests") == 0) {
         self->own_tests = word && strcmp(word, "count") == 0  ? SUBMIT_OWN_COUNT
                           : word && strcmp(word, "skip") == 0 ? SUBMIT_OWN_SKIP
@@ -141,8 +123,9 @@ static int read_option(struct submit_options *self, const char *name, const json
         self->doc.priority = (int32_t)number;
         return 0;
     }
-    if (strcmp(name, "pytest_args") == 0)
-        return read_args(self, value, err);
+    int rc = submit_run_read(&self->doc, self->arena, name, value, err);
+    if (rc != ERR_NOT_FOUND)
+        return rc;
     if (strcmp(name, "paths") == 0)
         return read_paths(self, value, err);
     if (strcmp(name, "strict_requirements") == 0) {
@@ -164,6 +147,7 @@ int submit_options_read(struct submit_options *self, const char *text, size_t le
     *self = (struct submit_options){0};
     if (len == 0)
         return 0;
+    self->arena = arena_new(1024);
     owned_json *object = json_in_saved(text, len, err);
     if (!object)
         return err_wrap(err, "options");
@@ -184,7 +168,7 @@ bool submit_option_is(const char *name)
 
 void submit_options_fini(struct submit_options *self)
 {
-    for (size_t i = 0; i < self->doc.pytest_arg_count; i++)
-        free(self->args[i]);
+    if (self->arena)
+        arena_free(self->arena);
     submit_paths_fini(&self->paths);
 }

@@ -1,5 +1,6 @@
 /* What a submission becomes: the request that its document begins with. */
 #include "node/api/stress_request.h"
+#include "node/api/submit_run.h"
 #include "node/api/submitter.h"
 #include "node/api/upload.h"
 
@@ -61,6 +62,35 @@ static void add_notes(struct upload_request *self, const struct submit_grading *
     self->req.remark_count = count + kept;
 }
 
+static struct doc_words words_of(const struct opt_list *list)
+{
+    union {
+        char **in;
+        const char *const *out;
+    } items = {.in = list->items};
+    return (struct doc_words){items.out, list->count};
+}
+
+/* While a mesh is upgraded, nodes of both releases run what both of them understand. */
+static void choose_rules(struct upload_request *self, const struct upload *upload)
+{
+    struct swim_view older;
+    if (upload->stress)
+        return;
+    if (submit_run_needs_rules(&self->req) ||
+        !host_find_older(upload->api->config.host, DOC_VERSION_RULES, &older)) {
+        self->req.rules = DOC_RULES;
+        return;
+    }
+    self->older = mem_printf("%s runs an earlier release: there a skip may replace a failure, and "
+                             "errors that belong to no test do not count in this evaluation",
+                             older.member.address);
+    size_t at = self->req.remark_count - (self->req.remark_count == DOC_IGNORED_MAX);
+    self->req.remarks = self->remarks = mem_resize(self->remarks, at + 1, sizeof *self->remarks);
+    self->remarks[at] = (struct doc_ignored){.path = "", .why = self->older};
+    self->req.remark_count = at + 1;
+}
+
 void upload_request_init(struct upload_request *self, const struct upload *upload)
 {
     const struct intake_result *result = &upload->result;
@@ -80,6 +110,8 @@ void upload_request_init(struct upload_request *self, const struct upload *uploa
                                  .by = upload->by.len ? buf_str(&upload->by) : NULL,
                                  .who = submitter_to_write(upload->api, upload->who),
                                  .secret = upload->secret,
+                                 .env = words_of(&upload->env_names),
+                                 .given_variables = words_of(&upload->grading.variables),
                                  .statuses = upload->statuses,
                                  .search = upload->stress ? &upload->stress->search : NULL,
                                  .grading = upload->grading.is_said ? &upload->grading.doc : NULL,
@@ -95,6 +127,7 @@ void upload_request_init(struct upload_request *self, const struct upload *uploa
         add_notes(self, &upload->grading);
     if (upload->overlay.project_count > 0)
         self->req.overlay = upload->overlay.projects[0].bundle;
+    choose_rules(self, upload);
 }
 
 void upload_request_fini(struct upload_request *self)
@@ -104,4 +137,5 @@ void upload_request_fini(struct upload_request *self)
     free(self->remarks);
     free(self->more_ignored);
     free(self->more_remarks);
+    free(self->older);
 }

@@ -53,15 +53,8 @@ struct submitter submitter_of(const struct api *api, const struct http_exchange 
 
 uint64_t submitter_to_write(const struct api *api, uint64_t id)
 {
-    const struct swim *swim = host_members(api->config.host);
-    for (size_t i = 0; i < swim_count(swim); i++) {
-        struct swim_view view;
-        swim_at(swim, i, &view);
-        if (view.member.st <= WIRE_STATE_SUSPECT && view.is_compatible && !view.is_self &&
-            view.version < DOC_VERSION_WHO)
-            return 0;
-    }
-    return id;
+    struct swim_view older;
+    return host_find_older(api->config.host, DOC_VERSION_WHO, &older) ? 0 : id;
 }
 
 /* ---- what waits ------------------------------------------------------------------------------ */

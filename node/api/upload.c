@@ -13,6 +13,7 @@
 #include <sys/stat.h>
 
 #define NAME_FIELD_MAX 1024
+#define ENV_FIELD_MAX  (2 * VARIABLES_BYTES)
 #define OTHERS_MAX     16 /* unknown fields that are named */
 
 static void wipe(struct buf *self)
@@ -36,6 +37,9 @@ void upload_free(struct upload *self)
         store_remove_blob(self->api->config.store, &self->secret, SECRET_EXT);
     git_request_fini(&self->git);
     wipe(&self->json);
+    wipe(&self->env_text);
+    variables_fini(&self->env);
+    opt_list_fini(&self->env_names);
     host_forget(self->api->config.host, self);
     mem_close_at(&self->fd);
     store_remove_tmp(self->api->config.store, self->folder);
@@ -145,7 +149,7 @@ static enum upload_field field_of(const char *name)
         [UPLOAD_FILE] = "file",     [UPLOAD_TESTS] = "tests",
         [UPLOAD_NAME] = "name",     [UPLOAD_OPTIONS] = "options",
         [UPLOAD_LAYOUT] = "layout", [UPLOAD_REPOSITORIES] = "projects",
-        [UPLOAD_BY] = "by"};
+        [UPLOAD_BY] = "by",         [UPLOAD_ENV] = "env"};
     unsigned i = 0;
     while (i < countof(names) && strcmp(names[i], name) != 0)
         i++;
@@ -156,6 +160,8 @@ static int open_part(struct upload *self, const struct http_form_part *part, str
 {
     if (self->field == UPLOAD_REPOSITORIES) /* it never moves: no copy is left behind */
         buf_reserve(&self->json, GIT_REQUEST_MAX);
+    if (self->field == UPLOAD_ENV)
+        buf_reserve(&self->env_text, ENV_FIELD_MAX + 1);
     if (self->field == UPLOAD_FILE && part->filename)
         self->filename = mem_strdup(part->filename);
     if (self->field == UPLOAD_FILE)
@@ -193,7 +199,7 @@ static int take_text(struct buf *to, const void *bytes, size_t len, size_t max, 
 static int part_data(void *state, const void *bytes, size_t len, struct err *err)
 {
     struct upload *self = state;
-    if (self->field != UPLOAD_REPOSITORIES)
+    if (self->field != UPLOAD_REPOSITORIES && self->field != UPLOAD_ENV) /* a digest is stored */
         hash_update(&self->hashing, bytes, len);
     switch (self->field) {
     case UPLOAD_REPOSITORIES:
@@ -210,6 +216,8 @@ static int part_data(void *state, const void *bytes, size_t len, struct err *err
         return take_text(&self->by, bytes, len, NAME_FIELD_MAX, err);
     case UPLOAD_OPTIONS:
         return take_text(&self->options_text, bytes, len, SUBMIT_OPTIONS_MAX, err);
+    case UPLOAD_ENV:
+        return take_text(&self->env_text, bytes, len, ENV_FIELD_MAX, err);
     case UPLOAD_LAYOUT:
         return take_text(&self->layout_text, bytes, len, NAME_FIELD_MAX, err);
     case UPLOAD_OTHER:
@@ -236,8 +244,8 @@ static int finish_repositories(struct upload *self, struct err *err)
         1u << UPLOAD_LAYOUT;
     if (self->seen & alone)
         return err_refuse(err, ERR_INVALID, "field-mixed",
-                          "the field \"projects\" can only be combined with \"tests\"; put a name "
-                          "and options into its JSON, and send a zip as another evaluation");
+                          "the field \"projects\" can only be combined with \"tests\" and \"env\"; put "
+                          "a name and options into its JSON, and send a zip as another evaluation");
     int rc = git_request_read(&self->git, self->json.data, self->json.len, err);
     if (rc)
         return rc;
@@ -257,6 +265,8 @@ static int finish_repositories(struct upload *self, struct err *err)
 static int finish_form(void *state, struct err *err)
 {
     struct upload *self = state;
+    if (upload_read_env(self, err))
+        return (int)err->code;
     if (upload_has(self, UPLOAD_REPOSITORIES) && self->is_preview)
         return err_refuse(err, ERR_UNPROCESSABLE, "unprocessable",
                           "the content of repositories is known only after they are cloned");
@@ -272,6 +282,18 @@ static int finish_form(void *state, struct err *err)
     if (!rc)
         rc = submit_check_by(buf_str(&self->by), err);
     return rc ? rc : upload_read_layout(self, err);
+}
+
+int upload_read_env(struct upload *self, struct err *err)
+{
+    if (self->env_text.len == 0)
+        return 0;
+    int rc = variables_read(&self->env, self->env_text.data, self->env_text.len, err);
+    for (const char *at = NULL; (at = variables_next(&self->env, at)) != NULL;) {
+        owned_mem char *name = mem_strndup(at, strcspn(at, "="));
+        opt_list_add(&self->env_names, name);
+    }
+    return rc;
 }
 
 int upload_read_layout(struct upload *self, struct err *err)

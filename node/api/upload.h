@@ -10,6 +10,7 @@
 #include "node/api/repositories.h"
 #include "node/api/rerun.h"
 #include "node/api/submit_grading.h"
+#include "node/eval/variables.h"
 
 enum upload_field {
     UPLOAD_FILE,
@@ -17,6 +18,7 @@ enum upload_field {
     UPLOAD_NAME,
     UPLOAD_BY,
     UPLOAD_OPTIONS,
+    UPLOAD_ENV,          /* secret variables, as JSON */
     UPLOAD_LAYOUT,       /* as the option of this name, for forms */
     UPLOAD_REPOSITORIES, /* "projects", or the whole body where it is application/json */
     UPLOAD_OTHER
@@ -38,6 +40,9 @@ struct upload {
     struct buf by; /* who asks for it */
     struct buf options_text;
     struct buf json; /* wiped: a token is in it */
+    struct buf env_text; /* wiped */
+    struct variables env;
+    struct opt_list env_names;
     struct buf layout_text;
     struct opt_list others; /* names of fields that mean nothing here */
     struct submit_options options;
@@ -83,6 +88,7 @@ struct upload_request {
     struct doc_ignored *remarks;
     char *more_ignored;
     char *more_remarks;
+    char *older; /* the remark about a node of an earlier release; or NULL */
 };
 
 void upload_request_init(struct upload_request *self, const struct upload *upload);
@@ -93,6 +99,9 @@ struct upload *upload_open(struct api *api, struct http_exchange *x, struct err 
 
 /* Reads the form's field `layout`, if there is one. Errors: ERR_UNPROCESSABLE. */
 int upload_read_layout(struct upload *self, struct err *err) ERR_CHECKED;
+
+/* Reads the form's field `env`, if there is one. Errors: as variables_read(). */
+int upload_read_env(struct upload *self, struct err *err) ERR_CHECKED;
 
 /* submit.c: goes on once the whole body is known. Takes the upload. */
 void submit_begin(struct upload *self_owned);

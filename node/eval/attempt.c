@@ -76,6 +76,37 @@ static void list_functions(struct functions *self, const struct job_result *resu
     rec->late = self->late;
 }
 
+static void mask(const struct variables *secrets, struct job_result *result)
+{
+    variables_mask_cases(secrets, &result->cases);
+    variables_mask(secrets, &result->output.kept);
+    variables_mask_text(secrets, result->verdict.message);
+    variables_mask_text(secrets, result->fault.text);
+}
+
+/* The keys that came with `doc_req.rules`. Without them a fault can only be the module's message. */
+static void add_ending(const struct attempt *attempt, const struct doc_req *req,
+                       const struct job_result *result, struct doc_rec *rec)
+{
+    const char *fault = result->fault.text[0] ? result->fault.text : NULL;
+    struct job_files *files = result->files;
+    if (!req->rules) {
+        rec->message = rec->message ? rec->message : fault;
+        return;
+    }
+    rec->fault = (struct doc_fault){.text = fault, .exit_code = result->fault.exit_code};
+    rec->only_alone = result->verdict.only_alone;
+    rec->only_together = result->verdict.only_together;
+    rec->coverage = result->verdict.coverage;
+    if (req->options.prefer_python)
+        rec->python = attempt->project->prepared->env->python_version;
+    if (files && !doc_hash_is_set(&files->stored))
+        files->stored =
+            keep_blob(attempt->project->owner->config.store, &files->zip, STORE_EXT_FILES);
+    if (files)
+        rec->files = files->stored;
+}
+
 /* The record borrows from `functions`, which is filled. */
 static struct doc_rec judge(const struct attempt *attempt, const struct doc_plan *plan,
                             const struct job_result *result, struct functions *functions)
@@ -178,7 +209,9 @@ void attempt_over(struct attempt *attempt, struct job_result *result)
         end_batch(attempt, doc, result);
     } else {
         __attribute__((cleanup(functions_fini))) struct functions functions;
+        mask(&attempt->project->secrets, result);
         struct doc_rec rec = judge(attempt, plan, result, &functions);
+        add_ending(attempt, doc->req, result, &rec);
         attempt_end(attempt, WORK_DONE, BLAME_NONE,
                     &(struct delta){.id = work->eval, .res = &rec, .res_count = 1});
     }

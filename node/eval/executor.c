@@ -65,6 +65,47 @@ static void on_tell_news(evutil_socket_t fd, short what, void *arg)
     }
 }
 
+/* ---- secret variables ------------------------------------------------------------------------ */
+
+static struct kept_env **env_place(struct executor *self, uint64_t eval)
+{
+    struct kept_env **at = &self->envs;
+    while (*at && (*at)->eval != eval)
+        at = &(*at)->next;
+    return at;
+}
+
+static void forget_env(struct kept_env **at)
+{
+    owned_mem struct kept_env *kept = *at;
+    if (!kept)
+        return;
+    *at = kept->next;
+    variables_fini(&kept->values);
+}
+
+void executor_keep_env(struct executor *self, uint64_t eval, const struct variables *values)
+{
+    struct kept_env **at = env_place(self, eval);
+    if (*at)
+        return;
+    *at = mem_new(sizeof **at);
+    (*at)->eval = eval;
+    (void)variables_take(&(*at)->values, values->bytes, values->len);
+}
+
+/* The document may be on its way here. */
+void executor_sweep_env(struct executor *self)
+{
+    for (struct kept_env **at = &self->envs; *at;) {
+        const struct doc *doc = executor_doc(self, (*at)->eval);
+        if (doc ? doc->cancel || doc_is_final(doc) : (*at)->sweeps++ > 0)
+            forget_env(at);
+        else
+            at = &(*at)->next;
+    }
+}
+
 /* ---- projects -------------------------------------------------------------------------------- */
 
 static void project_free(struct project *project)
@@ -75,6 +116,7 @@ static void project_free(struct project *project)
     *at = project->next;
     prepare_free(project->own);
     prepare_free(project->prepared);
+    variables_fini(&project->secrets);
     free(project);
 }
 
@@ -95,6 +137,7 @@ static void drop(struct project *project)
 
 void executor_drop(struct executor *self, uint64_t eval)
 {
+    forget_env(env_place(self, eval));
     for (struct project *project = self->projects, *next; project; project = next) {
         next = project->next;
         if (project->eval == eval && !project->is_dropped)
@@ -127,7 +170,9 @@ void executor_prepare(struct executor *self, const struct work *work)
     struct hash tree;
     bool is_known = find_tree(self, work, &tree);
     bool is_same = is_known && project && is_of(project, &tree);
-    if (!is_known || (is_same && project->is_preparing)) {
+    const struct kept_env *env = *env_place(self, work->eval);
+    bool lacks_env = is_known && !env && executor_doc(self, work->eval)->req->env.count > 0;
+    if (!is_known || lacks_env || (is_same && project->is_preparing)) {
         executor_fail(self, work, WORK_UNPREPARED);
         return;
     }
@@ -139,6 +184,8 @@ void executor_prepare(struct executor *self, const struct work *work)
     if (!project) {
         project = mem_new(sizeof *project);
         *project = (struct project){.owner = self, .eval = work->eval, .p = work->p, .tree = tree};
+        if (env)
+            (void)variables_take(&project->secrets, env->values.bytes, env->values.len);
         project->next = self->projects;
         self->projects = project;
     }
@@ -225,6 +272,8 @@ void executor_free(struct executor *self)
         free(self->news);
         self->news = next;
     }
+    while (self->envs)
+        forget_env(&self->envs);
     event_free(self->tell_news);
     free(self);
 }

@@ -56,6 +56,11 @@ struct executor *executor_new(const struct executor_config *config);
 /* Frees, without a word. The engine must be gone: no job is alive. NULL is fine. */
 void executor_free(struct executor *self);
 
+/* Copies the secret variables of an evaluation, which its preparations need. They stay in memory
+ * until executor_drop(), or until executor_sweep_env() finds that the evaluation is not open. */
+void executor_keep_env(struct executor *self, uint64_t eval, const struct variables *values);
+void executor_sweep_env(struct executor *self);
+
 void executor_prepare(struct executor *self, const struct work *work);
 void executor_give_slot(struct executor *self, const struct work *work, unsigned slot);
 void executor_start(struct executor *self, const struct work *work, unsigned slot);
@@ -76,8 +81,8 @@ const struct executor_stats *executor_stats(const struct executor *self);
 /* Its result is not wanted; `ended` still comes. What is not known is ignored. */
 void executor_stop(struct executor *self, const struct work *work);
 
-/* What a module that runs here has printed so far; NULL where it does not run. Borrowed until the
- * loop goes on. */
+/* What a module that runs here has printed so far; NULL where it does not run, or has secret
+ * variables, which are masked only at its end. Borrowed until the loop goes on. */
 const struct capture *executor_printed(const struct executor *self, uint64_t eval, uint32_t p,
                                        uint32_t m);
 

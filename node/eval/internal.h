@@ -15,6 +15,7 @@ struct project {
     uint64_t eval;
     uint32_t p;
     struct hash tree;          /* that it is ready of, or will be (doc_project()) */
+    struct variables secrets;  /* owned */
     struct prepared *prepared; /* NULL: not begun */
     /* Where the instructor's tests were sent along and the project's own count as well: these run
      * in a tree without the others. Ready after `prepared`. */
@@ -50,11 +51,20 @@ struct news {
     struct news *next;
 };
 
+/* The secret variables of an evaluation. */
+struct kept_env {
+    uint64_t eval;
+    struct variables values;
+    unsigned sweeps; /* that did not find its document */
+    struct kept_env *next;
+};
+
 struct executor {
     struct executor_config config;
     struct project *projects;
     struct shift *shifts;
     struct news *news;
+    struct kept_env *envs;
     struct event *tell_news;
     struct executor_stats stats;
 };

@@ -1,5 +1,7 @@
 #include "node/eval/prepare_work.h"
 
+#include "node/store/arena.h"
+#include "node/store/doc_copy.h"
 #include "proto/base/file.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
@@ -265,14 +267,16 @@ static const struct env *choose_python(struct prepare_work *work, const struct e
     return first;
 }
 
-#define RUN_DIR "run"
+static uint64_t description_key(const struct prepare_work *work);
 
-/* A text that jobs read: a layer of its own. */
+/* A text that jobs read: a layer of its own, for the requests that have one description. */
 static void keep_for_jobs(struct prepare_work *work, const char *name, const char *text)
 {
     if (!text || *text == '\0')
         return;
-    owned_mem char *folder = prepare_in_unit(work, RUN_DIR "/.testmesh");
+    owned_mem char *layer = mem_printf("%s/run-%016" PRIx64 "%s", work->unit, description_key(work),
+                                       work->is_strict ? "-strict" : "");
+    owned_mem char *folder = mem_printf("%s/.testmesh", layer);
     owned_mem char *path = mem_printf("%s/%s", folder, name);
     struct err err = ERR_INIT;
     if (file_make_dirs(folder, 0755, &err) || file_replace(path, text, strlen(text), 0644, &err)) {
@@ -280,7 +284,7 @@ static void keep_for_jobs(struct prepare_work *work, const char *name, const cha
         return;
     }
     free(work->run);
-    work->run = prepare_in_unit(work, RUN_DIR);
+    work->run = steal_ptr(&layer);
 }
 
 static void on_env(void *arg, const struct env *env, const struct env_failure *failure)
@@ -307,6 +311,26 @@ static void on_env(void *arg, const struct env *env, const struct env_failure *f
     prepare_fail(work, failure->blame, failure->message);
 }
 
+/* Ends the first half if not. Another node may have the Python; waiting here does not bring it. */
+static bool can_give_what_is_asked(struct prepare_work *work)
+{
+    const struct describe *describe = &work->self.describe;
+    const char *python = work->req->options.python;
+    if (describe->refusal) {
+        prepare_use_candidates(&work->self);
+        prepare_fail(work, BLAME_PROJECT, describe->refusal);
+    } else if (python && !describe->python) {
+        owned_mem char *why = mem_printf("Python %s is required, and no node that tried has it "
+                                         "(see the node's option --python)",
+                                         python);
+        work->was_retried = true;
+        prepare_fail(work, BLAME_CLUSTER, why);
+    } else {
+        return true;
+    }
+    return false;
+}
+
 /* `json` is describe.py's answer, fresh or kept. Returns false when it makes no sense. */
 static bool take_description(struct prepare_work *work, const struct buf *json)
 {
@@ -321,21 +345,51 @@ static bool take_description(struct prepare_work *work, const struct buf *json)
     /* The slot is for the describe job; an environment may take minutes. */
     prepare_give_slot_back(work);
     work->list = 0;
+    if (!can_give_what_is_asked(work))
+        return true;
     keep_for_jobs(work, "run.json", describe->run);
     acquire(work);
     return true;
 }
 
-/* Another version of the program may say more, and of other interpreters something else. */
-static char *description_path(const struct prepare_work *work)
+static void put_words(const char *flag, struct doc_words words, struct buf *out)
 {
+    for (size_t i = 0; i < words.count; i++)
+        buf_printf(out, "--%s=%s\n", flag, words.items[i]);
+}
+
+/* The arguments of describe.py, one on each line: the node's interpreters, then the request's
+ * wishes. */
+static void put_questions(const struct prepare_work *work, struct buf *out)
+{
+    const struct doc_options *options = &work->req->options;
     size_t count = 0;
     const struct python *all = env_store_pythons(work->host->config.envs, &count);
-    uint32_t version = (uint32_t)hash_u64(describe_zip, describe_zip_len);
     for (size_t i = 0; i < count; i++)
-        version = version * 31 + (uint32_t)hash_u64(all[i].version, strlen(all[i].version));
-    owned_mem char *name = mem_printf("describe-%08" PRIx32 ".json", version);
-    return prepare_in_unit(work, name);
+        buf_printf(out, "%s\n", all[i].version);
+    if (options->python)
+        buf_printf(out, "--python=%s\n", options->python);
+    if (options->prefer_python)
+        buf_printf(out, "--prefer-python=%s\n", options->prefer_python);
+    put_words("extra", options->extras, out);
+    put_words("group", options->groups, out);
+    if (options->coverage != DOC_COVERAGE_AS_SET)
+        buf_puts(out, "--coverage\n");
+    if (work->has_given_tests)
+        buf_puts(out, "--given\n");
+}
+
+/* Another version of the program may say more, and to other questions something else. */
+static uint64_t description_key(const struct prepare_work *work)
+{
+    owned_buf questions = BUF_INIT;
+    put_questions(work, &questions);
+    return hash_u64(describe_zip, describe_zip_len) * 31 + hash_u64(questions.data, questions.len);
+}
+
+static char *description_path(const struct prepare_work *work)
+{
+    return mem_printf("%s/describe-%016" PRIx64 ".json", work->unit, description_key(work));
 }
 
 static void on_described(void *arg, struct job *job, struct job_result *result)
@@ -374,10 +428,10 @@ static void describe(struct prepare_work *work)
                             .project = work->project,
                             .limits = work->host->config.limits,
                             .slot = work->host->config.slot_first + (unsigned)work->describe_slot};
-    size_t count = 0;
-    const struct python *all = env_store_pythons(work->host->config.envs, &count);
-    for (; spec.arg_count < count && spec.arg_count < JOB_ARGS_MAX; spec.arg_count++)
-        spec.args[spec.arg_count] = all[spec.arg_count].version;
+    owned_buf questions = BUF_INIT;
+    put_questions(work, &questions);
+    for (char *rest = questions.data; *rest != '\0' && spec.arg_count < JOB_ARGS_MAX;)
+        spec.args[spec.arg_count++] = strsep(&rest, "\n");
     static const struct job_callbacks callbacks = {.done = on_described};
     work->job = engine_start(work->host->config.engine, &spec, &callbacks, work, &err);
     if (!work->job)
@@ -455,6 +509,20 @@ static char *unit_name(const struct prepare_spec *spec)
     return mem_strdup(hash_hex(&unit, hex));
 }
 
+static void keep_request(struct prepare_work *work, const struct prepare_spec *spec)
+{
+    struct doc_req req = {0};
+    if (spec->req)
+        req = (struct doc_req){.options = spec->req->options,
+                               .given_variables = spec->req->given_variables};
+    work->arena = arena_new(1024);
+    work->req = doc_copy_req(work->arena, &req);
+    work->is_strict = req.options.is_strict || req.options.has_strict_verdicts;
+    work->has_given_tests = spec->req && spec->req->grading && spec->req->grading->module_count > 0;
+    if (spec->secrets)
+        (void)variables_take(&work->secrets, spec->secrets->bytes, spec->secrets->len);
+}
+
 struct prepared *prepare_start(struct prepare_host *host, const struct prepare_spec *spec,
                                prepare_done_fn *done, void *arg)
 {
@@ -464,7 +532,7 @@ struct prepared *prepare_start(struct prepare_host *host, const struct prepare_s
     work->host = host;
     work->describe_slot = -1;
     work->group = spec->group;
-    work->is_strict = spec->is_strict;
+    keep_request(work, spec);
     work->is_search = spec->search != NULL;
     if (spec->search)
         work->search = *spec->search;
@@ -540,5 +608,8 @@ void prepare_free(struct prepared *self_owned)
     for (size_t i = 0; i < SEARCH_PROGRAMS; i++)
         prepare_layer_fini(&work->programs[i]);
     free(work->message);
+    free(work->fault);
+    variables_fini(&work->secrets);
+    arena_free(work->arena);
     free(work);
 }

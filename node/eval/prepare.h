@@ -11,7 +11,7 @@
  *   DIR/<unit>/describe-….json  what the project says of itself
  *   DIR/<unit>/pyc-<tag>/       byte code for one Python and pytest, a layer over src
  *   DIR/<unit>/installed-…/     what `install = editable` left (prepare_editable.c)
- *   DIR/<unit>/modules-<key>    what pytest collected from in one environment
+ *   DIR/<unit>/collected-…      what pytest collected from, by environment and arguments
  *   DIR/<program>/built/        a compiled program of a search (prepare_search.c)
  *
  * One tree is worked on by one at a time in the first half: a hundred copies of a hand-in are
@@ -21,6 +21,7 @@
 #ifndef NODE_EVAL_PREPARE_H
 #define NODE_EVAL_PREPARE_H
 
+#include "node/eval/variables.h"
 #include "node/store/doc.h"
 #include "runner/env/describe.h"
 #include "runner/env/env.h"
@@ -75,7 +76,8 @@ struct prepare_spec {
      */
     const char *const *given;
     size_t given_count;
-    bool is_strict; /* all that it requires is installed, or it fails */
+    const struct doc_req *req;       /* its options and variables count; NULL: none */
+    const struct variables *secrets; /* or NULL */
     const struct doc_search *search; /* the project is a search's programs; or NULL */
 };
 
@@ -91,6 +93,8 @@ struct prepared {
     const struct env *env;      /* NULL until it is there */
     struct doc_module *modules; /* from prepare_modules(), or the static candidates with a setup */
     size_t module_count;
+    struct doc_fault fault;    /* of the collection */
+    bool is_undivided;         /* something in the suite needs all of it in one process */
     struct prepare_work *work; /* private */
 };
 

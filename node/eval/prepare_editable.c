@@ -29,7 +29,8 @@ static void release_build_env(struct prepare_work *work)
 /* Whoever asked for all or nothing, or for what the cluster failed to do, has nothing. */
 static bool is_fatal(const struct prepare_work *work, enum blame blame)
 {
-    return work->self.describe.editable && (work->is_strict || blame == BLAME_CLUSTER);
+    return work->req->options.has_strict_verdicts ||
+           (work->self.describe.editable && (work->is_strict || blame == BLAME_CLUSTER));
 }
 
 static void fail(struct prepare_work *work, enum blame blame, const char *words)

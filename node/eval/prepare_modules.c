@@ -2,6 +2,7 @@
  * what a module is. A small project that leaves all to pytest needs neither. */
 #include "node/eval/prepare_work.h"
 
+#include "node/eval/asked.h"
 #include "proto/base/file.h"
 #include "proto/base/json.h"
 #include "proto/base/log.h"
@@ -15,22 +16,61 @@
 /* Sources that each process compiles sooner than one of its own would do it for all. */
 #define COMPILED_MIN_BYTES (24u << 10)
 
+#define PYTEST_INTERRUPTED 2 /* its exit status after a collection error */
+
 #define SUITE_SHARE 4 /* of the sources of a project are tests, about */
 
+/* Says whether the request may change which files pytest collects, against a run without options. */
+static bool has_say(const struct prepare_work *work)
+{
+    const struct doc_req *req = work->req;
+    bool has_variables = work->secrets.len > 0 || req->given_variables.count > 0;
+    for (size_t i = 0; i < req->options.variables.count; i++)
+        has_variables = has_variables || strncmp(req->options.variables.items[i], "CI=", 3) != 0;
+    return has_variables || asked_is_command(&req->options);
+}
+
+static void hash_words(struct hash_state *state, const char *const *words, size_t count)
+{
+    hash_update(state, &count, sizeof count);
+    for (size_t i = 0; i < count; i++)
+        hash_update(state, words[i], strlen(words[i]) + 1);
+}
+
+/* By everything that the job is given. Returns owned; NULL with secrets, which leave no trace. */
 static char *modules_path(const struct prepare_work *work)
 {
-    return mem_printf("%s/modules-%.32s", work->unit, work->self.env->key);
+    const struct doc_options *options = &work->req->options;
+    const char *const texts[] = {work->self.env->key, work->run ? work->run : "",
+                                 options->directory ? options->directory : "",
+                                 options->has_strict_verdicts ? "strict" : "",
+                                 options->coverage == DOC_COVERAGE_DATA ? "data" : ""};
+    struct hash_state state;
+    struct hash key;
+    char hex[HASH_HEX];
+    if (work->secrets.len > 0)
+        return NULL;
+    hash_init(&state);
+    hash_words(&state, texts, countof(texts));
+    hash_words(&state, options->pytest_args,
+               asked_is_command(options) ? options->pytest_arg_count : 0);
+    hash_words(&state, options->variables.items, options->variables.count);
+    hash_words(&state, work->req->given_variables.items, work->req->given_variables.count);
+    hash_final(&state, &key);
+    return mem_printf("%s/collected-%.32s", work->unit, hash_hex(&key, hex));
 }
 
 static bool read_modules(struct prepare_work *work)
 {
     owned_mem char *path = modules_path(work);
     owned_buf text = BUF_INIT;
-    if (file_read(path, MODULES_FILE_MAX, &text, NULL))
+    if (!path || file_read(path, MODULES_FILE_MAX, &text, NULL))
         return false;
-    owned_json *list = json_in_parse(buf_str(&text), text.len, NULL);
+    owned_json *kept = json_in_parse(buf_str(&text), text.len, NULL);
+    const json_t *list = json_object_get(kept, "modules");
     if (!json_is_array(list))
         return false;
+    work->self.is_undivided = json_in_bool(kept, "undivided", false);
     size_t count = json_array_size(list);
     owned_mem char **paths = mem_new_array(count, sizeof *paths);
     owned_mem uint64_t *sizes = mem_new_array(count, sizeof *sizes);
@@ -56,7 +96,12 @@ static void keep_modules(const struct prepare_work *work)
     owned_buf text = BUF_INIT;
     struct json_out out;
     struct err err = ERR_INIT;
+    if (!path)
+        return;
     json_out_init(&out, &text);
+    json_out_open_object(&out);
+    json_out_key_bool(&out, "undivided", work->self.is_undivided);
+    json_out_key(&out, "modules");
     json_out_open_array(&out);
     for (size_t i = 0; i < work->self.module_count; i++) {
         json_out_open_object(&out);
@@ -65,6 +110,7 @@ static void keep_modules(const struct prepare_work *work)
         json_out_close_object(&out);
     }
     json_out_close_array(&out);
+    json_out_close_object(&out);
     if (file_replace(path, text.data, text.len, 0644, &err))
         log_warn("modules_not_kept", "%s", err.text);
 }
@@ -88,8 +134,48 @@ static void finish_discovery(struct prepare_work *work)
     prepare_finish(work);
 }
 
-static void blame_pytest(struct describe *describe, const char *message)
+static void set_fault(struct prepare_work *work, const char *text, int exit_code)
 {
+    free(work->fault);
+    work->fault = mem_strdup(text);
+    variables_mask_text(&work->secrets, work->fault);
+    work->self.fault = (struct doc_fault){.text = work->fault, .exit_code = exit_code};
+}
+
+/* pytest has looked at every file and folder. */
+static void take_modules(struct prepare_work *work, const struct job_result *result)
+{
+    owned_mem char **paths = mem_new_array(result->module_count, sizeof *paths);
+    owned_mem uint64_t *sizes = mem_new_array(result->module_count, sizeof *sizes);
+    owned_json *report = json_in_parse(buf_str(&result->blob), result->blob.len, NULL);
+    const char *fault = json_in_str(report, "fault", NULL);
+    for (size_t i = 0; i < result->module_count; i++) {
+        paths[i] = result->modules[i].path;
+        sizes[i] = result->modules[i].bytes;
+    }
+    prepare_set_modules(&work->self, paths, sizes, result->module_count);
+    work->self.is_undivided = json_in_bool(report, "undivided", false);
+    if (fault)
+        set_fault(work, fault, PYTEST_INTERRUPTED);
+    else if (result->verdict.outcome == OUTCOME_PASSED)
+        keep_modules(work);
+}
+
+/* pytest could not start or go on (a broken conftest, say). Each file that looks like a module
+ * tells so in its own words; but only pytest knows which files a command line means. */
+static void take_failure(struct prepare_work *work, struct job_result *result)
+{
+    struct describe *describe = &work->self.describe;
+    const struct buf *cause = &result->records->internal;
+    char *message = result->verdict.message;
+    variables_mask_text(&work->secrets, message);
+    log_info("discover_failed", "project=%s %s", work->project, message);
+    if (!asked_is_command(&work->req->options))
+        prepare_use_candidates(&work->self);
+    if (work->self.module_count > 0)
+        return;
+    set_fault(work, cause->len > 0 ? buf_str(cause) : message,
+              result->verdict.exit_code > 0 ? result->verdict.exit_code : 1);
     free(describe->near);
     describe->near = mem_printf("no tests found: %s", message);
 }
@@ -113,24 +199,10 @@ static void on_discovered(void *arg, struct job *job, struct job_result *result)
         prepare_fail(work, BLAME_CLUSTER, result->verdict.message);
         return;
     }
-    if (result->verdict.outcome == OUTCOME_PASSED || result->module_count > 0) {
-        owned_mem char **paths = mem_new_array(result->module_count, sizeof *paths);
-        owned_mem uint64_t *sizes = mem_new_array(result->module_count, sizeof *sizes);
-        for (size_t i = 0; i < result->module_count; i++) {
-            paths[i] = result->modules[i].path;
-            sizes[i] = result->modules[i].bytes;
-        }
-        prepare_set_modules(&work->self, paths, sizes, result->module_count);
-        if (result->verdict.outcome == OUTCOME_PASSED)
-            keep_modules(work);
-    } else {
-        /* pytest could not start (a broken conftest, say): each module tells so in its own words.
-         */
-        log_info("discover_failed", "project=%s %s", work->project, result->verdict.message);
-        prepare_use_candidates(&work->self);
-        if (result->verdict.outcome != OUTCOME_NO_TESTS)
-            blame_pytest(&work->self.describe, result->verdict.message);
-    }
+    if (result->records->is_counted && !result->verdict.tampered)
+        take_modules(work, result);
+    else
+        take_failure(work, result);
     finish_discovery(work);
 }
 
@@ -152,13 +224,17 @@ void prepare_discover(struct prepare_work *work)
     if (work->given_count > 0) {
         prepare_use_given(&work->self);
         prepare_finish(work);
-    } else if (work->self.describe.is_simple && !prepare_layer_is_there(&work->installed)) {
+    } else if (work->self.describe.is_simple && !has_say(work) &&
+               !prepare_layer_is_there(&work->installed)) {
         prepare_use_candidates(&work->self);
         finish_discovery(work);
     } else if (read_modules(work)) {
         finish_discovery(work);
     } else {
-        prepare_start_job(work, &(struct job_spec){.kind = JOB_DISCOVER}, &callbacks);
+        const char *variables[2 * DOC_WORDS_MAX];
+        struct job_spec spec = {.kind = JOB_DISCOVER};
+        asked_fill(work->req, &work->secrets, variables, &spec);
+        prepare_start_job(work, &spec, &callbacks);
     }
 }
 

@@ -41,7 +41,12 @@ struct prepare_work {
     struct prepare_work *next_waiting;
     bool is_waiting;
     bool was_retried;
-    bool is_strict;
+    bool is_strict;          /* all that it requires is installed, or it fails */
+    struct arena *arena;     /* owns `req` */
+    const struct doc_req *req; /* only its options and variables */
+    bool has_given_tests;    /* the request has, though this tree may not */
+    struct variables secrets;
+    char *fault; /* owns self.fault.text */
     bool is_search;
     struct doc_search search;
     struct prepare_layer programs[SEARCH_PROGRAMS]; /* of a search: those that are compiled */

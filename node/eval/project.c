@@ -1,4 +1,5 @@
 /* project: from a bundle to a tree, an environment and a plan. */
+#include "node/eval/asked.h"
 #include "node/eval/internal.h"
 #include "node/eval/packages.h"
 
@@ -118,13 +119,37 @@ static struct doc_module *list_modules(const struct project *project, const stru
 static const char **list_notes(const struct prepared *prepared, size_t module_count, size_t *count)
 {
     const struct describe *describe = &prepared->describe;
-    const char **all = mem_new_array(describe->note_count + 1, sizeof *all);
+    const char **all = mem_new_array(describe->note_count + 2, sizeof *all);
     for (*count = 0; *count < describe->note_count; (*count)++)
         all[*count] = describe->notes[*count];
     if (module_count == 0 && prepared->module_count > 0)
         all[(*count)++] = "it has tests, but none in the files and folders that were chosen";
     *count = *count < DOC_NOTES_MAX ? *count : DOC_NOTES_MAX;
     return all;
+}
+
+/* The keys that came with `doc_req.rules`. `notes` are the plan's, with room for one more. */
+static void add_rules(const struct project *project, const struct prepared *prepared,
+                      const char **notes, struct doc_plan *plan)
+{
+    const struct doc *doc = executor_doc(project->owner, project->eval);
+    if (!doc || !doc->req || !doc->req->rules || plan->setup.outcome != OUTCOME_NONE)
+        return;
+    const struct doc_options *options = &doc->req->options;
+    const struct prepared *own = project->own ? project->own : prepared;
+    bool is_asked = options->is_undivided || options->coverage == DOC_COVERAGE_REPORT;
+    bool fits = asked_fits_one_process(plan->modules, plan->module_count);
+    plan->fault = own->fault;
+    plan->is_undivided = fits && (is_asked || own->is_undivided);
+    if (!fits && is_asked)
+        plan->setup = (struct doc_setup){
+            .outcome = OUTCOME_SETUP_FAILED,
+            .blame = BLAME_PROJECT,
+            .message = "the suite is too large for one process: the limit is 1000 test files, "
+                       "whose paths have 96 KiB in total"};
+    else if (!fits && own->is_undivided && plan->note_count < DOC_NOTES_MAX)
+        notes[plan->note_count++] = "the suite is too large for one process, so its coverage "
+                                    "threshold and its tests without a file are not checked";
 }
 
 /* `prepared`: the one that failed, else the project's first. */
@@ -144,6 +169,7 @@ static void tell_plan(struct project *project, const struct prepared *prepared, 
                             .setup = prepared->setup,
                             .modules = modules,
                             .module_count = module_count};
+    add_rules(project, prepared, notes, &plan);
     if (prepared->env && hash_from_hex(&plan.env, prepared->env->key))
         plan.env = (struct hash){0};
     if (plan.setup.outcome != OUTCOME_NONE)
@@ -254,7 +280,8 @@ static void start(struct project *project, const struct doc *doc, bool is_own)
                                .tree = source.tree,
                                .overlay_path = overlay,
                                .overlay = doc->req->overlay,
-                               .is_strict = doc->req->options.is_strict,
+                               .req = doc->req,
+                               .secrets = &project->secrets,
                                .search = doc->req->search,
                                .given = has_overlay && grading ? grading->modules : NULL,
                                .given_count = has_overlay && grading ? grading->module_count : 0},

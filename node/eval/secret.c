@@ -6,7 +6,8 @@
 #include <sodium.h>
 #include <string.h>
 
-/*   magic 4 | nonce 24 | XChaCha20-Poly1305 of: port 2, length of host 1, host, token | tag 16   */
+/*   magic 4 | nonce 24 | XChaCha20-Poly1305 of: port 2, length of host 1, host, token | tag 16
+ *   Behind the token may stand a zero byte and the variables.                                    */
 #define MAGIC     "TMS1"
 #define MAGIC_LEN 4
 #define NONCE_LEN crypto_aead_xchacha20poly1305_ietf_NPUBBYTES
@@ -45,7 +46,8 @@ void secret_seal(const struct secret_place *place, const struct hash *body,
     uint8_t key[KEYS_BYTES];
     uint8_t aad[AAD_LEN];
     size_t host_len = strlen(secret->host), token_len = strlen(secret->token);
-    size_t len = PLAIN_MIN + host_len + token_len;
+    size_t env_at = PLAIN_MIN + host_len + token_len + 1;
+    size_t len = secret->env.len > 0 ? env_at + secret->env.len : env_at - 1;
     assert(host_len <= HOST_MAX && HEAD_LEN + len + TAG_LEN <= SECRET_MAX);
     uint8_t *plain = guarded(len);
     plain[0] = (uint8_t)(secret->port >> 8);
@@ -53,6 +55,10 @@ void secret_seal(const struct secret_place *place, const struct hash *body,
     plain[2] = (uint8_t)host_len;
     memcpy(plain + PLAIN_MIN, secret->host, host_len);
     memcpy(plain + PLAIN_MIN + host_len, secret->token, token_len);
+    if (secret->env.len > 0) {
+        plain[env_at - 1] = 0;
+        memcpy(plain + env_at, secret->env.bytes, secret->env.len);
+    }
     uint8_t *head = (uint8_t *)buf_reserve(out, HEAD_LEN + len + TAG_LEN);
     memcpy(head, MAGIC, MAGIC_LEN);
     randombytes_buf(head + MAGIC_LEN, NONCE_LEN);
@@ -115,7 +121,11 @@ int secret_unseal(const struct secret_place *place, const struct hash *body,
     size_t host_len = plain[2];
     out->port = (uint16_t)(plain[0] << 8 | plain[1]);
     out->host = text_of(plain + PLAIN_MIN, host_len);
-    out->token = text_of(plain + PLAIN_MIN + host_len, len - PLAIN_MIN - host_len);
+    const char *token = (const char *)plain + PLAIN_MIN + host_len;
+    size_t rest = len - PLAIN_MIN - host_len, token_len = strnlen(token, rest);
+    out->token = text_of((const uint8_t *)token, token_len);
+    if (token_len < rest)
+        (void)variables_take(&out->env, token + token_len + 1, rest - token_len - 1);
     sodium_free(plain);
     return 0;
 }
@@ -135,6 +145,7 @@ int secret_open(const struct secret_place *place, const struct doc_req *req, str
 
 void secret_close(struct secret *self)
 {
+    variables_fini(&self->env);
     sodium_free(self->host);
     sodium_free(self->token);
     *self = (struct secret){0};

@@ -1,4 +1,5 @@
-/* secret: the token of an evaluation's repositories, from the 202 until nobody clones any more.
+/* secret: the token of an evaluation's repositories, from the 202 until nobody clones any more; and
+ * its secret variables, which keep the blob until the evaluation is over.
  *
  * Whoever takes an evaluation over must be able to go on cloning, so the token is kept where the
  * request is: on its replicas, as a blob of its own that the request names. It is sealed with
@@ -16,18 +17,20 @@
 #ifndef NODE_EVAL_SECRET_H
 #define NODE_EVAL_SECRET_H
 
+#include "node/eval/variables.h"
 #include "node/store/store.h"
 #include "proto/wire/keys.h"
 
 #define SECRET_EXT STORE_EXT_SECRET /* of its blob */
-#define SECRET_MAX 4096             /* bytes of one that is sealed */
+#define SECRET_MAX 40960            /* bytes of one that is sealed */
 
 /* One that is open. Its text is in pages of their own that are neither swapped nor dumped, and
  * wiped when it is closed. */
 struct secret {
     char *host; /* "github.com" */
     uint16_t port;
-    char *token;
+    char *token; /* "" where there are only variables, as is `host` */
+    struct variables env;
 };
 
 /* What opens it: host_secrets() has this node's. Borrows. */

@@ -3,6 +3,7 @@
  */
 #include "node/eval/internal.h"
 
+#include "node/eval/asked.h"
 #include "node/eval/suite.h"
 #include "proto/base/clock.h"
 #include "proto/base/log.h"
@@ -35,15 +36,16 @@ static struct attempt *take(struct shift *self, size_t module)
     return attempt;
 }
 
-/* What all modules of the project have in common. */
-static struct job_spec spec_of(const struct shift *self, const struct doc *doc, bool is_given)
+/* What all modules of the project have in common. `variables` is as asked_fill() needs it. */
+static struct job_spec spec_of(const struct shift *self, const struct doc *doc, bool is_given,
+                               const char **variables)
 {
     const struct executor *executor = self->project->owner;
     const struct doc_options *options = &doc->req->options;
     struct job_spec spec = {.kind = JOB_RUN, .limits = executor->config.limits, .slot = self->slot};
     prepare_fill(project_prepared(self->project, is_given), &spec);
-    for (size_t i = 0; i < options->pytest_arg_count && i < JOB_ARGS_MAX; i++)
-        spec.args[spec.arg_count++] = options->pytest_args[i];
+    asked_fill(doc->req, &self->project->secrets, variables, &spec);
+    spec.asked.is_undivided = doc_plan(doc, self->project->p)->is_undivided;
     /* A request may shorten what the operator allows, never lengthen it. */
     uint64_t wanted_ms = (uint64_t)options->timeout_s * 1000;
     if (wanted_ms && wanted_ms < spec.limits.wall_ms)
@@ -179,7 +181,8 @@ static void run_suite(struct shift *self, const struct doc *doc)
     owned_mem uint32_t *known_ms = mem_new_array(plan->module_count, sizeof *known_ms);
     owned_mem size_t *modules = mem_new_array(self->next - self->first, sizeof *modules);
     owned_mem char *identity = summary_identity(doc, p);
-    struct job_spec job = spec_of(self, doc, which != SUITE_OWN);
+    const char *variables[2 * DOC_WORDS_MAX];
+    struct job_spec job = spec_of(self, doc, which != SUITE_OWN, variables);
     struct suite_rules rules;
     job.given = suite_rules_init(&rules, doc->req->grading, which);
     struct session_spec spec = {
@@ -319,7 +322,8 @@ const struct capture *executor_printed(const struct executor *self, uint64_t eva
 {
     const struct capture *found = NULL;
     for (const struct shift *at = self->shifts; at && !found; at = at->next_one)
-        if (at->project->eval == eval && at->project->p == p && at->has_begun)
+        if (at->project->eval == eval && at->project->p == p && at->has_begun &&
+            at->project->secrets.len == 0)
             found = printed(at, m);
     return found;
 }

@@ -44,6 +44,10 @@ enum status_state status_words(const struct summary_project *project, struct sta
         return say_message("no mark: a fault of the mesh", project->message, words);
     if (project->outcome == OUTCOME_SETUP_FAILED)
         return say_message("could not run", project->message, words);
+    if (project->fault_count > 0 && good == all) {
+        (void)say_message("an error outside of the tests", project->faults[0]->text, words);
+        return STATUS_FAILURE;
+    }
     if (all == 0)
         return say(STATUS_ERROR, "no tests", words);
     put_mark(&project->marks, words);

@@ -5,6 +5,8 @@
 
 #include "proto/base/mem.h"
 
+#include <string.h>
+
 #define COPIES_AT_ONCE 4
 
 static void next_copies(struct host *self);
@@ -65,6 +67,8 @@ static void want_copies(struct host *self, uint64_t eval, const struct doc_rec *
     for (size_t i = 0; i < count; i++) {
         want_copy(self, eval, recs[i].node, &recs[i].cases, STORE_EXT_CASES);
         want_copy(self, eval, recs[i].node, &recs[i].out, STORE_EXT_OUTPUT);
+        if (i == 0 || memcmp(&recs[i].files, &recs[i - 1].files, sizeof recs[i].files) != 0)
+            want_copy(self, eval, recs[i].node, &recs[i].files, STORE_EXT_FILES);
     }
 }
 

@@ -217,6 +217,9 @@ void host_do(struct host *self, const struct mesh_effect *effect)
     case MESH_STOP:
         executor_stop(self->executor, &effect->work);
         break;
+    case MESH_SEND_ENV:
+        host_send_env(self, effect->eval, effect->peer);
+        break;
     case MESH_DROP:
         executor_drop(self->executor, effect->eval);
         break;

@@ -195,6 +195,7 @@ static void on_watch(evutil_socket_t fd, short what, void *arg)
         return;
     self->watched = 0;
     host_sweep_secrets(self, false);
+    executor_sweep_env(self->executor);
 }
 
 static int open_net(struct host *self, struct err *err)
@@ -374,6 +375,18 @@ uint64_t host_self(const struct host *self) { return self->self; }
 struct clones_stats host_clones_stats(const struct host *self)
 {
     return clones_stats(self->clones);
+}
+
+bool host_find_older(const struct host *self, unsigned version, struct swim_view *out)
+{
+    const struct swim *swim = host_members(self);
+    for (size_t i = 0; i < swim_count(swim); i++) {
+        swim_at(swim, i, out);
+        if (out->member.st <= WIRE_STATE_SUSPECT && out->is_compatible && !out->is_self &&
+            out->version < version)
+            return true;
+    }
+    return false;
 }
 
 struct secret_place host_secrets(const struct host *self)

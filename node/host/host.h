@@ -69,6 +69,9 @@ typedef void host_submit_fn(void *arg, const struct err *err, unsigned replicas,
  * also get ERR_UNPROCESSABLE: another request has it. */
 void host_submit(struct host *self, const struct delta *delta, host_submit_fn *done, void *arg);
 
+/* Finds a member that is there and speaks no protocol as new as `version`. */
+bool host_find_older(const struct host *self, unsigned version, struct swim_view *out);
+
 /* What seals and opens the tokens of repositories (node/eval/secret.h). Borrows. */
 struct secret_place host_secrets(const struct host *self);
 

@@ -209,6 +209,13 @@ void host_open_clones(struct host *self);
  * or that came when it was not needed any more. */
 void host_sweep_secrets(struct host *self, bool is_start);
 
+/* env.c: gives the executor of `peer`, which may be this node, the secret variables of an
+ * evaluation that this node leads. Without them its preparation fails, as a fault of the mesh. */
+void host_send_env(struct host *self, uint64_t eval, uint64_t peer);
+
+/* Returns false if `msg` is no ENV. */
+bool host_hear_env(struct host *self, const struct wire_msg *msg);
+
 /* ---- statuses.c ------------------------------------------------------------------------------ */
 
 void host_open_statuses(struct host *self);

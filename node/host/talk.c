@@ -4,6 +4,7 @@
 #include "proto/base/log.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 void host_on_talk(struct host *self, enum host_topic topic, const struct host_talk *talk, void *arg)
 {
@@ -25,11 +26,12 @@ bool host_hear_talk(struct host *self, uint64_t peer, const void *bytes, size_t 
     owned_wire_msg msg = {0};
     enum host_topic topic = kind == WIRE_SEEK || kind == WIRE_PARCEL ? HOST_PARCELS : HOST_CALLS;
     if (topic != HOST_PARCELS && kind != WIRE_CALL && kind != WIRE_RETURN && kind != WIRE_PEEK &&
-        kind != WIRE_OUTPUT)
+        kind != WIRE_OUTPUT && kind != WIRE_ENV)
         return false;
     if (wire_decode(bytes, len, &msg, &err))
         log_warn("talk_unreadable", "node=%016" PRIx64 " %s", peer, err.text);
-    else if (!host_hear_peek(self, peer, &msg) && self->talk[topic] && !self->is_gone)
+    else if (!host_hear_env(self, &msg) && !host_hear_peek(self, peer, &msg) && self->talk[topic] &&
+             !self->is_gone)
         self->talk[topic]->hear(self->talk_arg[topic], peer, &msg);
     return true;
 }
@@ -48,5 +50,8 @@ int host_send(struct host *self, uint64_t peer, const struct wire_msg *msg)
     if (!swim_member(mesh_members(self->mesh), peer, &view))
         return ERR_NOT_FOUND;
     wire_encode(msg, &bytes);
-    return net_send_frame(self->net, peer, &view.member.addr, bytes.data, bytes.len);
+    int code = net_send_frame(self->net, peer, &view.member.addr, bytes.data, bytes.len);
+    if (msg->kind == WIRE_ENV)
+        explicit_bzero(bytes.data, bytes.len);
+    return code;
 }

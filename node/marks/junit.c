@@ -124,6 +124,11 @@ static void put_test(void *state, const struct summary_module *module, const jso
     put_class(self, module, id, name);
     put_attribute(self->to, "name", name);
     buf_printf(self->to, " time=\"%.6f\">", json_in_real(test, "time", 0));
+    if (json_in_str(test, "passes_only", NULL)) {
+        buf_puts(self->to, "<properties><property name=\"passes_only\"");
+        put_attribute(self->to, "value", json_in_str(test, "passes_only", NULL));
+        buf_puts(self->to, "/></properties>");
+    }
     if (is_skipped || is_failed || is_error)
         put_element(self->to,
                     is_skipped  ? "skipped"

@@ -167,13 +167,14 @@ void clone_look(struct mesh *self, uint64_t eval)
     const struct doc *doc = mesh_doc(self, eval);
     if (doc && doc_is_gone(doc))
         drop_all(self, eval);
-    if (!mesh_is_git(doc))
+    if (!doc || !doc->req)
         return;
-    if (!mesh_is_over(doc)) {
+    if (mesh_is_git(doc) && !mesh_is_over(doc)) {
         look_at(self, doc, NULL);
         return;
     }
-    drop_all(self, eval);
+    if (mesh_is_git(doc))
+        drop_all(self, eval);
     step_look_secret(self, eval, &doc->req->secret);
 }
 

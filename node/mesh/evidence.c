@@ -16,6 +16,7 @@ struct evidence evidence_of(const struct delta *delta)
     if (delta->res_count > 0) {
         name(&evidence, &delta->res[0].cases, STORE_EXT_CASES);
         name(&evidence, &delta->res[0].out, STORE_EXT_OUTPUT);
+        name(&evidence, &delta->res[0].files, STORE_EXT_FILES);
     } else if (delta->plan_count > 0 && delta->plans[0].setup.outcome != OUTCOME_NONE) {
         name(&evidence, &delta->plans[0].setup.log, STORE_EXT_SET_UP);
     }

@@ -1,13 +1,13 @@
-/* evidence: the blobs that a result names: what its tests said, what was printed, what a set-up
- * said. */
+/* evidence: the blobs that a result names: what its tests said, what was printed, the files that
+ * they returned, what a set-up said. */
 #ifndef NODE_MESH_EVIDENCE_H
 #define NODE_MESH_EVIDENCE_H
 
 #include "node/store/doc.h"
 
 struct evidence {
-    struct hash blobs[2];
-    const char *exts[2]; /* node/store/ext.h */
+    struct hash blobs[3];
+    const char *exts[3]; /* node/store/ext.h */
     size_t count;
 };
 

@@ -24,8 +24,16 @@ static void assign(struct mesh *self, uint64_t peer, struct wire_msg *msg)
         return;
     struct wire_job_ref *jobs =
         step_copy(self, assign->work, assign->work_count * sizeof *assign->work);
-    for (size_t i = 0; i < assign->work_count; i++)
+    bool has_chore = false;
+    for (size_t i = 0; i < assign->work_count; i++) {
         jobs[i].plan = known_by(doc, jobs[i].p);
+        has_chore = has_chore || jobs[i].m == WORK_CHORE;
+    }
+    if (has_chore && doc->req->env.count > 0) {
+        struct mesh_effect *effect = step_effect(self, MESH_SEND_ENV);
+        effect->eval = assign->eid;
+        effect->peer = peer;
+    }
     msg->assign.work = jobs;
     step_effect(self, MESH_RUNNING)->eval = assign->eid;
     step_send(self, peer, msg);

@@ -30,7 +30,8 @@ static void feed_modules(struct mesh *self, const struct doc *doc, const struct 
                                           .eval = doc->id,
                                           .p = plan->p,
                                           .modules = modules,
-                                          .module_count = count});
+                                          .module_count = count,
+                                          .is_undivided = plan->is_undivided});
 }
 
 /* A project that comes again, in another version, finds its environment where it was: its home is

@@ -181,6 +181,7 @@ enum mesh_effect_kind {
     MESH_GIVE_SLOT, /* work, slot: a chore may go on */
     MESH_START,     /* work, slot: run a module, after those that this step starts there */
     MESH_STOP,      /* work: its result is not wanted */
+    MESH_SEND_ENV,  /* eval, peer: it needs the values of `doc_req.env`, before the next frame */
     MESH_DROP,      /* eval: nothing of it will be started here any more */
 
     MESH_RUNNING, /* eval: what runs of it has changed (mesh_running()); for who watches */

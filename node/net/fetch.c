@@ -183,7 +183,7 @@ static struct fetch *new_fetch(struct blobs *self, const struct hash *hash, cons
     fetch->hash = *hash;
     strcpy(fetch->ext, ext);
     fetch->is_record = strcmp(ext, STORE_EXT_CASES) == 0 || strcmp(ext, STORE_EXT_OUTPUT) == 0 ||
-                       strcmp(ext, STORE_EXT_SET_UP) == 0;
+                       strcmp(ext, STORE_EXT_SET_UP) == 0 || strcmp(ext, STORE_EXT_FILES) == 0;
     fetch->fd = -1;
     TAILQ_INIT(&fetch->waiters);
     TAILQ_INSERT_TAIL(&self->fetches, fetch, links);

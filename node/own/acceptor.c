@@ -113,7 +113,7 @@ static bool needs_secret(const struct own *self, const struct delta *delta)
     for (size_t p = 0; p < delta->req->project_count; p++)
         is_open = is_open || (!doc_hash_is_set(&delta->req->projects[p].bundle) &&
                               !delta->req->projects[p].failure);
-    return is_open || delta->req->statuses;
+    return is_open || delta->req->statuses || delta->req->env.count > 0;
 }
 
 /* A submission's bundles and its secret come first: who says that he has it, has all of it. */

@@ -53,7 +53,7 @@ bool docs_needs_secret(const struct docs *self, const struct doc *doc)
     for (uint32_t p = 0; p < doc->req->project_count; p++)
         if (may_be_cloned(self, doc, p))
             return true;
-    return doc->req->statuses;
+    return doc->req->statuses || doc->req->env.count > 0;
 }
 
 bool docs_can_lead(const struct docs *self, const struct doc *doc)
@@ -65,5 +65,6 @@ bool docs_can_lead(const struct docs *self, const struct doc *doc)
                     : !has_bundle(self, doc, p))
             return false;
     }
-    return !is_missing(self, &doc->req->overlay);
+    return !is_missing(self, &doc->req->overlay) &&
+           (doc->req->env.count == 0 || !is_missing(self, &doc->req->secret));
 }

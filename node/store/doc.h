@@ -54,7 +54,8 @@ struct arena;
 #define DOC_SOURCE_ROWS_MAX                                                                        \
     128 /* ignored, and remarks, of one source: a seal must carry those of all of them */
 #define DOC_NOTES_MAX 64 /* of one project */
-#define DOC_ARGS_MAX  64
+#define DOC_ARGS_MAX  512
+#define DOC_WORDS_MAX 128 /* of each other list of the options, and of variables */
 #define DOC_PATHS_MAX 32
 #define DOC_REPS_MAX  16
 #define DOC_NAME_MAX  255  /* bytes, as are the next ones */
@@ -69,6 +70,17 @@ bool doc_hash_is_set(const struct hash *hash);
 /* A ballot: epoch 0 means none. `owner` is id_node_short(). */
 /* ---- the parts ------------------------------------------------------------------------------- */
 
+struct doc_words {
+    const char *const *items;
+    size_t count;
+};
+
+enum doc_coverage {
+    DOC_COVERAGE_AS_SET, /* as the project's settings say */
+    DOC_COVERAGE_DATA,   /* the client combines the data of all processes */
+    DOC_COVERAGE_REPORT, /* the node measures each project's total */
+};
+
 struct doc_options {
     uint32_t timeout_s; /* of one module; 0 for the node's default */
     const char *const *pytest_args;
@@ -79,6 +91,22 @@ struct doc_options {
     int32_t priority; /* -100 … 100 */
     bool network;     /* asked for more than the loopback */
     bool is_strict;   /* what a project requires is installed in whole, or it fails */
+    /* The rest needs `doc_req.rules`. */
+    bool has_strict_verdicts; /* the option "strict" */
+    bool is_undivided;        /* each suite runs in one process */
+    enum doc_coverage coverage;
+    const char *directory;     /* where pytest starts, in the project; or NULL */
+    const char *python;        /* the minor version that must run the tests, "3.13"; or NULL */
+    const char *prefer_python; /* one that runs them if the node has it; or NULL */
+    struct doc_words extras, groups; /* of the project's packages, besides the usual ones */
+    struct doc_words fetch;          /* patterns of files that come back from the tests */
+    struct doc_words variables;      /* NAME=VALUE; no secrets */
+};
+
+/* An error that belongs to no test. */
+struct doc_fault {
+    const char *text; /* one line, then details; NULL: there is none */
+    int32_t exit_code;
 };
 
 struct doc_project {
@@ -109,11 +137,14 @@ struct doc_req {
     struct hash overlay; /* blob: the instructor's tests, laid over every project; or none */
     const struct doc_grading *grading; /* how they count; NULL: nothing is said */
     const struct doc_search *search;   /* NULL: an evaluation of tests */
-    struct hash secret; /* blob: the repositories' token, sealed (node/eval/secret.h); or none */
+    struct hash secret; /* blob: the token and the values of `env` (node/eval/secret.h); or none */
     bool statuses;      /* the commits' statuses are to be told to the repositories' host */
     const char *by;     /* who asked for it, in their own words; or NULL */
     uint64_t rerun_of;  /* the evaluation that this one runs again; 0: none */
     uint64_t who; /* stands for who sent it, whose turns are shared (node/api/submitter.h); 0: not known */
+    uint32_t rules;       /* DOC_RULES; 0: nodes of earlier releases may run its modules */
+    struct doc_words env; /* names of the variables whose values are in `secret` */
+    struct doc_words given_variables; /* NAME=VALUE: the section [env] of the instructor's tests */
     const struct doc_project *projects;
     size_t project_count;
     const struct doc_ignored *ignored; /* left out of every project */
@@ -176,7 +207,9 @@ struct doc_plan {
     const char *const *notes; /* for the user: what of it was not used, how to do better */
     size_t note_count;
     struct doc_setup setup;
-    const struct doc_module *modules; /* in byte order of their paths */
+    struct doc_fault fault; /* of the collection, where no module tells it */
+    bool is_undivided;      /* all modules go to one session */
+    const struct doc_module *modules; /* in the order of pytest */
     size_t module_count;
 };
 
@@ -221,6 +254,11 @@ struct doc_rec {
     struct doc_limit limit;
     struct hash cases;                    /* blob: every test; or none */
     struct hash out;                      /* blob: captured output; or none */
+    struct hash files;                    /* blob: what its process returned (ending.py); or none */
+    struct doc_fault fault;               /* of its process */
+    uint32_t only_alone, only_together;   /* tests that passed in that run, and failed in another */
+    uint32_t coverage;  /* of the project, in hundredths of a percent, plus 1; 0: not measured */
+    const char *python; /* the version that ran it, if the request prefers one; or NULL */
     const struct doc_function *functions; /* of a module of the instructor's: what each came to */
     size_t function_count;
     const char *const *late; /* names of those of which a test was over its time; a few at most */
@@ -418,13 +456,16 @@ void delta_each_blob(const struct delta *self, doc_blob_fn *fn, void *arg);
  * a key that only such documents have: then who may know it never changes. Those with facts have no
  * request, and are new as a whole. */
 
-#define DOC_VERSION        3 /* the newest that this release knows: WIRE_VERSION_MAX */
+#define DOC_VERSION        4 /* the newest that this release knows: WIRE_VERSION_MAX */
 #define DOC_VERSION_SEARCH 3 /* the first that knows searches */
 #define DOC_VERSION_FACTS  3 /* and facts */
 #define DOC_VERSION_RERUN  3 /* the first that knows who asked, and what was run again */
 #define DOC_VERSION_PAST   3 /* the first that knows evaluations that were deleted */
 #define DOC_VERSION_PATHS  3 /* the first that knows which modules are chosen */
 #define DOC_VERSION_WHO    3 /* the first that shares turns by who sent it */
+#define DOC_VERSION_RULES  4 /* the first that knows strict verdicts, and faults */
+
+#define DOC_RULES 1 /* `doc_req.rules` of what this release accepts */
 
 /* The first version of the protocol that knows all keys of a document with this request. */
 unsigned doc_req_version(const struct doc_req *req);

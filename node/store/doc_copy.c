@@ -21,12 +21,31 @@ static const char *const *copy_texts(struct arena *arena, const char *const *fro
     return to;
 }
 
+static void copy_words(struct arena *arena, struct doc_words *words)
+{
+    assert(words->count <= DOC_WORDS_MAX);
+    words->items = copy_texts(arena, words->items, words->count);
+}
+
+static void copy_fault(struct arena *arena, struct doc_fault *fault)
+{
+    fault->text = arena_text(arena, fault->text, DOC_TEXT_MAX);
+    fault->exit_code = fault->text ? fault->exit_code : 0;
+}
+
 static void copy_options(struct arena *arena, struct doc_options *to)
 {
     assert(to->pytest_arg_count <= DOC_ARGS_MAX);
     assert(to->path_count <= DOC_PATHS_MAX);
     to->pytest_args = copy_texts(arena, to->pytest_args, to->pytest_arg_count);
     to->paths = copy_texts(arena, to->paths, to->path_count);
+    to->directory = arena_text(arena, to->directory, DOC_TEXT_MAX);
+    to->python = arena_text(arena, to->python, DOC_NAME_MAX);
+    to->prefer_python = arena_text(arena, to->prefer_python, DOC_NAME_MAX);
+    copy_words(arena, &to->extras);
+    copy_words(arena, &to->groups);
+    copy_words(arena, &to->fetch);
+    copy_words(arena, &to->variables);
 }
 
 static const struct doc_project *copy_projects(struct arena *arena, const struct doc_req *from)
@@ -65,6 +84,8 @@ struct doc_req *doc_copy_req(struct arena *arena, const struct doc_req *from)
     to->key = arena_text(arena, to->key, DOC_NAME_MAX);
     to->by = arena_text(arena, to->by, DOC_BY_MAX);
     copy_options(arena, &to->options);
+    copy_words(arena, &to->env);
+    copy_words(arena, &to->given_variables);
     to->grading = doc_copy_grading(arena, from->grading);
     to->search = doc_copy_search(arena, from->search);
     to->projects = copy_projects(arena, from);
@@ -154,6 +175,7 @@ struct doc_plan *doc_copy_plan(struct arena *arena, const struct doc_plan *from)
     to->notes = copy_texts(arena, from->notes, from->note_count);
     to->setup.message = arena_text(arena, from->setup.message, DOC_TEXT_MAX);
     to->setup.addr = arena_text(arena, from->setup.addr, DOC_ADDR_MAX);
+    copy_fault(arena, &to->fault);
     if (to->setup.outcome == OUTCOME_NONE)
         to->setup.blame = BLAME_NONE;
     struct doc_module *modules = arena_take_array(arena, from->module_count, sizeof *modules);
@@ -180,6 +202,8 @@ static void copy_rec_to(struct arena *arena, const struct doc_rec *from, struct 
     to->limit.name = arena_text(arena, from->limit.name, DOC_NAME_MAX);
     to->limit.used = from->limit.name ? capped(from->limit.used) : 0;
     to->limit.allowed = from->limit.name ? capped(from->limit.allowed) : 0;
+    copy_fault(arena, &to->fault);
+    to->python = arena_text(arena, from->python, DOC_NAME_MAX);
     doc_copy_functions(arena, to);
     to->found = doc_copy_found(arena, from->found);
     to->dig = 0;

@@ -10,6 +10,21 @@
 
 /* ---- request --------------------------------------------------------------------------------- */
 
+static struct doc_words take_words(struct take *in, const json_t *object, const char *key)
+{
+    struct doc_words words;
+    words.items = take_texts(in, object, key, DOC_WORDS_MAX, &words.count);
+    return words;
+}
+
+static struct doc_fault take_fault(struct take *in, const json_t *object)
+{
+    const json_t *from = take_object(in, object, "fault");
+    return from ? (struct doc_fault){.text = take_text(in, from, "text", DOC_TEXT_MAX),
+                                     .exit_code = take_int(in, from, "exit_code", INT32_MAX)}
+                : (struct doc_fault){0};
+}
+
 static void take_options(struct take *in, const json_t *req, struct doc_options *out)
 {
     const json_t *object = take_object(in, req, "options");
@@ -20,6 +35,16 @@ static void take_options(struct take *in, const json_t *req, struct doc_options 
     out->is_strict = take_flag(in, object, "strict_requirements");
     out->pytest_args = take_texts(in, object, "pytest_args", DOC_ARGS_MAX, &out->pytest_arg_count);
     out->paths = take_texts(in, object, "paths", DOC_PATHS_MAX, &out->path_count);
+    out->has_strict_verdicts = take_flag(in, object, "strict");
+    out->is_undivided = take_flag(in, object, "undivided");
+    out->coverage = (enum doc_coverage)take_uint(in, object, "coverage", DOC_COVERAGE_REPORT);
+    out->directory = take_optional(in, object, "directory", DOC_TEXT_MAX);
+    out->python = take_optional(in, object, "python", DOC_NAME_MAX);
+    out->prefer_python = take_optional(in, object, "prefer_python", DOC_NAME_MAX);
+    out->extras = take_words(in, object, "extras");
+    out->groups = take_words(in, object, "groups");
+    out->fetch = take_words(in, object, "fetch");
+    out->variables = take_words(in, object, "variables");
 }
 
 static void take_projects(struct take *in, const json_t *req, struct doc_req *out)
@@ -76,6 +101,9 @@ static const struct doc_req *take_req(struct take *in, const json_t *delta)
     to->by = take_optional(in, from, "by", DOC_BY_MAX);
     to->rerun_of = take_uint(in, from, "rerun_of", ID_EVAL_MAX);
     to->who = take_uint(in, from, "who", ID_EVAL_MAX);
+    to->rules = (uint32_t)take_uint(in, from, "rules", UINT32_MAX);
+    to->env = take_words(in, from, "env");
+    to->given_variables = take_words(in, from, "given_variables");
     take_projects(in, from, to);
     to->ignored = take_ignored(in, from, "ignored", DOC_IGNORED_MAX, &to->ignored_count);
     to->remarks = take_ignored(in, from, "remarks", DOC_IGNORED_MAX, &to->remark_count);
@@ -162,6 +190,8 @@ static void take_plan(struct take *in, const json_t *from, struct doc_plan *to)
     to->requirements = take_optional(in, from, "requirements", DOC_TEXT_MAX);
     to->notes = take_texts(in, from, "notes", DOC_NOTES_MAX, &to->note_count);
     take_setup(in, from, &to->setup);
+    to->fault = take_fault(in, from);
+    to->is_undivided = take_flag(in, from, "undivided");
     const json_t *array = take_array(in, from, "modules", DOC_MODULES_MAX, &to->module_count);
     struct doc_module *modules = arena_take_array(in->arena, to->module_count, sizeof *modules);
     for (size_t i = 0; i < to->module_count; i++) {
@@ -241,6 +271,12 @@ static void take_rec(struct take *in, const json_t *from, struct doc_rec *to)
     take_limit(in, from, &to->limit);
     to->cases = take_hash(in, from, "cases");
     to->out = take_hash(in, from, "out");
+    to->files = take_hash(in, from, "files");
+    to->fault = take_fault(in, from);
+    to->only_alone = (uint32_t)take_uint(in, from, "only_alone", UINT32_MAX);
+    to->only_together = (uint32_t)take_uint(in, from, "only_together", UINT32_MAX);
+    to->coverage = (uint32_t)take_uint(in, from, "coverage", UINT32_MAX);
+    to->python = take_optional(in, from, "python", DOC_NAME_MAX);
     take_functions(in, from, to);
     to->found = take_found(in, from);
 }

@@ -6,6 +6,22 @@
 #include "node/store/put.h"
 #include "proto/base/mem.h"
 
+static void put_words(struct json_out *json, const char *key, struct doc_words words)
+{
+    put_texts(json, key, words.items, words.count);
+}
+
+static void put_fault(struct json_out *json, const struct doc_fault *fault)
+{
+    if (!fault->text)
+        return;
+    json_out_key(json, "fault");
+    json_out_open_object(json);
+    json_out_key_str(json, "text", fault->text);
+    json_out_key_int(json, "exit_code", fault->exit_code);
+    json_out_close_object(json);
+}
+
 static void put_options(struct json_out *json, const struct doc_options *options)
 {
     json_out_key(json, "options");
@@ -18,6 +34,16 @@ static void put_options(struct json_out *json, const struct doc_options *options
         json_out_key_int(json, "priority", options->priority);
     put_flag(json, "network", options->network);
     put_flag(json, "strict_requirements", options->is_strict);
+    put_flag(json, "strict", options->has_strict_verdicts);
+    put_flag(json, "undivided", options->is_undivided);
+    put_count(json, "coverage", options->coverage);
+    put_optional(json, "directory", options->directory);
+    put_optional(json, "python", options->python);
+    put_optional(json, "prefer_python", options->prefer_python);
+    put_words(json, "extras", options->extras);
+    put_words(json, "groups", options->groups);
+    put_words(json, "fetch", options->fetch);
+    put_words(json, "variables", options->variables);
     json_out_close_object(json);
 }
 
@@ -66,6 +92,9 @@ static void put_req(struct json_out *json, const struct doc_req *req)
     put_optional(json, "by", req->by);
     put_count(json, "rerun_of", req->rerun_of);
     put_count(json, "who", req->who);
+    put_count(json, "rules", req->rules);
+    put_words(json, "env", req->env);
+    put_words(json, "given_variables", req->given_variables);
     json_out_key(json, "projects");
     json_out_open_array(json);
     for (size_t i = 0; i < req->project_count; i++)
@@ -149,6 +178,8 @@ static void put_plan_content(struct json_out *json, const struct doc_plan *plan)
     put_optional(json, "requirements", plan->requirements);
     put_texts(json, "notes", plan->notes, plan->note_count);
     put_setup(json, &plan->setup);
+    put_fault(json, &plan->fault);
+    put_flag(json, "undivided", plan->is_undivided);
     json_out_key(json, "modules");
     json_out_open_array(json);
     for (size_t i = 0; i < plan->module_count; i++) {
@@ -229,6 +260,12 @@ void doc_rec_encode(const struct doc_rec *rec, struct json_out *json)
     doc_limit_encode(&rec->limit, json);
     put_hash(json, "cases", &rec->cases);
     put_hash(json, "out", &rec->out);
+    put_hash(json, "files", &rec->files);
+    put_fault(json, &rec->fault);
+    put_count(json, "only_alone", rec->only_alone);
+    put_count(json, "only_together", rec->only_together);
+    put_count(json, "coverage", rec->coverage);
+    put_optional(json, "python", rec->python);
     put_functions(json, rec);
     put_found(json, rec->found);
     json_out_close_object(json);

@@ -164,6 +164,7 @@ static void name_rec_blobs(const struct doc_rec *rec, doc_blob_fn *fn, void *arg
 {
     name_blob(&rec->cases, fn, arg);
     name_blob(&rec->out, fn, arg);
+    name_blob(&rec->files, fn, arg);
 }
 
 static void name_req_blobs(const struct doc_req *req, doc_blob_fn *fn, void *arg)

@@ -2,6 +2,8 @@
 
 unsigned doc_req_version(const struct doc_req *req)
 {
+    if (req->rules)
+        return DOC_VERSION_RULES;
     if (req->search)
         return DOC_VERSION_SEARCH;
     if (req->by || req->rerun_of)

@@ -186,6 +186,18 @@ static void fill_running(struct summary *self, const struct summary_live *live)
 
 /* ---- projects -------------------------------------------------------------------------------- */
 
+static void add_fault(struct summary_project *self, const struct doc_fault *fault)
+{
+    if (!fault->text || self->fault_count == SUMMARY_FAULTS_MAX)
+        return;
+    size_t len = strcspn(fault->text, "\n");
+    for (size_t i = 0; i < self->fault_count; i++)
+        if (strcspn(self->faults[i]->text, "\n") == len &&
+            strncmp(self->faults[i]->text, fault->text, len) == 0)
+            return;
+    self->faults[self->fault_count++] = fault;
+}
+
 static void count_module(struct summary_project *self, struct summary_module *module,
                          uint32_t scale)
 {
@@ -197,6 +209,12 @@ static void count_module(struct summary_project *self, struct summary_module *mo
     if (module->phase != SUMMARY_FINISHED)
         return;
     add_tally(&self->tally, &module->tally);
+    if (module->rec) {
+        add_fault(self, &module->rec->fault);
+        self->only_alone += module->rec->only_alone;
+        self->only_together += module->rec->only_together;
+        self->coverage = module->rec->coverage ? module->rec->coverage : self->coverage;
+    }
     if (module->blame == BLAME_CLUSTER)
         self->has_nota = false;
     if (weight(module->outcome) > weight(self->outcome)) {
@@ -246,6 +264,7 @@ static void fill_project(struct summary *self, const struct doc *doc, uint32_t p
         project->notes = plan->notes;
         project->note_count = plan->note_count;
         project->message = plan->setup.message;
+        add_fault(project, &plan->fault);
         project->log = doc_hash_is_set(&plan->setup.log) ? &plan->setup.log : NULL;
     }
     for (size_t i = 0; i < project->module_count; i++)

@@ -108,6 +108,8 @@ struct summary_late {
     const char *name;
 };
 
+#define SUMMARY_FAULTS_MAX 8
+
 struct summary_project {
     uint32_t p;
     const char *name;
@@ -121,6 +123,10 @@ struct summary_project {
     const char *message;        /* why it failed as a whole, or NULL */
     const struct hash *log;     /* the build log's blob, or NULL */
     struct summary_tally tally; /* of finished modules */
+    const struct doc_fault *faults[SUMMARY_FAULTS_MAX]; /* those with different first lines */
+    size_t fault_count;
+    uint64_t only_alone, only_together; /* as in struct doc_rec, as is the next */
+    uint32_t coverage;
     struct summary_marks marks;
     bool has_nota; /* false: the cluster's fault, shown as null */
     uint64_t executed, executing, pending;

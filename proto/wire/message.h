@@ -19,6 +19,7 @@
  */
 #define WIRE_MEMBERS_MAX 16384        /* members in MSYNC, MFULL */
 #define WIRE_READY_MAX   4096         /* projects in CLAIM */
+#define WIRE_ENV_MAX     32768        /* bytes of the variables in ENV */
 #define WIRE_WORK_MAX    4096         /* pieces of work in ASSIGN, REFUSE, CANCEL, RESULT_OK */
 #define WIRE_SOURCES_MAX 16           /* nodes that hold a blob */
 #define WIRE_RUNNING_MAX 4096         /* attempts in BEAT, LIVE */
@@ -93,6 +94,7 @@ enum wire_kind {
     WIRE_OUTPUT = 85,
     WIRE_SEEK = 88,
     WIRE_PARCEL = 89,
+    WIRE_ENV = 90,
 };
 
 /* "PING", …; "UNKNOWN" for a number that is none; static. */
@@ -517,6 +519,12 @@ struct wire_seek {
     struct hash name; /* runner/env/parcel.h */
 };
 
+/* The secret variables of an evaluation, for a node that is to prepare one of its projects. */
+struct wire_env {
+    uint64_t eid;
+    struct wire_bytes values; /* NAME=VALUE and a zero byte each */
+};
+
 enum wire_parcel_state {
     WIRE_PARCEL_NONE,
     WIRE_PARCEL_SOUGHT, /* the sender looks for it, too */
@@ -589,6 +597,7 @@ struct wire_msg {
         struct wire_output output;
         struct wire_seek seek;
         struct wire_parcel parcel;
+        struct wire_env env;
     };
     struct wire_memory memory; /* zero in one to be encoded */
 };

@@ -216,6 +216,7 @@ FIELDS(output, U32(wire_output, rid), BOOL(wire_output, is_running), U64(wire_ou
 
 FIELDS(seek, HASH(wire_seek, name));
 FIELDS(parcel, HASH(wire_parcel, name), U8(wire_parcel, state), HASH(wire_parcel, blob));
+FIELDS(env, EVAL(wire_env), BYTES(wire_env, values, WIRE_ENV_MAX));
 
 /* `least_`: without these elements a message says nothing. */
 #define MESSAGE(kind_, struct_, fields_, least_)                                                   \
@@ -271,6 +272,7 @@ static const struct shape shapes[] = {
     MESSAGE(OUTPUT, wire_output, output, 2),
     MESSAGE(SEEK, wire_seek, seek, 1),
     MESSAGE(PARCEL, wire_parcel, parcel, 3),
+    MESSAGE(ENV, wire_env, env, 2),
 };
 
 const struct shape shape_load = {.name = "load",

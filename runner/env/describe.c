@@ -130,6 +130,7 @@ int describe_decode(struct describe *self, const char *json, size_t len, struct 
     self->candidates = take_strings(json_object_get(root, "candidates"), PATHS_MAX, PATH_MAX_, true,
                                     &self->candidate_count);
     self->near = dup_or_null(root, "near");
+    self->refusal = dup_or_null(root, "refusal");
     self->notes =
         take_strings(json_object_get(root, "notes"), NOTES_MAX, NOTE_MAX, false, &self->note_count);
     return 0;
@@ -153,6 +154,7 @@ void describe_fini(struct describe *self)
     free(self->manage);
     free(self->name);
     free(self->near);
+    free(self->refusal);
     free_list(&self->list);
     free_list(&self->full);
     free(self->run);

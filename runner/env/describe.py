@@ -1,7 +1,7 @@
 """Says what a Python project is, from its files alone: none of its code is run or imported.
 
-    python describe.py ROOT [VERSION…]      prints one JSON object; VERSION is a node's Python
-    describe.describe(root, versions)       returns it
+    python describe.py ROOT [ARG…]      prints one JSON object; an ARG is the version of a node's Python,
+    describe.describe(root, args)       returns it              or a flag of describe_asked.py
 
     {"name": str|null,              the distribution's own name, normalised
      "pytest": {"config_file": str|null, "section": str|null, "testpaths": [str],
@@ -24,6 +24,7 @@
      "build": {"requires": {"text", "rows"}, "backend": str, "path": [str],    how it is built (PEP 517)
                "makes": str|null},  what its tests need and only its build makes, in words
      "manage": str|null,            a manage.py whose `collectstatic` its tests need
+     "refusal": str|null,           why the request cannot be met
      "notes": [str]}
 
 Everything here was written by strangers. Files over 1 MiB, links that leave the project, devices and
@@ -33,6 +34,7 @@ import json
 import os
 import sys
 
+from describe_asked import add_asked, asked_python, read_asked
 from describe_better import find_better
 from describe_build import find_build
 from describe_local import find_parts, has_module, source_roots, without
@@ -112,7 +114,9 @@ def beyond(full, requirements):
     return dict(full, text=text, rows=rows)
 
 
-def describe(root, versions=()):
+def describe(root, args=()):
+    asked = read_asked(args)
+    versions = asked.versions
     project = Project(root)
     testmesh = read_settings(project)
     settings = pytest_settings(project)
@@ -121,10 +125,17 @@ def describe(root, versions=()):
     own = own_dependencies(project)
     better = find_better(project, requirements)
     run = find_run(project, settings, candidates)
+    refusal = add_asked(project, asked, better + [requirements])
+    if testmesh.env and asked.given:
+        project.note("testmesh.ini: with an instructor's tests only their section [env] applies")
+    else:
+        run["env"].update(testmesh.env)
     run["paths"] = keep_own(project, own, better + [requirements]) + source_roots(project)
     requirements = in_plain_form(requirements, project.notes)
-    asked_python = testmesh.python or own.python
-    requires_python = asked_python or wanted_python(project, versions) or None
+    required = testmesh.python or own.python
+    python = asked_python(asked, required)
+    is_decided = bool(python or asked.python)
+    requires_python = None if is_decided else required or wanted_python(project, versions) or None
     return clean({
         "name": own.name,
         "pytest": settings,
@@ -137,12 +148,13 @@ def describe(root, versions=()):
         "full": beyond(in_plain_form(better[0], []), requirements) if better else None,
         "run": run if any(run.values()) else None,
         "requires_python": requires_python,
-        "python": choose_python(requires_python, versions) or None,
-        "is_python_wish": not asked_python,
+        "python": (python if is_decided else choose_python(requires_python, versions)) or None,
+        "is_python_wish": not required and not is_decided,
         "src_layout": has_src_layout(project),
         "editable": testmesh.is_editable,
         "build": find_build(project, not testmesh.names_requirements),
         "manage": manifest_command(project),
+        "refusal": refusal,
         "notes": project.notes,
     })
 

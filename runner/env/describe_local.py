@@ -11,6 +11,8 @@ from describe_project import JUNK, Project, normalise, strings, table
 from describe_requirements import own_dependencies
 
 MEMBERS_MAX = 100
+# `pytest --mesh` sends the dependency ../../lib as OUTSIDE/_/_/lib (python/testmesh/plugin/layout.py).
+OUTSIDE = ".testmesh-outside"
 
 
 class Part:
@@ -30,10 +32,31 @@ def inside(project: Project, folder: object) -> Optional[str]:
     """A folder below the root as it is called there, None for any other."""
     if not isinstance(folder, str):
         return None
+    folder = os.path.normpath(folder)
+    if folder.startswith("../"):
+        folder = os.path.join(OUTSIDE, folder.replace("../", "_/"))
     path = os.path.realpath(os.path.join(project.root, folder))
     if not path.startswith(project.root + os.sep) or not os.path.isdir(path):
         return None
     return os.path.relpath(path, project.root)
+
+
+def as_written(place: str) -> str:
+    """The reverse of what inside() does with a folder outside of the project."""
+    found = re.match(re.escape(OUTSIDE) + "/((?:_/)+)(.*)", place)
+    return found.group(1).replace("_", "..") + found.group(2) if found else place
+
+
+def only_folder(project: Project) -> List[str]:
+    """A tree that is sent whole may have its only project in a folder."""
+    if project.pyproject or project.setup_py is not None or project.setup_cfg is not None:
+        return []
+    entries = [entry for entry in os.scandir(project.root) if entry.name[0] != "."]
+    if any(entry.name.endswith(".py") or entry.name in ("tests", "src") for entry in entries):
+        return []
+    found = [entry.name for entry in entries
+             if any(project.exists(entry.name + "/" + name) for name in ("pyproject.toml", "setup.py"))]
+    return found if len(found) == 1 else []
 
 
 def member_folders(project: Project) -> List[str]:
@@ -46,7 +69,9 @@ def member_folders(project: Project) -> List[str]:
         if not os.path.isabs(pattern) and ".." not in pattern.split("/"):
             found += sorted(path for path in glob.iglob(os.path.join(project.root, pattern))
                             if path not in left_out)[:MEMBERS_MAX]
-    for sources in (table(uv, "sources"), table(project.pyproject, "tool", "poetry", "dependencies"),
+    poetry = table(project.pyproject, "tool", "poetry")
+    for sources in (table(uv, "sources"), table(poetry, "dependencies"), table(poetry, "dev-dependencies"),
+                    *(table(group, "dependencies") for group in table(poetry, "group").values()),
                     table(project.toml("Pipfile") if project.exists("Pipfile") else None, "packages")):
         found += [value["path"] for value in sources.values() if isinstance(value, dict) and
                   isinstance(value.get("path"), str)]
@@ -63,12 +88,14 @@ def folder_line(line: str) -> Optional[str]:
 def find_parts(project: Project, text: str) -> List[Part]:
     """The packages that the upload holds beside the project itself; `text` are requirement lines."""
     parts: Dict[str, Part] = {}
-    for folder in member_folders(project) + [folder_line(line) for line in text.splitlines()]:
+    folders = [*member_folders(project), *only_folder(project), *map(folder_line, text.splitlines())]
+    for folder in folders:  # which grows by the dependencies of each
         place = inside(project, folder)
         if place is None or place == "." or place in parts or len(parts) >= MEMBERS_MAX:
             continue
         try:
-            parts[place] = Part(project, place)
+            part = parts[place] = Part(project, place)
+            folders += [os.path.join(as_written(place), other) for other in member_folders(part.inner)]
         except JUNK:
             continue
     return list(parts.values())

@@ -6,6 +6,9 @@
     python = >=3.10
     install = editable
 
+    [env]
+    NAME = value                              a variable for the tests
+
 What is not understood is said with its line; it is never a reason not to run."""
 import configparser
 import difflib
@@ -19,7 +22,7 @@ from packaging.specifiers import InvalidSpecifier, SpecifierSet
 NAME = "testmesh.ini"
 KEYS = ("requirements", "dependencies", "python", "install")
 OF_GRADING = ("test_timeout", "own_tests", "scale")
-SECTIONS = ("testmesh", "points", "hidden")
+SECTIONS = ("testmesh", "env", "points", "hidden")
 QUOTES = "\"'`«»‘’‚“”„"
 
 
@@ -29,10 +32,12 @@ class Settings(NamedTuple):
     items: List[str]
     python: Optional[str]
     is_editable: bool
+    env: Dict[str, str]
 
 
 def read_settings(project: Project) -> Settings:
-    found = Reader(project).values()
+    reader = Reader(project)
+    found = reader.values()
     files, items = read_requirements(project, found.get("requirements", ""))
     return Settings(
         names_requirements="requirements" in found or "dependencies" in found,
@@ -40,6 +45,7 @@ def read_settings(project: Project) -> Settings:
         items=items + [unquote(line) for line in strings(found.get("dependencies"))],
         python=found.get("python") or None,
         is_editable=bool(found.get("install")),
+        env=reader.env,
     )
 
 
@@ -47,6 +53,7 @@ class Reader:
     def __init__(self, project: Project) -> None:
         self.project = project
         self.text = (project.read(NAME) or "").translate(UNSEEN)
+        self.env: Dict[str, str] = {}  # values() fills it
 
     def note(self, word: str, text: str) -> None:
         """`word` is what its line begins with."""
@@ -72,9 +79,19 @@ class Reader:
             if plain(section) == "testmesh":
                 for key, value in rows.items():
                     self.take(found, key, value)
+            elif plain(section) == "env":
+                for key, value in rows.items():
+                    self.take_variable(key, value)
             elif plain(section) not in SECTIONS:
-                self.note(section, "unknown section [%s]; the only section is [testmesh]" % section)
+                self.note(section, "unknown section [%s]; the sections are [testmesh] and [env]" % section)
         return found
+
+    def take_variable(self, key: str, value: str) -> None:
+        name = re.sub(r"^export\s+", "", unquote(key))
+        if re.fullmatch(r"[A-Za-z_][A-Za-z0-9_]*", name):
+            self.env[name] = unquote(value)
+        else:
+            self.note(key, '"%s" is not the name of a variable' % key)
 
     def take(self, found: Dict[str, str], key: str, value: str) -> None:
         name = plain(key)

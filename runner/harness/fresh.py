@@ -3,7 +3,8 @@
 The server has imported many modules of the standard library, and pytest with what it needs. `python -m pytest`
 finds a project's own queue.py before Python's, and so does pytest itself: a process that has the other one
 already never looks. So a job whose project has a file of such a name begins anew, as that command does, and
-whatever comes of the name there comes of it here. All others keep what the server has read for them.
+whatever comes of the name there comes of it here. So does a job with a variable such as PYTHONHASHSEED. All others keep
+what the server has read for them.
 
 Folders that pytest or the project put on the path come too late for what pytest itself imports.
 """
@@ -13,11 +14,14 @@ import sys
 from typing import AbstractSet, Any, Dict, List, Tuple
 
 LIBRARY = os.path.dirname(os.__file__) + os.sep
+# Variables that Python, or a library that the server has loaded, reads only once.
+READ_AT_START = ("PYTHON", "LANG", "LC_", "TZ", "LD_", "OPENSSL_")
 
 
 def begin_anew(job: Dict[str, Any], fds: Tuple[int, ...], root: str, folders: List[str], parts: Dict[str, Any]) -> None:
     """Becomes `server.py --anew` where that is needed; else returns. `folders` are on the path from the start."""
-    if "plugin" not in parts or not has_hidden(root, folders, parts["started"], parts["of_pytest"]):
+    if "plugin" not in parts or not (any(name.startswith(READ_AT_START) for name in job["variables"]) or
+                                     has_hidden(root, folders, parts["started"], parts["of_pytest"])):
         return
     data = marshal.dumps((job, fds, root, parts["codes"]))
     file = os.memfd_create("job", 0)

@@ -2,8 +2,7 @@
 
 Settings of the project that choose tests do not apply. What its code takes away otherwise (a conftest
 that drops tests, a skip in the code under test) is reported as failed. What the instructor wrote, and
-the arguments of whoever asked for this run, count as they are. Where a module runs alone and its
-process dies, the next one is told which tests are done, and runs the others.
+the arguments of whoever asked for this run, count as they are.
 """
 from __future__ import annotations
 
@@ -78,10 +77,10 @@ def imports_of(root: str, sources: dict[str, Any]) -> set[str]:
 
 
 class Guard(plugin.Recorder):  # type: ignore[name-defined]
-    """What holds whether the modules run alone or together. `what` is for the recorder behind it."""
+    """What holds whether the modules run alone or together."""
 
-    def __init__(self, stream: Any, root: str, job: dict[str, Any], what: Any) -> None:
-        super().__init__(stream, root, what)
+    def __init__(self, stream: Any, root: str, job: dict[str, Any]) -> None:
+        super().__init__(stream, root, job)
         self.modules = list(job["sources"])
         self.sources = {os.path.join(root, path): each for path, each in job["sources"].items()}
         self.owner = watch.Owner(root, self.modules, job["given"]["files"])
@@ -177,7 +176,7 @@ class Guard(plugin.Recorder):  # type: ignore[name-defined]
     def _is_foreign(self, item: pytest.Item) -> bool:
         """A test of the project's own, by a star import, or one that its plugins add."""
         name = item.nodeid.split("::", 1)[-1].split("[", 1)[0]
-        home = self.sources.get(together.path_of(item))
+        home = self.sources.get(plugin.path_of(item))
         if home and name in home.listed:
             return False
         function = getattr(item, "function", None)
@@ -195,17 +194,6 @@ class Guard(plugin.Recorder):  # type: ignore[name-defined]
             items[:] = watch.lost(items, self.foreign)
 
     # Running
-
-    def _run_test(self, item: pytest.Item) -> Generator[None, Any, Any]:
-        """The node holds the time of a test, from outside."""
-        index = self._index(item.nodeid, r.SETUP) if item.nodeid in self.indexes else None
-        if index is not None:
-            self.stream.send(r.TURN, index, 1)
-        self.stream.flush()
-        result = yield
-        if index is not None and not result.excinfo:  # else it ends the whole run
-            self.stream.send(r.TURN, index, 0)
-        return result
 
     @pytest.hookimpl(hookwrapper=True, tryfirst=True)
     def pytest_runtest_makereport(self, item: pytest.Item, call: Any) -> Iterator[None]:
@@ -227,64 +215,34 @@ class Guard(plugin.Recorder):  # type: ignore[name-defined]
 
 
 class Alone(Guard):
-    counted: bool  # collection is over
-
     def __init__(self, stream: Any, root: str, job: dict[str, Any]) -> None:
-        super().__init__(stream, root, job, job["module"])
+        super().__init__(stream, root, job)
         self.source = self.sources[self.path]
-        self.index_count = self.source.known_count
 
     def _use_patterns(self, functions: Sequence[str], classes: Sequence[str]) -> None:
         super()._use_patterns(functions, classes)
-        self.source.tell(self.stream, r)
+        if not self.known:
+            self.source.tell(self.stream, r)
 
-    @pytest.hookimpl(trylast=True)
-    def pytest_collection_finish(self, session: pytest.Session) -> None:
-        if self.counted:
-            return
-        self.counted = True
-        self._end_collection(session)
-        kept, gone = list(session.items), watch.lost(self.seen, session.items)
-        places = self._place(kept + gone)
-        session.items[:] = [item for item, (_, done) in zip(kept, places) if not done]
-        for item, (index, done) in zip(gone, places[len(kept):]):
-            if id(item) in self.deselected:
-                self.stream.send(r.REMOVED, index)
-            elif not done:
-                self._fail(index, self.watch.name_taker(item) + " removes it")
-        self.stream.send(r.COUNTED, self.index_count, self.deselected_count)
+    def _find_gone(self, kept: list[pytest.Item]) -> list[pytest.Item]:
+        return watch.lost(self.seen, kept)  # type: ignore[no-any-return]
 
-    def _place(self, items: list[pytest.Item]) -> list[tuple[int, bool]]:
-        """(index, whether it is done) of each; those of an earlier process keep theirs."""
-        places: list[tuple[int, bool]] = []
-        fresh: list[str] = []
-        first = self.index_count
-        for item in items:
-            known = self.source.take_known(r.cut(self.ids.of(item.nodeid, self.module), r.ID_MAX))
-            if known:
-                places.append(known)
-                if not known[1]:
-                    self.indexes.setdefault(item.nodeid, []).append(known[0])
-            else:
-                places.append((first + len(fresh), False))
-                fresh.append(item.nodeid)
-        self._announce(fresh)
-        return places
+    def _tell_gone(self, item: pytest.Item, index: int, done: bool) -> None:
+        if id(item) in self.deselected:
+            self.stream.send(r.REMOVED, index)
+        elif not done:
+            self._fail(index, self.watch.name_taker(item) + " removes it")
 
     def _fail(self, index: int, message: str) -> None:
         for when, outcome, text in ((r.SETUP, r.FAILED, message), (r.TEARDOWN, r.PASSED, "")):
             self.stream.send(r.PHASE, index, when, outcome, 0, r.cut(text, r.MESSAGE_MAX), "", "", "", 0)
-
-    @pytest.hookimpl(hookwrapper=True, tryfirst=True)
-    def pytest_runtest_protocol(self, item: pytest.Item) -> Generator[None, Any, None]:
-        yield from self._run_test(item)
 
 
 class Together(Guard, together.Recorder):  # type: ignore[name-defined]
     """What the project removes is never reported, so its module runs alone, where the cause is named."""
 
     def __init__(self, stream: Any, root: str, job: dict[str, Any]) -> None:
-        super().__init__(stream, root, job, job["together"])
+        super().__init__(stream, root, job)
         self.untold = dict(enumerate(self.sources.values()))
         self.excused: dict[int, list[str]] = {}  # by module: nodeids that were deselected by somebody who may
 
@@ -302,6 +260,9 @@ class Together(Guard, together.Recorder):  # type: ignore[name-defined]
             if id(item) in self.deselected:
                 self.excused.setdefault(self._place_of_item(item), []).append(item.nodeid)
         super().pytest_collection_finish(session)
+
+    def _find_gone(self, kept: list[pytest.Item]) -> list[pytest.Item]:
+        return [item for item in watch.lost(self.seen, kept) if id(item) not in self.deselected]
 
     def _announce_found(self, place: int) -> None:
         """A function without any test would have failed."""

@@ -12,6 +12,7 @@ def run(job, fds, root, parts):
     """Runs one job and ends the process. `fds`: (record socket, stdout, stderr)."""
     records = parts["records"]
     become_clean(job, fds, root)
+    loaded = frozenset(sys.modules)
     if job["script"]:
         parts["script"].run(job, root)
     if job["kind"] in NEED_PYTEST:
@@ -35,6 +36,8 @@ def run(job, fds, root, parts):
             output.flush()
         except Exception:
             pass
+    if job["kind"] in ("run", "together") and "ending" in parts and stream.pid == os.getpid():
+        parts["ending"].leave(int(status) & 255, job["asked"]["is_strict"], loaded)
     os._exit(int(status) & 255)
 
 
@@ -44,8 +47,8 @@ def read_given(job, root, stream, parts):
     modules = job["together"]["modules"] if job["together"] else [job["module"]]
     if given["hidden"]:
         parts["hidden"]().remove(root, given["hidden"], modules + given["files"])
-    job["sources"] = {path: parts["source"].Source(os.path.join(root, path), given["known"]) for path in modules}
-    if not job["together"] and not given["has_settings"]:
+    job["sources"] = {path: parts["source"].Source(os.path.join(root, path)) for path in modules}
+    if not job["together"] and not given["has_settings"] and not job["known"]:
         job["sources"][job["module"]].tell(stream, parts["records"])
 
 
@@ -54,18 +57,35 @@ def become_clean(job, fds, root):
     os.dup2(fds[2], 2)
     os.environ.clear()
     os.environ.update(job["env"])
+    if job["kind"] in WITH_VARIABLES:
+        os.environ.update(read_variables(job, fds[0], root))
     home = job["env"].get("HOME")
     if home:
         os.makedirs(home, exist_ok=True)
     os.umask(0o022)
 
 
-def pose_as_pytest(root, arguments):
-    """sys as `python -m pytest ARGUMENTS` in `root` has it."""
+def read_variables(job, record, root):
+    """The project's own, then the request's. Its secrets wait in the record socket (job_prepare.c)."""
+    if "variables" not in job:  # else a first interpreter has read them, see fresh.py
+        size = job["asked"]["secrets_len"]
+        secrets = os.fsdecode(os.read(record, size)).split("\0")[:-1] if size else []
+        job["secrets"] = dict(text.split("=", 1) for text in secrets)
+        asked = dict(text.split("=", 1) for text in job["asked"]["variables"])
+        job["variables"] = {**read_run(root).get("env", {}), **asked, **job["secrets"]}
+    return job["variables"]
+
+
+def pose_as_pytest(root, arguments, directory=""):
+    """sys as `python -m pytest ARGUMENTS` in `root`, or in a `directory` below it, has it."""
     pose_as_main(arguments)
     use_installed(os.path.join(root, ".testmesh"))
     put_on_path(root)
     use_run(root)
+    if directory:
+        os.makedirs(os.path.join(root, directory), exist_ok=True)  # an empty folder is not sent
+        os.chdir(os.path.join(root, directory))
+        sys.path.insert(0, os.getcwd())
 
 
 def pose_as_main(arguments):
@@ -127,7 +147,6 @@ def use_run(root):
     if folders:
         sys.path[1:1] = folders
         tell_children(*folders)
-    os.environ.update(run.get("env", {}))
     if run.get("own") and not os.path.isdir(os.path.join(root, ".testmesh", "site")):
         put_metadata(os.path.join(root, ".testmesh"), run["own"])
 
@@ -189,28 +208,32 @@ def has_src_layout(src):
     return any(name.endswith(".py") or os.path.isdir(os.path.join(src, name)) for name in names)
 
 
+def pose_for(job, root, paths):
+    """Returns the arguments of pytest: those of the request, and `paths` unless the request names its own."""
+    arguments = list(job["args"]) + ([] if job["asked"]["is_command"] else paths)
+    pose_as_pytest(root, arguments, job["asked"]["directory"])
+    return arguments
+
+
 def run_module(job, root, stream, parts):
     if job["given"]:
         return parts["given"].run(job, root, stream)
-    arguments = list(job["args"]) + [job["module"]]
-    pose_as_pytest(root, arguments)
+    recorder = parts["plugin"].Recorder(stream, root, job)
+    arguments = pose_for(job, root, read_run(root).get("tests", []) if recorder.picks else [job["module"]])
     # The project's own -x and --maxfail stop no counting; those of whoever asked come behind.
-    arguments.insert(0, "--maxfail=0")
-    return parts["plugin"].run(root, arguments, parts["plugin"].Recorder(stream, root, job["module"]))
+    return parts["plugin"].run(root, ["--maxfail=0"] + arguments, recorder)
 
 
 def run_together(job, root, stream, parts):
     if job["given"]:
         return parts["given"].run(job, root, stream)
-    arguments = list(job["args"]) + read_run(root).get("tests", [])
-    pose_as_pytest(root, arguments)
-    return parts["plugin"].run(root, arguments, parts["together"].Recorder(stream, root, job["together"]))
+    arguments = pose_for(job, root, read_run(root).get("tests", []))
+    return parts["plugin"].run(root, arguments, parts["together"].Recorder(stream, root, job))
 
 
 def discover(job, root, stream, parts):
-    arguments = list(job["args"]) + read_run(root).get("tests", [])
-    pose_as_pytest(root, arguments)
-    return parts["plugin"].run(root, arguments, parts["plugin"].Discoverer(stream, root))
+    arguments = pose_for(job, root, read_run(root).get("tests", []))
+    return parts["plugin"].run(root, arguments, parts["plugin"].Discoverer(stream, root, job))
 
 
 def compile_tree(job, root, stream, parts):
@@ -267,5 +290,6 @@ def run_rounds(job, root, stream, parts):
 
 
 NEED_PYTEST = ("run", "together", "discover")
+WITH_VARIABLES = NEED_PYTEST + ("collect",)
 KINDS = {"run": run_module, "together": run_together, "discover": discover, "compile": compile_tree,
          "describe": describe, "install": install, "collect": collect, "build": build, "rounds": run_rounds}

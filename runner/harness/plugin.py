@@ -4,8 +4,10 @@ They are handed to pytest.main() as objects. Nothing is taken from text or from 
 never split, since they may contain anything.
 """
 import errno
+import fnmatch
 import importlib.metadata
 import os
+import struct
 import sys
 
 import pytest
@@ -16,14 +18,18 @@ MAJOR = int(pytest.__version__.split(".")[0])
 
 r = None  # records.py; server.py loads these files without sys.modules and hands them over
 causes = None  # cause.py
+ending = None  # ending.py
 beginning = None  # begin.py's, where the server has made one
 
 _WHENS = {}
 
 
-def setup(records, cause):
-    global r, causes
-    r, causes = records, cause
+OUTSIDE = ".testmesh-outside"  # path dependencies that `pytest --mesh` sends along; they have no tests to run
+
+
+def setup(records, cause, ending_):
+    global r, causes, ending
+    r, causes, ending = records, cause, ending_
     _WHENS.update(setup=r.SETUP, call=r.CALL, teardown=r.TEARDOWN)
 
 
@@ -35,13 +41,28 @@ def run(root, arguments, recorder):
     if beginning:
         beginning.offer()
     try:
-        status = pytest.main(arguments, plugins=[watcher, recorder])
+        status = pytest.main(arguments, plugins=[watcher, recorder, *recorder.helpers])
     except BaseException as error:
         sys.excepthook(type(error), error, error.__traceback__)
         watcher.tell(error)
-        status = 3
-    recorder.finish(status)
+        code = error.code if isinstance(error, SystemExit) else 1
+        status = code if isinstance(code, int) and 0 < code < 256 else 1
+    recorder.finish(status, watcher)
     return status
+
+
+def path_of(item):
+    return str(getattr(item, "path", None) or getattr(item, "fspath", ""))
+
+
+def is_folder(collector):
+    return isinstance(collector, (pytest.Session, pytest.Package)) or os.path.isdir(path_of(collector))
+
+
+def folder_of(collector):
+    """Before version 8 the path of a package is that of its __init__.py."""
+    path = path_of(collector)
+    return path if os.path.isdir(path) else os.path.dirname(path)
 
 
 def rewrite_own_plugins(root):
@@ -141,14 +162,44 @@ class Watcher:
     def __init__(self, stream, root):
         self.stream = stream
         self.causes = causes.Causes(root)
+        self.outside = os.path.join(root, OUTSIDE)
         self.told = False
         self.collected = False
+        self.interruption = None
+        self.has_failures = False
+        self.has_collect_errors = False
+
+    def say(self, text):
+        if not self.told:
+            self.told = True
+            self.stream.send(r.INTERNAL, r.cut(text, r.LONGREPR_MAX))
 
     def tell(self, error):
         if not self.told:
-            self.told = True
-            message, text = self.causes.of(error)
-            self.stream.send(r.INTERNAL, r.cut(message + "\n\n" + text, r.LONGREPR_MAX))
+            self.say("%s\n\n%s" % self.causes.of(error))
+
+    def check_status(self, status, hint):
+        """Tells an exit status that the reports do not explain."""
+        if status in (0, 1 if self.has_failures else 5) or (status == 2 and self.has_collect_errors):
+            return
+        if self.interruption is not None:
+            self.tell(self.interruption)
+        self.say("a hook or a plugin set the exit status of pytest to %d%s" % (status, hint))
+
+    if MAJOR < 7:
+        def pytest_ignore_collect(self, path):
+            return str(path) == self.outside or None
+    else:
+        def pytest_ignore_collect(self, collection_path):
+            return str(collection_path) == self.outside or None
+
+    def pytest_collectreport(self, report):
+        if report.outcome == "failed":
+            self.has_failures = self.has_collect_errors = True
+
+    def pytest_runtest_logreport(self, report):
+        if report.outcome == "failed":
+            self.has_failures = True
 
     @pytest.hookimpl(hookwrapper=True, tryfirst=True)
     def pytest_cmdline_parse(self):
@@ -171,33 +222,46 @@ class Watcher:
 
     def pytest_keyboard_interrupt(self, excinfo):
         """pytest.exit() too; once tests are collected those that never ran say it."""
-        if not self.collected:
+        self.interruption = excinfo.value
+        if not self.collected and not self.has_collect_errors:
             self.tell(excinfo.value)
 
 
 class Recorder:
-    """One module's tests."""
+    """One module's tests. If its process dies, the next one is told which tests are done, and runs the others."""
 
-    def __init__(self, stream, root, module):
+    def __init__(self, stream, root, job):
         self.stream = stream
         self.causes = causes.Causes(root)
         self.collecting = None  # what a collector raised
+        self.troubled = {}      # nodeid -> a collector that failed, or skipped itself
         self.ids = _Ids(root)
-        self.module = module
+        self.module = module = job["module"]
         self.path = os.path.join(root, module)
+        self.paths = {self.path}  # of the modules of this process
         self.is_old_package = os.path.basename(module) == "__init__.py" and MAJOR < 8
+        self.is_own = not job["given"]
+        # The module is picked from what the arguments collect, where naming it would change their meaning.
+        self.picks = self.is_own and (job["asked"]["is_command"] or job["asked"]["is_strict"])
+        self.is_part = job["is_part"]  # the project has more modules
+        self.ending = ending.Ending(stream, root, job, r)
+        self.helpers = [self.ending]
+        self.known = {}        # hash of an id -> [(index, is done)], of earlier processes
+        for index, (key, done) in enumerate(struct.iter_unpack("<8s?", job["known"])):
+            self.known.setdefault(key, []).append((index, done))
         self.seen = []         # items as collected, in order
         self.counted = False   # collection is over, indexes stand
         self.deselected = set()
         self.deselected_count = 0
         self.indexes = {}      # nodeid -> indexes; an id may occur more than once
         self.current = {}      # nodeid -> [position in indexes, torn down]
-        self.index_count = 0
-        self.reported = set()
+        self.index_count = len(job["known"]) // 9
+        self.reported = set()  # nodeids that have an outcome
         self.full = set()      # (nodeid, when): it met a full disk
         self.missing = {}      # (nodeid, when) -> a word on the file that was not there
         self.raised = {}       # (nodeid, when) -> the report was made of an exception
         self.inner = {}        # nodeid -> its call raised, whatever hooks further out made of it
+        self.calls = {}        # nodeid -> how often its function was called for one report
         self.harmless = (pytest.skip.Exception, pytest.xfail.Exception, pytest.exit.Exception)
 
     # The module that was asked for, in this process: a project's addopts may name other paths, or
@@ -206,8 +270,27 @@ class Recorder:
     @pytest.hookimpl(tryfirst=True)
     def pytest_cmdline_main(self, config):
         run_in_this_process(config.option)
-        if len(config.args) > 1:
+        self.config = config
+        if self.picks:
+            config.option.continue_on_collection_errors = True
+            self._pick(config)
+        elif len(config.args) > 1:
             config.args = [self.module]
+
+    def _pick(self, config):
+        """pytest collects a file that is named, whatever pytest_ignore_collect() says."""
+        if not self.is_part:
+            return
+        files = [os.path.abspath(word.partition("::")[0]) for word in config.args]
+        config.args = [word for word, file in zip(config.args, files)
+                       if file in self.paths or not os.path.isfile(file)] or sorted(self.paths)
+        self._admit_part()
+
+    def _admit_part(self):
+        """Plugins that judge the whole suite, such as syrupy, look at the paths that pytest was given."""
+        self.ending.is_part = True
+        if not self.config.option.file_or_dir or all(map(os.path.isdir, self.config.option.file_or_dir)):
+            self.config.option.file_or_dir = sorted(map(os.path.relpath, self.paths))
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_sessionstart(self, session):
@@ -216,10 +299,15 @@ class Recorder:
     # Collection
 
     def _ignores(self, path):
-        """Before version 8 the __init__.py of a package stands for the whole package."""
-        if not self.is_old_package or os.path.isdir(path):
-            return None
-        return True if path != self.path else None
+        """The project's other modules. Before version 8 the __init__.py of a package stands for the whole package."""
+        if self.picks:
+            is_other = self.is_part and path not in self.paths and os.path.basename(path) != "__init__.py"
+        else:
+            is_other = self.is_old_package and path != self.path
+        return True if is_other and not os.path.isdir(path) else None
+
+    def _is_below(self, path, collector):
+        return path.startswith(folder_of(collector) + os.sep)
 
     if MAJOR < 7:
         def pytest_ignore_collect(self, path):
@@ -245,13 +333,46 @@ class Recorder:
         if self.counted:
             return
         self.counted = True
+        self._end_collection(session)
         kept = list(session.items)
-        known = {id(item) for item in kept}
-        gone = [item for item in self.seen
-                if id(item) not in known and id(item) not in self.deselected]
-        self._announce([item.nodeid for item in kept + gone])
+        gone = self._find_gone(kept)
+        places = self._place(kept + gone)
+        session.items[:] = [item for item, (_, done) in zip(kept, places) if not done]
+        for item, (index, done) in zip(gone, places[len(kept):]):
+            self._tell_gone(item, index, done)
         self.stream.send(r.COUNTED, self.index_count, self.deselected_count)
         self.seen = self.seen if self.deselected else []  # ids of objects hold while those live
+
+    def _end_collection(self, session):
+        if self.picks and self.is_part:
+            session.items[:] = [item for item in session.items if path_of(item) == self.path]
+
+    def _find_gone(self, kept):
+        """Tests that were collected and then removed, as far as they count: a project may remove its own."""
+        return []
+
+    def _place(self, items):
+        """(index, whether it is done) of each; those of an earlier process keep theirs."""
+        places, fresh, first = [], [], self.index_count
+        for item in items:
+            known = self.known and self._take_known(r.cut(self.ids.of(item.nodeid, self.module), r.ID_MAX))
+            if known:
+                places.append(known)
+                if not known[1]:
+                    self.indexes.setdefault(item.nodeid, []).append(known[0])
+            else:
+                places.append((first + len(fresh), False))
+                fresh.append(item.nodeid)
+        self._announce(fresh)
+        return places
+
+    def _take_known(self, text):
+        """A test of that id, as earlier processes left it; each once."""
+        from _blake2 import blake2b  # the built-in part: a project may have a hashlib.py
+
+        key = blake2b(text.encode("utf-8", "backslashreplace"), digest_size=16).digest()[:8]  # verdict_write_known()
+        left = self.known.get(key)
+        return left.pop(0) if left else None
 
     def _announce(self, nodeids):
         piece, size, first = [], 0, self.index_count
@@ -269,12 +390,21 @@ class Recorder:
             self.stream.send(r.COLLECTED, first, piece)
 
     @pytest.hookimpl(hookwrapper=True, tryfirst=True)
-    def pytest_make_collect_report(self):
+    def pytest_make_collect_report(self, collector):
         result = yield
         call = None if result.excinfo else getattr(result.get_result(), "call", None)
         self.collecting = call.excinfo.value if call and call.excinfo else None
+        if not result.excinfo and not result.get_result().passed:
+            self.troubled[collector.nodeid] = collector
 
     def pytest_collectreport(self, report):
+        collector = self.troubled.get(report.nodeid)
+        if self.picks and collector is not None and path_of(collector) != self.path and \
+                not (is_folder(collector) and self._is_below(self.path, collector)):
+            return  # another module's
+        self._tell_problem(report)
+
+    def _tell_problem(self, report):
         if report.outcome == "passed":
             return
         message, text = _explain(report)
@@ -288,6 +418,21 @@ class Recorder:
 
     # Running
 
+    @pytest.hookimpl(hookwrapper=True, tryfirst=True)
+    def pytest_runtest_protocol(self, item):
+        yield from self._run_test(item)
+
+    def _run_test(self, item):
+        """The node is told which test runs: it keeps the time, and knows whom to blame if the process dies."""
+        index = self._index(item.nodeid, r.SETUP) if item.nodeid in self.indexes else None
+        if index is not None:
+            self.stream.send_turn(index, 1)
+        self.stream.flush()
+        result = yield
+        if index is not None and not result.excinfo:  # else it ends the whole run
+            self.stream.send_turn(index, 0)
+        return result
+
     @pytest.hookimpl(hookwrapper=True, trylast=True)
     def pytest_pyfunc_call(self, pyfuncitem):
         result = yield
@@ -296,15 +441,20 @@ class Recorder:
     @pytest.hookimpl(hookwrapper=True, trylast=True)
     def pytest_runtest_call(self, item):
         self.inner.pop(item.nodeid, None)
+        self.calls[item.nodeid] = self.calls.get(item.nodeid, 0) + 1
         result = yield
         if result.excinfo:
             self.inner[item.nodeid] = self._is_harmful(result.excinfo)
 
     @pytest.hookimpl(hookwrapper=True, tryfirst=True)
     def pytest_runtest_makereport(self, item, call):
+        calls = self.calls.get(item.nodeid, 0)
         yield
         excinfo = call.excinfo and (call.excinfo.type, call.excinfo.value)
-        self.raised[item.nodeid, call.when] = self._is_harmful(excinfo)
+        # pytest-retry calls the test again from this hook. Then `inner` says how the last call ended.
+        was_retried = self.is_own and call.when == "call" and self.calls.pop(item.nodeid, 0) > calls and \
+            not getattr(item, "_excinfo", None)  # where a test of unittest keeps its failure
+        self.raised[item.nodeid, call.when] = self._is_harmful(excinfo) and not was_retried
         if excinfo and _is_full(excinfo[1]):
             self.full.add((item.nodeid, call.when))
         if excinfo:
@@ -326,7 +476,8 @@ class Recorder:
         if (report.nodeid, report.when) in self.full:
             flags |= r.NO_SPACE
         index = self._index(report.nodeid, when)
-        self.reported.add(index)
+        if when != r.SETUP or outcome != r.PASSED:
+            self.reported.add(report.nodeid)
         duration = max(0, int(report.duration * 1e6))
         if report.longrepr is None and not report.sections and not hasattr(report, "wasxfail"):
             self.stream.send_phase(index, when, outcome, duration, flags)
@@ -344,6 +495,8 @@ class Recorder:
             cut(message, r.MESSAGE_MAX), cut(text, r.LONGREPR_MAX),
             cut(_captured(report, "stdout"), r.CAPTURED_MAX),
             cut(_captured(report, "stderr"), r.CAPTURED_MAX), flags)
+        if outcome == r.FAILED:  # its teardown may end the process
+            self.stream.flush()
 
     def pytest_warning_recorded(self, warning_message, when, nodeid):
         if when != "config":  # those are told for each process, and nobody can say of which test
@@ -383,50 +536,104 @@ class Recorder:
             place[1] = True
         return indexes[place[0]]
 
-    def finish(self, status):
+    def finish(self, status, watcher):
+        self.ending.finish(status, watcher)
         self.stream.send(r.END, int(status), self.index_count, len(self.reported),
                          self.deselected_count)
 
 
 class Discoverer:
-    """Which files pytest would collect from: collection goes as far as the file and imports none."""
+    """Which files pytest would collect from: collection goes as far as the file and imports none.
 
-    def __init__(self, stream, root):
+    Its report says whether the suite must run in one process (`undivided`), and what is wrong that no module will
+    tell (`fault`)."""
+
+    helpers = ()
+
+    def __init__(self, stream, root, job):
         self.stream = stream
-        self.ids = _Ids(root)
+        self.causes = causes.Causes(root)
         self.root = root
+        self.asked = job["asked"]
         self.found = set()
+        self.folders = {}  # nodeid -> collector
+        self.report = {}
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_cmdline_main(self, config):
         run_in_this_process(config.option)
+        config.args = [word.partition("::")[0] for word in config.args]
 
     @pytest.hookimpl(tryfirst=True)
-    def pytest_sessionstart(self, session):
-        self.ids.configure(session.config)
+    def pytest_runtestloop(self):
+        return True  # not the tests that plugins make without a file
 
-    @pytest.hookimpl(tryfirst=True)
-    def pytest_make_collect_report(self, collector):
-        if not isinstance(collector, pytest.File) or isinstance(collector, pytest.Package):
-            return None
-        path = str(getattr(collector, "path", None) or collector.fspath)
+    def _add(self, path):
         relative = os.path.relpath(path, self.root).replace(os.sep, "/")
-        if not relative.startswith("../") and relative not in self.found:
+        if relative.startswith("../"):
+            self.report.setdefault("fault", "%s is not a file of the project, so its tests cannot run" % path)
+        elif relative not in self.found:
             self.found.add(relative)
             try:
                 size = os.stat(path).st_size
             except OSError:
                 size = 0
             self.stream.send(r.MODULE, r.cut(relative, r.ID_MAX), size)
+
+    @pytest.hookimpl(tryfirst=True)
+    def pytest_make_collect_report(self, collector):
+        if not isinstance(collector, pytest.File) or isinstance(collector, pytest.Package):
+            self.folders[collector.nodeid] = collector
+            return None
+        self._add(path_of(collector))
         return CollectReport(collector.nodeid, "passed", None, [])
 
     def pytest_collectreport(self, report):
-        if report.outcome != "failed":
+        """A folder whose conftest.py cannot be imported has no children, but its test files must not vanish."""
+        collector = self.folders.get(report.nodeid)
+        is_exact = self.asked["is_command"] or self.asked["is_strict"]
+        if collector is None or report.passed or (report.skipped and not is_exact):
             return
-        message, text = _explain(report)
-        self.stream.send(r.PROBLEM, r.cut(self.ids.of(report.nodeid, "."), r.ID_MAX),
-                         r.FAILED, r.cut(message, r.MESSAGE_MAX),
-                         r.cut(text, r.LONGREPR_MAX))
+        files = list(_test_files(folder_of(collector), collector.config))
+        for path in files:
+            self._add(path)
+        if not files and report.failed:
+            call = getattr(report, "call", None)
+            message, text = _explain(report)
+            message = call and call.excinfo and self.causes.of_collecting(call.excinfo.value) or message
+            self.report.setdefault("fault", r.cut("%s\n\n%s" % (message, text), r.MESSAGE_MAX))
 
-    def finish(self, status):
+    def pytest_itemcollected(self, item):
+        """A plugin's test without a collector for its file."""
+        if os.path.isfile(path_of(item)):
+            self._add(path_of(item))
+        else:
+            self.report["undivided"] = True
+
+    @pytest.hookimpl(hookwrapper=True, tryfirst=True)
+    def pytest_collection_modifyitems(self, config):
+        if ending.threshold_of(config) and self.asked["coverage"] != "data":
+            self.report["undivided"] = True
+        ending.skip_report(config)
+        self.stream.send(r.COUNTED, 0, 0)
+        yield
+
+    def finish(self, status, watcher):
+        if self.report:
+            import json
+
+            self.stream.send_blob(json.dumps(self.report).encode())
         self.stream.send(r.END, int(status), 0, 0, 0)
+
+
+def _test_files(top, config):
+    """The files below a folder that have the name of a test file, in the order of pytest."""
+    def matches(name, setting):
+        return any(fnmatch.fnmatch(name, pattern.rpartition("/")[2]) for pattern in config.getini(setting))
+
+    for entry in sorted(os.scandir(top), key=lambda entry: entry.name):
+        if entry.is_dir(follow_symlinks=False):
+            if not matches(entry.name, "norecursedirs"):
+                yield from _test_files(entry.path, config)
+        elif entry.name.endswith(".py") and entry.name != "conftest.py" and matches(entry.name, "python_files"):
+            yield entry.path

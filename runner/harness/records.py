@@ -7,10 +7,10 @@ import struct
 
 VERSION = 1
 (BEGIN, COLLECTED, REMOVED, COUNTED, PHASE, PROBLEM, INTERNAL, END, MODULE, BLOB, LISTED,
- TURN, STAGE, LOGGED, WARNED) = range(15)
+ TURN, STAGE, LOGGED, WARNED, COVERED) = range(16)
 SETUP, CALL, TEARDOWN, SUBTEST = range(4)
 PASSED, SKIPPED, XFAILED, XPASSED, FAILED = range(5)
-COLLECTS, RUNS, OVER, LEAVES = range(4)
+COLLECTS, RUNS, OVER, LEAVES, NOBODY = range(5)
 RAISED = 1
 NO_SPACE = 2
 
@@ -45,9 +45,10 @@ def pack(value):
     return _pack(">BI", 0xDD, len(value)) + b"".join(map(pack, value))
 
 
-# What pack() makes of a phase without texts, and of a stage: most records are one of both.
+# What pack() makes of a phase without texts, of a turn and of a stage: most records are one of these.
 _SHORT_PHASE = struct.Struct(">BIBQBBQBBBQ20sB")
 _STAGE = struct.Struct(">BIBQBBQBBQBQ")
+_TURN = struct.Struct(">BIBQBBQB")
 _NO_TEXTS = b"\xdb\0\0\0\0" * 4
 
 
@@ -101,6 +102,10 @@ class Stream:
         if not self.broken and _getpid() == self.pid:
             self._write(_SHORT_PHASE.pack(0xDD, 11, 0xCF, self.number, PHASE, 0xCF, index, when, outcome, 0xCF,
                                           duration, _NO_TEXTS, flags))
+
+    def send_turn(self, index, begins):
+        if not self.broken and _getpid() == self.pid:
+            self._write(_TURN.pack(0xDD, 4, 0xCF, self.number, TURN, 0xCF, index, begins))
 
     def send_stage(self, module, what, duration, deselected):
         if not self.broken and _getpid() == self.pid:

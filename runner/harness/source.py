@@ -7,9 +7,7 @@ from __future__ import annotations
 
 import ast
 import fnmatch
-import hashlib
 import os
-import struct
 import sys
 from typing import Any, Callable, Dict, Iterable, Optional, Sequence, Union
 
@@ -26,13 +24,8 @@ NO_CODE = {"__pycache__", "node_modules", "site-packages", "venv", "env"}
 class Source:
     """A given module, for the time of its job."""
 
-    def __init__(self, path: str, known: bytes) -> None:
+    def __init__(self, path: str) -> None:
         self.tree = parse(path)
-        self.known: dict[bytes, list[tuple[int, bool]]] = {}  # of earlier processes: (index, is done)
-        self.known_count = 0
-        for key, done in struct.iter_unpack("<8s?", known):
-            self.known.setdefault(key, []).append((self.known_count, done))
-            self.known_count += 1
         self.find(FUNCTIONS, CLASSES)
 
     def find(self, functions: Sequence[str], classes: Sequence[str]) -> None:
@@ -40,15 +33,9 @@ class Source:
         self.listed = dict(list_functions(self.tree, functions, classes)) if self.tree else {}
 
     def tell(self, stream: Any, r: Any) -> None:
-        for name, markers in () if self.known else self.listed.items():
+        for name, markers in self.listed.items():
             if len(name) * 4 < r.MESSAGE_MAX and len(markers) <= r.MARKERS_MAX:
                 stream.send(r.LISTED, name, [r.cut(mark, r.MARKER_MAX) for mark in markers])
-
-    def take_known(self, text: str) -> tuple[int, bool] | None:
-        """A test of that id, as earlier processes left it; each once."""
-        data = text.encode("utf-8", "backslashreplace")
-        left = self.known.get(hashlib.blake2b(data, digest_size=16).digest()[:8])  # verdict_write_known()
-        return left.pop(0) if left else None
 
 
 def parse(path: str) -> ast.Module | None:

@@ -40,23 +40,22 @@ def _heard(stream: Any) -> set[int]:
     return places
 
 
-def path_of(item: Any) -> str:
-    return str(getattr(item, "path", None) or getattr(item, "fspath", ""))
-
-
 class Recorder(plugin.Recorder):  # type: ignore[name-defined]
     counted: bool  # collection is over
+    picks: bool
+    paths: set[str]
     seen: list[Any]
     deselected: set[int]
 
     def __init__(self, stream: Any, root: str, job: dict[str, Any]) -> None:
-        super().__init__(stream, root, "")
+        super().__init__(stream, root, job)
         self.began = _clock()
-        self.time = job["ms"] / 1000
-        self.mark = job["mark"]
-        self.places = {os.path.join(root, path): place for place, path in enumerate(job["modules"])}
-        self.is_part = job["is_part"]  # the project has more modules
-        self.paths = job["modules"]
+        self.time = job["together"]["ms"] / 1000
+        self.mark = job["together"]["mark"]
+        self.places = {os.path.join(root, path): place for place, path in enumerate(job["together"]["modules"])}
+        self.paths = set(self.places)
+        self.picks = True
+        self.is_as_pytest = self.is_own and job["asked"]["is_as_pytest"]
         self.now = NOBODY
         self.turned = self.began
         self.seconds = [0.0] * len(self.paths)  # that each had
@@ -81,6 +80,13 @@ class Recorder(plugin.Recorder):  # type: ignore[name-defined]
         taken = int(self.seconds[place] * 1e6) if stage == r.OVER else 0
         self.stream.send_stage(place, stage, taken, self.gone[place])
 
+    def _end_turn(self) -> None:
+        """What happens next is no module's fault."""
+        if self.now != NOBODY:
+            self.seconds[self.now] += _clock() - self.turned
+            self.now = NOBODY
+            self.stream.send_stage(0, r.NOBODY, 0, 0)
+
     def _print_for(self, place: int) -> None:
         """What is printed from now on is that module's."""
         reporter = self.config.pluginmanager.getplugin("terminalreporter")
@@ -95,7 +101,10 @@ class Recorder(plugin.Recorder):  # type: ignore[name-defined]
         return self.places.get(str(path), NOBODY)
 
     def _place_of_item(self, item: Any) -> int:
-        return self._place_of(path_of(item))
+        """A plugin's test that has no file goes with the first module; such a suite is not divided."""
+        path = plugin.path_of(item)
+        is_homeless = path not in self.places and not self.is_part and not os.path.isfile(path)
+        return 0 if is_homeless else self._place_of(path)
 
     # Settings
 
@@ -104,31 +113,47 @@ class Recorder(plugin.Recorder):  # type: ignore[name-defined]
         """All of it, once, in one process and in an order that does not depend on chance."""
         self.config = config
         plugin.run_in_this_process(config.option)
-        plugin.run_all_in_order(config.option)
-        config.option.maxfail = 0
+        if not self.is_as_pytest:
+            plugin.run_all_in_order(config.option)
+            config.option.maxfail = 0
+        if self.is_own:
+            self._pick(config)
 
     # Collection
 
-    def _ignores(self, path: str) -> bool | None:
-        """The project's other modules. The __init__.py of a package stands for the package in old versions."""
-        if not self.is_part or path in self.places or os.path.basename(path) == "__init__.py":
-            return None
-        return True if os.path.isfile(path) else None
-
     @pytest.hookimpl(hookwrapper=True, tryfirst=True)
     def pytest_make_collect_report(self, collector: Any) -> Iterator[None]:
-        is_folder = isinstance(collector, (pytest.Session, pytest.Package))
-        self.collector = NOBODY if is_folder else self._place_of_item(collector)
-        if self.collector not in (NOBODY, self.now):
-            self._turn(self.collector, r.COLLECTS)
-            self.collected.add(self.collector)
-        yield from super().pytest_make_collect_report()
+        self.collector = self._place_of(plugin.path_of(collector))
+        if isinstance(collector, (pytest.Session, pytest.Package)):
+            self.collector = NOBODY
+        if self.collector == NOBODY:
+            self._end_turn()
+        elif self.collector != self.now:
+            self._collect(self.collector)
+        yield from super().pytest_make_collect_report(collector)
+
+    def _collect(self, place: int) -> None:
+        self._turn(place, r.COLLECTS)
+        self.collected.add(place)
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_collectreport(self, report: Any) -> None:
-        """A folder that fails is no module's: its modules are never collected."""
-        if self.collector != NOBODY:
-            super().pytest_collectreport(report)
+        """A folder that fails, or skips itself, does so for each module below it."""
+        collector = self.troubled.get(report.nodeid)
+        if collector is None or not plugin.is_folder(collector):
+            if self.collector != NOBODY:
+                self._tell_problem(report)
+            return
+        for path, place in self.places.items():
+            if self._is_below(path, collector):
+                self._collect(place)
+                self._tell_problem(report)
+        self._end_turn()
+
+    @pytest.hookimpl(hookwrapper=True, tryfirst=True)
+    def pytest_collection_modifyitems(self) -> Iterator[None]:
+        self._end_turn()
+        yield
 
     def pytest_deselected(self, items: Iterable[Any]) -> None:
         fresh = [item for item in items if id(item) not in self.deselected]
@@ -143,13 +168,15 @@ class Recorder(plugin.Recorder):  # type: ignore[name-defined]
         if self.counted or sys.exc_info()[0]:  # pytest calls it, too, when something ends the collection
             return
         self.counted = True
-        session.items[:] = [item for item in session.items if self._place_of_item(item) != NOBODY]
-        known = {id(item) for item in session.items}
-        for item in session.items:
+        kept = [item for item in session.items if self._place_of_item(item) != NOBODY]
+        if len(kept) < len(session.items):
+            self._admit_part()
+        session.items[:] = kept
+        for item in kept:
             self.left[self._place_of_item(item)] += 1
-        for item in session.items + [item for item in self.seen if id(item) not in known]:
+        for item in kept + self._find_gone(kept):
             place = self._place_of_item(item)
-            if place != NOBODY and id(item) not in self.deselected:
+            if place != NOBODY:
                 self.homes[item.nodeid] = place
                 self.found[place].append(item.nodeid)
         self.seen = self.seen if self.deselected else []
@@ -199,14 +226,18 @@ class Recorder(plugin.Recorder):  # type: ignore[name-defined]
             return
         self.left[place] -= 1
         if self.left[place] == 0:
+            self._leave_out(item, self._find_unwanted())
             self._print_for(NOBODY)
             self._turn(place, r.OVER)
-            self._leave_out(item, _heard(self.stream) - self.begun)
-            self._end_in_time(item.session)
 
-    def _run_test(self, item: pytest.Item) -> Generator[None, Any, Any]:
-        self.stream.flush()
-        return (yield)
+    def _find_unwanted(self) -> set[int]:
+        """The modules that run elsewhere: the node took them away, or this process has had its time."""
+        if _clock() - self.began < self.time or any(self.left[place] for place in self.begun):
+            return _heard(self.stream) - self.begun
+        waiting = {place for place, left in enumerate(self.left) if left}
+        if waiting:
+            self.stream.send_stage(0, r.LEAVES, 0, 0)
+        return waiting
 
     def _leave_out(self, item: pytest.Item, places: set[int]) -> None:
         """pytest has kept the fixtures that `item` shares with the next one, which may be gone now."""
@@ -214,22 +245,25 @@ class Recorder(plugin.Recorder):  # type: ignore[name-defined]
             return
         items = item.session.items
         behind = next(at for at, other in enumerate(items) if other is item) + 1
-        expected = items[behind:behind + 1]
+        expected = items[behind] if behind < len(items) else None
         items[behind:] = [other for other in items[behind:] if self.homes.get(other.nodeid, NOBODY) not in places]
         for place in places:
             self.left[place] = 0
-        if items[behind:] and items[behind] is not expected[0]:
-            try:
-                runner.pytest_runtest_teardown(item, items[behind])
-            except BaseException:
-                pass  # told where the others run that share it
+        self.paths = {path for path in self.paths if self.places[path] not in places}
+        self._admit_part()
+        following = items[behind] if behind < len(items) else None
+        if following is not expected:
+            self._tear_down(item, following)
 
-    def _end_in_time(self, session: pytest.Session) -> None:
-        if _clock() - self.began < self.time or any(self.left[place] for place in self.begun):
-            return
-        if any(self.left):
-            self.stream.send_stage(0, r.LEAVES, 0, 0)
-            session.shouldstop = "the other modules run elsewhere"
+    def _tear_down(self, item: pytest.Item, following: pytest.Item | None) -> None:
+        """What fails here is an error of `item`, as if pytest had known what follows it."""
+        index = self._index(item.nodeid, r.TEARDOWN)
+        self.stream.send_turn(index, 1)
+        self.stream.flush()
+        call = runner.CallInfo.from_call(lambda: runner.pytest_runtest_teardown(item, following), "teardown")
+        if call.excinfo:
+            item.ihook.pytest_runtest_logreport(report=runner.pytest_runtest_makereport(item, call))
+        self.stream.send_turn(index, 0)
 
     def _index(self, nodeid: str, when: int) -> int:
         if nodeid not in self.indexes and self.now != NOBODY:  # made while running; a plugin's own item
@@ -237,5 +271,22 @@ class Recorder(plugin.Recorder):  # type: ignore[name-defined]
             self._announce_of(self.now, [nodeid])
         return super()._index(nodeid, when)  # type: ignore[no-any-return]
 
-    def finish(self, status: int) -> None:
+    def _drop_unrun(self) -> None:
+        """pytest has stopped with a failure (-x, a collection error, pytest.exit()): like pytest, list no test that did
+        not run."""
+        nodeids: dict[int, list[str]] = {}
+        for nodeid, place in self.homes.items():
+            nodeids.setdefault(place, []).append(nodeid)
+        for place in [place for place, left in enumerate(self.left) if left]:
+            self._turn(place, r.RUNS)
+            self._announce_found(place)
+            for nodeid in nodeids[place]:
+                for index in () if nodeid in self.reported else self.indexes[nodeid]:
+                    self.stream.send(r.REMOVED, index)
+            self._turn(place, r.OVER)
+
+    def finish(self, status: int, watcher: Any) -> None:
+        if self.is_as_pytest and status not in (0, 5):
+            self._drop_unrun()
+        self.ending.finish(status, watcher)
         self.stream.send(r.END, int(status), 0, 0, 0)

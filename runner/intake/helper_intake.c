@@ -235,7 +235,7 @@ static int put_in_folders(struct task *self, struct err *err)
     self->archive.peek = peek;
     self->archive.peek_arg = self;
     self->spec.download = &self->download;
-    if (self->spec.overlay)
+    if (self->spec.overlay || self->spec.layout == INTAKE_LAYOUT_WHOLE)
         return 0;
     if (self->spec.layout == INTAKE_LAYOUT_ONE)
         layout_skip(&self->archive, &self->download.left_out);
@@ -321,8 +321,10 @@ static int task_run(struct task *self, struct buf *out)
 
 static bool parse_layout(const char *word, enum intake_layout *out)
 {
-    *out = strcmp(word, "one") == 0 ? INTAKE_LAYOUT_ONE : INTAKE_LAYOUT_CLASS;
-    return *out == INTAKE_LAYOUT_ONE || strcmp(word, "class") == 0;
+    *out = strcmp(word, "one") == 0     ? INTAKE_LAYOUT_ONE
+           : strcmp(word, "whole") == 0 ? INTAKE_LAYOUT_WHOLE
+                                        : INTAKE_LAYOUT_CLASS;
+    return *out != INTAKE_LAYOUT_CLASS || strcmp(word, "class") == 0;
 }
 
 /* The name of a file that a client sent, which can be any bytes, without its ending; NULL where it

@@ -105,7 +105,9 @@ struct intake *intake_start(struct event_base *base, const struct intake_spec *s
         argv[count++] = "--has-tests";
     if (spec->layout != INTAKE_LAYOUT_AUTO) {
         argv[count++] = "--layout";
-        argv[count++] = spec->layout == INTAKE_LAYOUT_ONE ? "one" : "class";
+        argv[count++] = spec->layout == INTAKE_LAYOUT_ONE     ? "one"
+                        : spec->layout == INTAKE_LAYOUT_CLASS ? "class"
+                                                              : "whole";
     }
     if (spec->name) {
         argv[count++] = "--name";

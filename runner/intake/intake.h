@@ -74,6 +74,7 @@ enum intake_layout {
     INTAKE_LAYOUT_AUTO,  /* judged by what is in them */
     INTAKE_LAYOUT_ONE,   /* parts of one project */
     INTAKE_LAYOUT_CLASS, /* a project each, the instructor's tests apart */
+    INTAKE_LAYOUT_WHOLE, /* one project, whose top is that of the archive */
 };
 
 struct intake_spec {

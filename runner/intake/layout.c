@@ -312,7 +312,7 @@ int layout_find(struct layout *self, struct archive *archive, const struct layou
     int rc = 0;
     if (spec->overlay)
         find_overlay(self, archive);
-    else if (spec->whole)
+    else if (spec->whole || spec->layout == INTAKE_LAYOUT_WHOLE)
         add_project(self, archive, &top, &top, spec->name);
     else
         rc = find_projects(self, archive, spec, err);

@@ -15,6 +15,7 @@
 
 #include "proto/base/buf.h"
 #include "proto/base/err.h"
+#include "proto/base/hash.h"
 #include "runner/job/verdict.h"
 
 #include <stdbool.h>
@@ -90,7 +91,7 @@ struct job_script {
 };
 
 #define JOB_LAYERS_MAX 5
-#define JOB_ARGS_MAX   32
+#define JOB_ARGS_MAX   512
 
 /* One row of the instructor's points: a test function (a pattern as after "::", "test_add" or
  * "TestCalc::test_add", optionally with the module's path before it) or a marker is worth so much.
@@ -126,7 +127,30 @@ struct job_together {
     size_t module_count;
     uint32_t ms;      /* once it has lasted that long, no other module begins */
     uint64_t most_ms; /* of any module; 0: no limit but those of the engine */
-    bool is_part;     /* the project has more modules than these */
+    bool is_patient;  /* a module has all of `most_ms`, since it gets no run of its own */
+    bool holds;       /* no module is told before the process has ended */
+};
+
+enum job_coverage {
+    JOB_COVERAGE_AS_SET, /* as the project's settings say */
+    JOB_COVERAGE_DATA,   /* the data is returned; the caller combines it and checks the threshold */
+    JOB_COVERAGE_REPORT, /* is measured in any case, and the report is returned */
+};
+
+/* What the request asks of a run of pytest, besides `job_spec.args`. */
+struct job_asked {
+    bool is_strict;        /* no module gets a second run alone */
+    bool is_undivided;     /* the whole suite runs in one process */
+    bool is_as_pytest;     /* and there pytest orders the tests, and stops, as its options say */
+    bool is_command;       /* `args` are a whole command line, which names what is collected */
+    const char *directory; /* where pytest starts, relative to the tree; NULL: at its top */
+    enum job_coverage coverage;
+    const char *const *fetch; /* patterns of files that are returned if the tests wrote them */
+    size_t fetch_count;
+    const char *const *variables; /* NAME=VALUE */
+    size_t variable_count;
+    const char *secrets; /* NAME=VALUE and a zero byte each; they bypass the server */
+    size_t secrets_len;
 };
 
 struct job_spec {
@@ -137,7 +161,7 @@ struct job_spec {
     const char *output_dir; /* compile, install, collect: an empty host folder for the layer */
     const char *project;    /* the tree's folder name in the job: /work/<project> */
     const char *module;     /* run: path relative to the tree, '/' separated; else NULL */
-    /* run: more arguments for pytest, job_arg_allowed() each. install: the build backend
+    /* run, together, discover: more arguments for pytest. install: the build backend
      * ("module:object"), then where in the tree it is looked for. collect: the manage.py. build:
      * the program's name, then the words of its compiler. rounds: the first seed, how many, the
      * largest size, the milliseconds and the MiB of one run. */
@@ -149,6 +173,9 @@ struct job_spec {
     const struct job_script *script; /* script; borrowed until the job is done */
     struct verdict
         *before; /* run: … what the module came to among others; or NULL (verdict_join) */
+    bool resumes; /* run: `before` is continued, not joined (verdict_next) */
+    bool is_part; /* run, together: the project has more modules */
+    struct job_asked asked;
     unsigned slot;                 /* no two live jobs have the same */
 };
 
@@ -166,9 +193,17 @@ struct job_output {
     uint64_t total_bytes; /* all that was printed */
 };
 
+/* The files that a process of tests returned, which all of its modules share. */
+struct job_files {
+    struct buf zip;
+    struct hash stored; /* for the caller to set, once it has stored them */
+};
+
 /* Lent to the `done` callback; what it takes out of the buffers (buf_steal) is the caller's. */
 struct job_result {
     struct verdict_result verdict; /* outcome, blame, message, counts, exit code */
+    struct verdict_fault fault;
+    struct job_end end;            /* as it was judged; `text` is valid for `done` only */
     enum job_limit limit;          /* the one that struck, or that was met; with used and allowed */
     uint64_t limit_used;
     uint64_t limit_allowed;
@@ -186,8 +221,9 @@ struct job_result {
     size_t module_count;
     const struct job_function *functions; /* of a given module; borrowed */
     size_t function_count;
-    struct buf blob; /* describe, compile, install: JSON text */
-    /* Together: all modules; verdicts of those that did not pass may be taken (verdict_join). */
+    struct buf blob; /* describe, compile, install, discover: JSON text; run, together: a zip */
+    struct job_files *files; /* of a session's module: what that zip became; or NULL. Borrowed */
+    /* Together: all modules; the verdicts of those that were not told may be taken. */
     struct together *together;
     /* For `done`: what `functions` and `modules` borrow from; may be taken (verdict_move). */
     struct verdict *records;
@@ -196,6 +232,13 @@ struct job_result {
 
 /* Frees the buffers of a result that somebody has taken over. */
 void job_result_fini(struct job_result *self);
+
+/* Judges by records, output and end. The caller frees what is left in the buffers of `out`. */
+void job_judge(struct verdict *verdict, const struct capture *capture, const struct job_end *end,
+               struct job_result *out);
+
+/* Judges a result once more, whose records `verdict` have been joined with others. */
+void job_judge_again(struct verdict *verdict, struct job_result *result);
 
 /* `module` counts in the list of `job_together`. */
 struct job_callbacks {
@@ -206,8 +249,11 @@ struct job_callbacks {
     /* Together: the tests of a module run. Not called for one that is over by the time its first
      * record is read. May be NULL. */
     void (*turn)(void *arg, struct job *job, size_t module);
-    /* Together: a module has passed, or has nothing to run; the process goes on. `result` is lent
-     * as that of `done` is. */
+    /* Together, with `holds`: the tests of a module have run. May be NULL. */
+    void (*held)(void *arg, struct job *job, size_t module);
+    /* Together, without `holds`: a module has passed, or has nothing to run, and another one has
+     * begun. So the last one is left for `done`, with the process's fault. `result` is lent as that
+     * of `done` is. */
     void (*passed)(void *arg, struct job *job, size_t module, struct job_result *result);
     /* The end, with no process of the job alive. `job` is freed when it returns. */
     void (*done)(void *arg, struct job *job, struct job_result *result);
@@ -257,7 +303,7 @@ int engine_warm(struct engine *self, const struct job_environment *environment,
  * another folder. Nobody removes an environment that has jobs. */
 void engine_forget(struct engine *self, const char *key);
 
-/* True when users may pass this argument to pytest: "-kEXPR" and "-mEXPR" with the value in the
+/* True when this argument may be passed to an instructor's tests: "-kEXPR" and "-mEXPR" with the value in the
  * same argument, verbosity, -x, --maxfail=N, --tb=STYLE and the like; nothing that loads code,
  * writes files or changes what is run. */
 bool job_arg_allowed(const char *arg);

@@ -158,7 +158,7 @@ static void show_progress(struct job *self, uint64_t now_ms)
         if (self->callbacks.begin)
             self->callbacks.begin(self->arg, self);
     }
-    job_tell_modules(self, false);
+    job_tell_modules(self);
     if (!self->progress_due || now_ms < self->progress_ms + PROGRESS_MS)
         return;
     self->progress_due = false;
@@ -330,7 +330,7 @@ void job_cancel(struct job *self)
 {
     if (self->finished)
         return;
-    self->cancelled = self->spec.given != NULL; /* no other process follows */
+    self->cancelled = self->spec.given || self->spec.kind == JOB_RUN; /* no other process follows */
     if (self->sent) {
         note(self, SUPERVISE_STOP, 0);
         return;

@@ -102,7 +102,7 @@ struct job {
     uint64_t walked_bytes;
     unsigned walked_held; /* thousandths of cores, since the time before */
 
-    /* Of a given module, whose tests may take more than one process. */
+    /* Of a module, whose tests may take more than one process. */
     uint64_t turn_ms; /* when the test that runs now began */
     unsigned turn;    /* which one that is */
     bool late;        /* it was over its time, and the process is ended for that */
@@ -137,14 +137,10 @@ void job_lose(struct job *self, const char *why);
 /* How the process ended. */
 struct job_end job_end_of(const struct job *self);
 
-/* Judges by records, output and end. The caller frees what is left in the buffers of `out`. */
-void job_judge(struct verdict *verdict, const struct capture *capture, const struct job_end *end,
-               struct job_result *out);
-
 /* Judges, and calls `done`. */
 void job_tell(struct job *self, struct job_end *end);
 
-/* Of a given module: has the tests behind one that died or was over its time run in another
+/* Of a module: has the tests behind one that died or was over its time run in another
  * process. Returns false when there are none, and the job is at its end; `end` is then what is left
  * to say. */
 bool job_goes_on(struct job *self, struct job_end *end);
@@ -156,9 +152,8 @@ void job_read_output(struct job *self);
  * has. Errors: ERR_IO. */
 int job_open_script(struct job *self, struct err *err) ERR_CHECKED;
 
-/* Of modules that share a process: tells whose tests run, and what has passed. The last one waits
- * for the process to end, since whoever hears of it believes that the slot is free. */
-void job_tell_modules(struct job *self, bool has_ended);
+/* Of modules that share a process: tells whose tests run, and what has passed. */
+void job_tell_modules(struct job *self);
 
 /* Ends the process that a module keeps from the others for too long. */
 void job_watch_modules(struct job *self, uint64_t now_ms);

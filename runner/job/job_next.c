@@ -1,4 +1,4 @@
-/* The processes of a given module, one after the other: a test that never ends, or that takes its
+/* The processes of a module, one after the other: a test that never ends, or that takes its
  * process with it, costs itself alone. */
 #include "runner/job/job_inner.h"
 

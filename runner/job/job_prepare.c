@@ -30,6 +30,10 @@ static int open_record_socket(struct job *self, struct err *err)
     keep_theirs(self, pair[1]);
     if (setsockopt(self->record, SOL_SOCKET, SO_PASSCRED, &on, sizeof(on)) < 0)
         return err_set(err, ERR_IO, "SO_PASSCRED: %m");
+    const struct job_asked *asked = &self->spec.asked;
+    if (asked->secrets_len > 0 &&
+        send(self->record, asked->secrets, asked->secrets_len, MSG_DONTWAIT) < 0)
+        return err_set(err, ERR_IO, "sending variables: %m");
     return 0;
 }
 
@@ -201,6 +205,8 @@ int job_take_spec(struct job *self, const struct job_spec *spec, struct err *err
         share_process(self, spec->together);
     else
         self->verdict.given = self->spec.given;
+    if (spec->resumes)
+        verdict_move(&self->verdict, steal_ptr(&self->spec.before));
     return 0;
 }
 

@@ -138,16 +138,36 @@ static void tell_limit(const struct job_end *end, struct job_result *result)
     result->limit_allowed = end->allowed;
 }
 
+static const char *end_of(const struct buf *text)
+{
+    return buf_str(text) + (text->len > RECORD_LONGREPR_MAX ? text->len - RECORD_LONGREPR_MAX : 0);
+}
+
+void job_judge_again(struct verdict *verdict, struct job_result *result)
+{
+    buf_clear(&result->cases);
+    verdict_conclude(verdict, &result->end, end_of(&result->output.kept), &result->cases,
+                     &result->verdict);
+    result->functions = verdict->sums;
+    result->function_count = verdict->sums ? verdict->function_count : 0;
+    result->records = verdict;
+    tell_limit(&result->end, result);
+}
+
 void job_judge(struct verdict *verdict, const struct capture *capture, const struct job_end *end,
                struct job_result *out)
 {
-    struct buf text = BUF_INIT;
-    capture_text(capture, &text);
-    size_t tail = text.len > RECORD_LONGREPR_MAX ? text.len - RECORD_LONGREPR_MAX : 0;
-    verdict_conclude(verdict, end, buf_str(&text) + tail, &out->cases, &out->verdict);
-    out->functions = verdict->sums;
-    out->function_count = verdict->sums ? verdict->function_count : 0;
-    out->output = (struct job_output){.kept = text, .total_bytes = capture->total_bytes};
+    out->output = (struct job_output){.kept = BUF_INIT, .total_bytes = capture->total_bytes};
+    capture_text(capture, &out->output.kept);
+    out->end = *end;
+    job_judge_again(verdict, out);
+}
+
+static void take_fault(struct job *self, struct job_end *end, struct verdict_fault *out)
+{
+    owned_buf text = BUF_INIT;
+    capture_text(self->spec.together ? outputs_of_nobody(&self->outputs) : &self->capture, &text);
+    verdict_take_fault(&self->verdict, end, buf_str(&text), out);
 }
 
 void job_result_fini(struct job_result *self)
@@ -163,8 +183,13 @@ void job_result_fini(struct job_result *self)
 void job_tell(struct job *self, struct job_end *end)
 {
     bool is_likely = false;
+    struct verdict_fault fault = {0};
+    struct buf blob = self->verdict.blob;
+    self->verdict.blob = (struct buf)BUF_INIT;
+    if (self->spec.kind == JOB_RUN || self->spec.kind == JOB_TOGETHER)
+        take_fault(self, end, &fault);
     if (self->spec.before)
-        verdict_join(&self->verdict, self->spec.before, end);
+        verdict_join(&self->verdict, self->spec.before, false, end);
     if (end->struck == JOB_LIMIT_NONE && !end->cancelled && !end->lost && !end->setup_failed)
         add_met_limits(self, end, &is_likely);
     struct job_result result = {
@@ -175,21 +200,19 @@ void job_tell(struct job *self, struct job_end *end)
         .modules = self->verdict.modules,
         .module_count = self->verdict.module_count,
         .cold_start = self->cold,
-        .blob = self->verdict.blob,
+        .fault = fault,
+        .blob = blob,
         .together = self->verdict.together,
         .records = &self->verdict,
         .folder = steal_fd(&self->folder),
     };
-    self->verdict.blob = (struct buf)BUF_INIT;
     job_judge(&self->verdict, &self->capture, end, &result);
     if (self->errors >= 0) {
         capture_text(&self->error_capture, &result.errors.kept);
         result.errors.total_bytes = self->error_capture.total_bytes;
     }
-    if (!is_likely || result.verdict.outcome != OUTCOME_PASSED)
-        tell_limit(end, &result);
-    if (self->verdict.together)
-        job_tell_modules(self, true);
+    if (is_likely && result.verdict.outcome == OUTCOME_PASSED)
+        tell_limit(&(struct job_end){0}, &result);
     self->callbacks.done(self->arg, self, &result);
     job_result_fini(&result);
 }

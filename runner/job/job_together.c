@@ -24,13 +24,13 @@ static void tell_passed(struct job *self, size_t at)
     together_drop(&self->together, at);
 }
 
-void job_tell_modules(struct job *self, bool has_ended)
+/* The module that was over last waits until another one runs: one of them must be left to carry
+ * what the end of the process brings. */
+static void tell_over(struct job *self, bool is_running)
 {
     struct together *together = &self->together;
     bool has_read = false;
-    for (; together->told < together->over_count; together->told++) {
-        if (together_is_last(together) && !has_ended)
-            return;
+    for (; together->told + !is_running < together->over_count; together->told++) {
         size_t at = together->over[together->told];
         if (!has_read)
             job_read_output(self);
@@ -39,8 +39,28 @@ void job_tell_modules(struct job *self, bool has_ended)
             tell_passed(self, at);
         outputs_drop(&self->outputs, at); /* of another one it is what it prints alone */
     }
-    if (together->now == 0 || together->now == self->turn_of ||
-        together->modules[together->now - 1].state != TOGETHER_BEGUN)
+}
+
+static void tell_held(struct job *self)
+{
+    struct together *together = &self->together;
+    for (; together->told < together->over_count; together->told++)
+        if (self->callbacks.held)
+            self->callbacks.held(self->arg, self, together->over[together->told]);
+}
+
+void job_tell_modules(struct job *self)
+{
+    struct together *together = &self->together;
+    if (together->count == 0)
+        return;
+    bool is_running =
+        together->now > 0 && together->modules[together->now - 1].state == TOGETHER_BEGUN;
+    if (self->spec.together->holds)
+        tell_held(self);
+    else
+        tell_over(self, is_running);
+    if (!is_running || together->now == self->turn_of)
         return;
     self->turn_of = together->now;
     if (self->callbacks.turn)
@@ -52,19 +72,19 @@ void job_tell_modules(struct job *self, bool has_ended)
 void job_leave_out(struct job *self, const size_t *modules, size_t count)
 {
     owned_mem uint32_t *packet = mem_new_array(count + 1, sizeof *packet);
-    for (size_t i = 0; i < count; i++) {
+    for (size_t i = 0; i < count; i++)
         packet[i] = htobe32((uint32_t)modules[i]);
-        together_leave_out(&self->together, modules[i]);
-    }
     (void)send(self->record, packet, count * sizeof *packet, MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 
 static uint64_t time_of(const struct job *self)
 {
     size_t now = self->together.now;
+    uint64_t most_ms = self->spec.together->most_ms;
+    if (self->spec.together->is_patient && most_ms > 0)
+        return now > 0 || most_ms > PYTEST_MS ? most_ms : PYTEST_MS;
     if (now == 0)
         return PYTEST_MS;
-    uint64_t most_ms = self->spec.together->most_ms;
     uint64_t known_ms = (uint64_t)MODULE_TIMES * self->spec.together->known_ms[now - 1];
     uint64_t wanted_ms = known_ms > MODULE_MS ? known_ms : MODULE_MS;
     return most_ms > 0 && most_ms < wanted_ms ? most_ms : wanted_ms;

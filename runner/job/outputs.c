@@ -90,6 +90,8 @@ const struct capture *outputs_of(const struct outputs *self, size_t module)
     return &self->modules[module + 1];
 }
 
+const struct capture *outputs_of_nobody(const struct outputs *self) { return &self->modules[0]; }
+
 void outputs_drop(struct outputs *self, size_t module)
 {
     struct capture *capture = &self->modules[module + 1];

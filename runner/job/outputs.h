@@ -30,6 +30,9 @@ void outputs_add(struct outputs *self, const char *bytes, size_t len);
 /* Frees what was kept of a module that is told. */
 void outputs_drop(struct outputs *self, size_t module);
 
+/* Returns what was kept of no module's: the beginning and the end of pytest's run. */
+const struct capture *outputs_of_nobody(const struct outputs *self);
+
 /* Returns what was kept of a module (from 0). */
 const struct capture *outputs_of(const struct outputs *self, size_t module);
 

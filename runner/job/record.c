@@ -124,6 +124,9 @@ static size_t read_fields(struct cursor *in, struct record *out)
     case RECORD_WARNED:
         read_warned(in, out);
         return 5;
+    case RECORD_COVERED:
+        cursor_uint(in, 10000, &out->covered.percent_e2);
+        return 1;
     case RECORD_KINDS:
         break;
     }

@@ -16,13 +16,15 @@
  *                                            first line is the message
  *   7 end         exit status, collected, reported, deselected
  *   8 module      path, bytes                (discover)
- *   9 blob        bytes                      a piece of a JSON text (describe, compile)
+ *   9 blob        bytes                      a piece of a JSON text (describe, compile, discover),
+ *                                            or of the zip with the files of a run
  *  10 listed      name, [marker, ...]        a test function that the source of a given module has
- *  11 turn        index, 1 or 0              a test of a given module begins, ends
+ *  11 turn        index, 1 or 0              a test begins, ends
  *  12 stage       module, what, duration us, deselected    where modules share a process: whose
  *                                            records follow; `duration` is all that it had
  *  13 logged      index, text                what a phase of a test logged, before its `phase`
  *  14 warned      id, category, message, path, line    a warning; without an id that of a collector
+ *  15 covered     hundredths of a percent    the coverage of the whole suite
  */
 #ifndef RUNNER_JOB_RECORD_H
 #define RUNNER_JOB_RECORD_H
@@ -63,6 +65,7 @@ enum record_kind {
     RECORD_STAGE,
     RECORD_LOGGED,
     RECORD_WARNED,
+    RECORD_COVERED,
     RECORD_KINDS,
 };
 
@@ -89,6 +92,7 @@ enum record_stage {
     RECORD_RUNS,
     RECORD_OVER,   /* no record of it follows */
     RECORD_LEAVES, /* no module begins any more: the process has had its time */
+    RECORD_NOBODY, /* what follows belongs to no module: a folder is collected, or hooks run */
     RECORD_STAGES,
 };
 
@@ -174,6 +178,9 @@ struct record {
             struct cursor_text path;
             uint64_t line;
         } warned;
+        struct {
+            uint64_t percent_e2;
+        } covered;
     };
 };
 

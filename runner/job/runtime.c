@@ -36,6 +36,7 @@ HARNESS(excerpt);
 HARNESS(caches);
 HARNESS(rewritten);
 HARNESS(hidden);
+HARNESS(ending);
 HARNESS(codes);
 
 /* A file that is there already is left alone: syncing a disk takes longer than starting a node. */
@@ -57,6 +58,7 @@ int engine_write_runtime(const char *dir, struct err *err)
         size_t len;
     } files[] = {
         {"server.py", harness_server, harness_server_len},
+        {"ending.py", harness_ending, harness_ending_len},
         {"records.py", harness_records, harness_records_len},
         {"payload.py", harness_payload, harness_payload_len},
         {"plugin.py", harness_plugin, harness_plugin_len},

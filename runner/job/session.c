@@ -9,15 +9,24 @@
 #include <stdio.h>
 #include <string.h>
 
-/* All paths of one process travel in one packet. */
-#define PATHS_BYTES 98304
+/* What the end of a process brought. */
+struct ending {
+    struct verdict_fault fault;
+    bool is_counted; /* strict: the fault is an error of one module by now */
+    uint32_t coverage;
+    struct job_files files;
+    struct ending *next;
+};
 
 struct part {
     size_t place; /* in the suite */
     bool is_unwanted;
     bool lacks;              /* not all that stand before it ran in the process that it shared */
+    bool saw_end;            /* the process that it shared came to pytest's end */
     struct verdict before;   /* what it came to so far, if that has `begun` */
-    struct job_result alone; /* of SESSION_AGAIN: what it came to by itself; borrows `before` */
+    struct job_result *held; /* of SESSION_AGAIN: its result so far; owned, borrows `before` */
+    struct ending *faulty;   /* the first of its processes that had a fault; or NULL */
+    struct ending *writer;   /* the last one that returned files or a coverage; or NULL */
 };
 
 struct session {
@@ -30,7 +39,8 @@ struct session {
     size_t suite_count;
     struct part *parts;
     size_t count;
-    struct session_plan plan;
+    struct session_plan plan; /* with one more module, which is over, for `places` */
+    struct ending *endings;
     uint64_t started_ms;
     struct event *soon;
     struct job *job; /* that runs now */
@@ -81,6 +91,82 @@ static void end_without(struct session *self, size_t at, enum outcome outcome, c
     self->callbacks->over(self->arg, at, &result);
 }
 
+/* ---- results ------------------------------------------------------------------------------- */
+
+/* Takes the files out of `result`. */
+static struct ending *keep_ending(struct session *self, struct job_result *result)
+{
+    struct ending *ending = mem_new(sizeof *ending);
+    *ending = (struct ending){.fault = result->fault,
+                              .coverage = result->verdict.coverage,
+                              .files = {.zip = result->blob},
+                              .next = self->endings};
+    result->blob = (struct buf)BUF_INIT;
+    return self->endings = ending;
+}
+
+static void note_ending(struct part *part, struct ending *ending)
+{
+    if (!part->faulty && ending->fault.text[0] != '\0')
+        part->faulty = ending;
+    if (ending->files.zip.len > 0 || ending->coverage > 0)
+        part->writer = ending;
+}
+
+static bool is_good(enum outcome outcome)
+{
+    return outcome == OUTCOME_PASSED || outcome == OUTCOME_SKIPPED || outcome == OUTCOME_NO_TESTS;
+}
+
+/* A module that could not run for that very reason says it already. */
+static bool is_said_by(const struct verdict_fault *fault, const struct verdict_result *verdict)
+{
+    size_t len = strlen(verdict->message);
+    return len > 0 && strcspn(fault->text, "\n") == len &&
+           strncmp(fault->text, verdict->message, len) == 0;
+}
+
+static void tell_over(struct session *self, size_t at, struct job_result *result)
+{
+    struct part *part = &self->parts[at];
+    result->fault = (struct verdict_fault){0};
+    if (part->faulty && !is_said_by(&part->faulty->fault, &result->verdict)) {
+        result->fault = part->faulty->fault;
+        if (self->spec.asked.is_strict && !part->faulty->is_counted &&
+            is_good(result->verdict.outcome)) {
+            verdict_count_fault(&result->fault, path_of(self, at), &result->cases,
+                                &result->verdict);
+            part->faulty->is_counted = true;
+        }
+    }
+    if (part->writer) {
+        result->verdict.coverage = part->writer->coverage;
+        result->files = &part->writer->files;
+    }
+    self->plan.modules[at] = SESSION_OVER;
+    self->callbacks->over(self->arg, at, result);
+}
+
+/* Tells a result, unless the module is to run behind all that stand before it. */
+static void settle(struct session *self, size_t at, struct job_result *result)
+{
+    struct part *part = &self->parts[at];
+    enum outcome outcome = result->verdict.outcome;
+    bool is_cut_off = outcome == OUTCOME_LOST || outcome == OUTCOME_CANCELLED;
+    if (!is_cut_off)
+        learn(self, at, result->wall_ms);
+    if (is_cut_off || is_good(outcome) || result->verdict.tampered || !part->lacks ||
+        !is_short(self)) {
+        tell_over(self, at, result);
+        return;
+    }
+    self->plan.modules[at] = SESSION_AGAIN;
+    part->held = mem_dup(result, sizeof *result);
+    verdict_move(&part->before, result->records);
+    result->cases = result->output.kept = (struct buf)BUF_INIT;
+    self->callbacks->waits(self->arg, at);
+}
+
 /* ---- what is not wanted any more ------------------------------------------------------------- */
 
 static void end_unwanted(struct session *self)
@@ -91,10 +177,10 @@ static void end_unwanted(struct session *self)
 }
 
 /* Ends the process that has nothing else to do. Returns false where it has: those before the one
- * whose turn it is have had theirs. */
+ * whose turn it is have had theirs, unless their results are held. */
 static bool stop_if_unwanted(const struct session *self)
 {
-    size_t from = self->alone < self->count ? self->alone : 0;
+    size_t from = self->alone < self->count && !self->together.holds ? self->alone : 0;
     for (size_t i = from; i < self->count; i++) {
         enum session_state state = self->plan.modules[i];
         bool is_in_it = state == SESSION_SHARES || (state == SESSION_ALONE && i == self->alone);
@@ -105,7 +191,7 @@ static bool stop_if_unwanted(const struct session *self)
     return true;
 }
 
-/* Those behind them lack them. */
+/* Later modules run without the ones that are left out. */
 static void leave_out_unwanted(struct session *self)
 {
     size_t count = 0;
@@ -117,9 +203,9 @@ static void leave_out_unwanted(struct session *self)
         if (self->parts[at].is_unwanted)
             unwanted[count++] = i;
         else
-            self->parts[at].lacks = self->parts[at].lacks || count > 0;
+            self->parts[at].lacks |= count > 0 && !self->spec.asked.is_undivided;
     }
-    if (count > 0)
+    if (count > 0 && !self->spec.asked.is_undivided)
         job_leave_out(self->job, unwanted, count);
 }
 
@@ -136,24 +222,12 @@ static void on_alone_done(void *arg, struct job *job, struct job_result *result)
 {
     (void)job;
     struct session *self = arg;
-    enum outcome outcome = result->verdict.outcome;
     struct part *part = &self->parts[self->alone];
-    bool is_final = outcome == OUTCOME_PASSED || outcome == OUTCOME_SKIPPED ||
-                    outcome == OUTCOME_NO_TESTS || outcome == OUTCOME_LOST ||
-                    outcome == OUTCOME_CANCELLED || result->verdict.tampered;
     self->job = NULL;
-    if (!is_final)
-        learn(self, self->alone, result->wall_ms);
-    if (part->lacks && !is_final && is_short(self)) {
-        self->plan.modules[self->alone] = SESSION_AGAIN;
-        part->alone = *result;
-        verdict_move(&part->before, result->records);
-        result->cases = result->output.kept = result->blob = (struct buf)BUF_INIT;
-        self->callbacks->waits(self->arg, self->alone);
-    } else {
-        self->plan.modules[self->alone] = SESSION_OVER;
-        self->callbacks->over(self->arg, self->alone, result);
-    }
+    if (part->saw_end) /* a hook that judges the whole suite has done so */
+        result->fault = (struct verdict_fault){0};
+    note_ending(part, keep_ending(self, result));
+    settle(self, self->alone, result);
     go_on(self);
 }
 
@@ -165,7 +239,10 @@ static void run_alone(struct session *self, size_t at)
     struct job_spec spec = self->spec;
     spec.kind = JOB_RUN;
     spec.module = path_of(self, at);
-    spec.before = self->parts[at].before.begun ? &self->parts[at].before : NULL;
+    struct verdict *before = &self->parts[at].before;
+    spec.resumes = spec.asked.is_strict && before->processes > 0;
+    spec.before = spec.resumes || before->begun ? before : NULL;
+    spec.is_part = self->suite_count > 1 || spec.before;
     self->alone = at;
     self->job = engine_start(self->engine, &spec, &callbacks, self, &err);
     if (!self->job) {
@@ -197,26 +274,52 @@ static void on_shared_progress(void *arg, struct job *job, const struct job_coun
         on_alone_progress(arg, job, counts);
 }
 
-static void on_passed(void *arg, struct job *job, size_t module, struct job_result *result)
+/* The leader gives no module away that it knows to have had its turn. */
+static void on_held(void *arg, struct job *job, size_t module)
 {
     (void)job;
     struct session *self = arg;
     size_t at = self->places[module];
-    if (at == self->count)
+    if (self->plan.modules[at] != SESSION_SHARES)
         return;
-    learn(self, at, result->wall_ms);
-    self->plan.modules[at] = SESSION_OVER;
-    self->callbacks->over(self->arg, at, result);
+    self->callbacks->turn(self->arg, at);
+    self->callbacks->waits(self->arg, at);
 }
 
-static void keep_verdicts(struct session *self, const struct together *together)
+static void on_passed(void *arg, struct job *job, size_t module, struct job_result *result)
 {
-    for (size_t i = 0; i < together->count; i++) {
-        size_t at = self->places[i];
-        struct verdict *verdict = &together->modules[i].verdict;
-        if (self->plan.modules[at] == SESSION_ALONE && verdict->begun)
-            verdict_move(&self->parts[at].before, verdict);
+    (void)job;
+    struct session *self = arg;
+    if (self->places[module] < self->count)
+        settle(self, self->places[module], result);
+}
+
+/* The process has ended. One of its modules is judged, or goes on alone. */
+static void take_module(struct session *self, size_t module, const struct job *job,
+                        const struct job_result *process)
+{
+    size_t at = self->places[module];
+    struct together_module *shared = &process->together->modules[module];
+    struct verdict *verdict = &shared->verdict;
+    struct job_end end = {0};
+    bool is_final = shared->state == TOGETHER_OVER && verdict_is_good(verdict);
+    if (self->spec.asked.is_strict) {
+        end = together_end(process->together, module, process->records, &process->end);
+        is_final = shared->state == TOGETHER_OVER || !verdict_next(verdict, &end);
     }
+    if (!is_final) {
+        verdict->was_stopped = process->end.struck == JOB_LIMIT_WALL && !self->together.is_patient;
+        self->parts[at].saw_end = process->records->ended && shared->state == TOGETHER_OVER;
+        verdict_move(&self->parts[at].before, verdict);
+        self->callbacks->waits(self->arg, at);
+        return;
+    }
+    struct job_result result = {.wall_ms = end.struck == JOB_LIMIT_WALL ? end.used
+                                                                        : shared->us / 1000,
+                                .cold_start = process->cold_start};
+    job_judge(verdict, job_printed(job, module), &end, &result);
+    settle(self, at, &result);
+    job_result_fini(&result);
 }
 
 static void end_shared(struct session *self, enum outcome outcome, const char *why)
@@ -228,41 +331,51 @@ static void end_shared(struct session *self, enum outcome outcome, const char *w
 
 static void on_shared_done(void *arg, struct job *job, struct job_result *result)
 {
-    (void)job;
     struct session *self = arg;
     const struct together *together = result->together;
     enum outcome outcome = result->verdict.outcome;
+    struct ending *ending = keep_ending(self, result);
     self->job = NULL;
     end_unwanted(self);
-    if (outcome == OUTCOME_LOST && together->now == 0) {
+    if (outcome == OUTCOME_LOST && (together->now == 0 || self->together.holds)) {
         end_shared(self, outcome, result->verdict.message);
     } else {
         session_plan_shared(&self->plan, together, self->places, result->verdict.exit_code >= 0);
-        keep_verdicts(self, together);
-        for (size_t i = 0; i < self->shared; i++)
-            if (self->plan.modules[self->places[i]] == SESSION_ALONE)
-                self->callbacks->waits(self->arg, self->places[i]);
+        for (size_t i = 0; i < self->shared; i++) {
+            if (self->plan.modules[self->places[i]] != SESSION_ALONE)
+                continue;
+            note_ending(&self->parts[self->places[i]], ending);
+            take_module(self, i, job, result);
+        }
     }
     go_on(self);
 }
 
 /* Starts what share() has listed. */
-static bool start_shared(struct session *self, uint32_t ms,
+static bool start_shared(struct session *self, uint32_t ms, bool holds,
                          void (*done)(void *arg, struct job *job, struct job_result *result),
                          struct err *err)
 {
-    const struct job_callbacks callbacks = {
-        .progress = on_shared_progress, .turn = on_turn, .passed = on_passed, .done = done};
+    const struct job_callbacks callbacks = {.progress = on_shared_progress,
+                                            .turn = on_turn,
+                                            .held = on_held,
+                                            .passed = on_passed,
+                                            .done = done};
+    const struct job_asked *asked = &self->spec.asked;
     self->together = (struct job_together){.modules = self->paths,
                                            .known_ms = self->times,
                                            .module_count = self->shared,
                                            .ms = ms,
                                            .most_ms = self->spec.limits.wall_ms,
-                                           .is_part = self->shared != self->suite_count};
+                                           .is_patient = asked->is_strict || asked->is_undivided,
+                                           .holds = holds};
     struct job_spec spec = self->spec;
     spec.kind = JOB_TOGETHER;
     spec.together = &self->together;
+    spec.is_part = self->shared != self->suite_count;
     spec.limits.wall_ms = 0; /* each module has its own time */
+    if (self->together.is_patient)
+        spec.limits.cpu_ms *= self->shared;
     self->alone = self->count;
     self->job = engine_start(self->engine, &spec, &callbacks, self, err);
     return self->job != NULL;
@@ -275,26 +388,53 @@ static void share(struct session *self, size_t place, size_t part)
     self->times[self->shared++] = self->known_ms[place];
 }
 
-/* As many as one packet can name; the others wait for the next process. */
-static void run_together(struct session *self)
+/* Lists the suite from its start, up to the last module in `state` or to place `end`. */
+static void share_in_order(struct session *self, enum session_state state, size_t end)
 {
-    struct err err = ERR_INIT;
-    uint64_t lasted_ms = clock_mono_ms() - self->started_ms;
+    self->shared = 0;
+    for (size_t i = 0; i < self->count; i++) {
+        if (self->plan.modules[i] != state)
+            continue;
+        while (self->shared < self->parts[i].place)
+            share(self, self->shared, self->count);
+        share(self, self->parts[i].place, i);
+        self->parts[i].lacks = false;
+    }
+    while (self->shared < end)
+        share(self, self->shared, self->count);
+}
+
+/* As many as one packet can name; the others wait for the next process. */
+static void share_own(struct session *self)
+{
     size_t bytes = 0;
     self->shared = 0;
     for (size_t i = 0; i < self->count; i++) {
         if (self->plan.modules[i] != SESSION_SHARES)
             continue;
         bytes += strlen(path_of(self, i)) + 5;
-        if (bytes > PATHS_BYTES && self->shared > 0) {
+        if (bytes > SESSION_PATHS_BYTES && self->shared > 0) {
             self->plan.modules[i] = SESSION_WAITS;
             continue;
         }
         self->parts[i].lacks = self->parts[i].place != self->shared;
         share(self, self->parts[i].place, i);
     }
+}
+
+static void run_together(struct session *self)
+{
+    const struct job_asked *asked = &self->spec.asked;
+    struct err err = ERR_INIT;
+    uint64_t lasted_ms = clock_mono_ms() - self->started_ms;
     uint32_t left_ms = lasted_ms < SESSION_MS ? (uint32_t)(SESSION_MS - lasted_ms) : 0;
-    if (start_shared(self, left_ms, on_shared_done, &err))
+    bool holds = asked->is_strict || asked->is_undivided || asked->fetch_count > 0 ||
+                 asked->coverage != JOB_COVERAGE_AS_SET;
+    if (asked->is_undivided && !self->endings)
+        share_in_order(self, SESSION_SHARES, self->suite_count);
+    else
+        share_own(self);
+    if (start_shared(self, asked->is_undivided ? UINT32_MAX : left_ms, holds, on_shared_done, &err))
         return;
     end_shared(self, OUTCOME_LOST, err.text);
     go_on(self);
@@ -302,34 +442,29 @@ static void run_together(struct session *self)
 
 /* ---- the project from its start -------------------------------------------------------------- */
 
-/* Those that did not pass there either have what they came to alone. */
 static void end_again(struct session *self)
 {
-    for (size_t i = 0; i < self->count; i++) {
-        if (self->plan.modules[i] != SESSION_AGAIN)
-            continue;
-        self->plan.modules[i] = SESSION_OVER;
-        self->callbacks->over(self->arg, i, &self->parts[i].alone);
-    }
+    for (size_t i = 0; i < self->count; i++)
+        if (self->plan.modules[i] == SESSION_AGAIN)
+            tell_over(self, i, self->parts[i].held);
     go_on(self);
 }
 
-/* A module of which more passes here, but not all, goes on as if this had been its first process.
- */
 static void on_again_done(void *arg, struct job *job, struct job_result *result)
 {
     (void)job;
     struct session *self = arg;
+    struct ending *ending = keep_ending(self, result);
     self->job = NULL;
     for (size_t i = 0; i < self->shared; i++) {
-        size_t at = self->places[i];
-        struct verdict *verdict = &result->together->modules[i].verdict;
-        if (at == self->count || self->plan.modules[at] != SESSION_AGAIN ||
-            !verdict_adds_to(verdict, &self->parts[at].before))
+        struct together_module *shared = &result->together->modules[i];
+        if (self->plan.modules[self->places[i]] != SESSION_AGAIN || !shared->verdict.begun)
             continue;
-        verdict_move(&self->parts[at].before, verdict);
-        self->parts[at].lacks = false;
-        self->plan.modules[at] = SESSION_ALONE;
+        struct part *part = &self->parts[self->places[i]];
+        shared->verdict.was_stopped = result->end.struck != JOB_LIMIT_NONE || result->end.lost;
+        verdict_join(&part->before, &shared->verdict, self->spec.asked.is_strict, &part->held->end);
+        job_judge_again(&part->before, part->held);
+        note_ending(part, ending);
     }
     end_again(self);
 }
@@ -337,15 +472,8 @@ static void on_again_done(void *arg, struct job *job, struct job_result *result)
 static void run_again(struct session *self)
 {
     struct err err = ERR_INIT;
-    self->shared = 0;
-    for (size_t i = 0; i < self->count; i++) {
-        if (self->plan.modules[i] != SESSION_AGAIN)
-            continue;
-        for (size_t place = self->shared; place < self->parts[i].place; place++)
-            share(self, place, self->count);
-        share(self, self->parts[i].place, i);
-    }
-    if (!start_shared(self, UINT32_MAX, on_again_done, &err))
+    share_in_order(self, SESSION_AGAIN, 0);
+    if (!start_shared(self, UINT32_MAX, true, on_again_done, &err))
         end_again(self);
 }
 
@@ -410,12 +538,15 @@ struct session *session_start(struct event_base *base, struct engine *engine,
         .suite_count = suite,
         .parts = mem_new_array(count, sizeof *self->parts),
         .count = count,
-        .plan = {.modules = mem_new_array(count, sizeof *self->plan.modules), .count = count},
+        .plan = {.modules = mem_new_array(count + 1, sizeof *self->plan.modules),
+                 .count = count,
+                 .is_undivided = spec->job->asked.is_undivided},
         .started_ms = clock_mono_ms(),
         .places = mem_new_array(suite, sizeof *self->places),
         .paths = mem_new_array(suite, sizeof(char *)),
         .times = mem_new_array(suite, sizeof *self->times),
     };
+    self->plan.modules[count] = SESSION_OVER;
     spec_copy(&self->spec, spec->job);
     for (size_t i = 0; i < suite; i++)
         self->suite[i] = mem_strdup(spec->suite[i]);
@@ -441,7 +572,14 @@ void session_free(struct session *self)
 {
     for (size_t i = 0; i < self->count; i++) {
         verdict_fini(&self->parts[i].before);
-        job_result_fini(&self->parts[i].alone);
+        if (self->parts[i].held)
+            job_result_fini(self->parts[i].held);
+        free(self->parts[i].held);
+    }
+    for (struct ending *next; self->endings; self->endings = next) {
+        next = self->endings->next;
+        buf_fini(&self->endings->files.zip);
+        free(self->endings);
     }
     for (size_t i = 0; i < self->suite_count; i++)
         free(self->suite[i]);

@@ -1,11 +1,18 @@
 /* session: runs modules of one project in one slot, and tells each one's result.
  *
  * First all of them in one process, as `python -m pytest` does: what passes there has passed. Then
- * each of the others once more by itself, in a fresh copy of the tree and with full limits; what
- * counts of both is verdict_join()'s to say. One module alone runs once. Where the first process
- * had only a part of the project, what fails gets one with all that stands before it, too, if the
- * project seems to take less than SESSION_SUITE_MS. session_plan.h has the rules. Calls,
- * callbacks and threads are as engine.h has them. */
+ * each of the others once more by itself, in a fresh copy of the tree and with full limits, unless
+ * the session is strict; what counts of both is verdict_join()'s to say. One module alone runs
+ * once. Where the first process had only a part of the project, what fails gets one with all that
+ * stands before it, too, if the project seems to take less than SESSION_SUITE_MS. An undivided
+ * session runs the whole suite, whichever of its modules it was asked for. session_plan.h has the
+ * rules.
+ *
+ * The end of a process may bring a fault, files and the coverage. They go with the results of its
+ * modules that have not been told by then. That is the last module at least, and all of them where
+ * the request depends on it: results are recorded one by one, and this node may die in between.
+ *
+ * Calls, callbacks and threads are as engine.h has them. */
 #ifndef RUNNER_JOB_SESSION_H
 #define RUNNER_JOB_SESSION_H
 
@@ -15,6 +22,9 @@
 #define SESSION_MS 10000
 
 #define SESSION_SUITE_MS 60000
+
+/* The paths of the modules of one process travel in one packet, with five more bytes each. */
+#define SESSION_PATHS_BYTES 98304
 
 struct session;
 

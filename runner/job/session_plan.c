@@ -23,12 +23,13 @@ struct session_next session_plan_next(struct session_plan *self, bool is_late)
 {
     struct session_next next = {.act = SESSION_END};
     size_t waiting = count_of(self, SESSION_WAITS, &next.module);
-    if (waiting > 0 && is_late && self->has_run) {
+    if (waiting > 0 && is_late && self->has_run && !self->is_undivided) {
         next.act = SESSION_LEAVE;
         return next;
     }
+    size_t fewest = self->is_undivided && !self->has_run ? 1 : 2;
     self->has_run = true;
-    if (waiting > 1 && self->deaths < SESSION_DEATHS_MAX) {
+    if (waiting >= fewest && self->deaths < SESSION_DEATHS_MAX) {
         next.act = SESSION_RUN_TOGETHER;
         turn(self, SESSION_WAITS, SESSION_SHARES);
         return next;

@@ -8,7 +8,9 @@
  *
  * `again`: it did not pass alone either, and the process that it shared lacked modules that stand
  * before it in the project. One more process runs the project from its start, for all of those.
- * One that passes more tests there, but not all, is `alone` a second time. */
+ *
+ * In a strict session `alone` is no second run: a module is there only to run the tests behind one
+ * that crashed, or because no other module is left to share a process with. */
 #ifndef RUNNER_JOB_SESSION_PLAN_H
 #define RUNNER_JOB_SESSION_PLAN_H
 
@@ -41,6 +43,7 @@ struct session_next {
 struct session_plan {
     enum session_state *modules;
     size_t count;
+    bool is_undivided; /* the first process is shared, if only with other sessions' modules */
     unsigned deaths;
     bool has_run;
 };

@@ -1,6 +1,7 @@
 #include "runner/job/spec.h"
 
 #include "proto/base/mem.h"
+#include "proto/base/wipe.h"
 #include "runner/job/environment.h"
 
 static const char *copy_text(const char *text) { return text ? mem_strdup(text) : NULL; }
@@ -68,6 +69,11 @@ void spec_copy(struct job_spec *out, const struct job_spec *from)
     out->project = copy_text(from->project);
     out->module = copy_text(from->module);
     out->given = copy_given(from->given);
+    const struct job_asked *asked = &from->asked;
+    out->asked.directory = copy_text(asked->directory);
+    out->asked.fetch = copy_texts(asked->fetch, asked->fetch_count);
+    out->asked.variables = copy_texts(asked->variables, asked->variable_count);
+    out->asked.secrets = asked->secrets_len ? wipe_keep(asked->secrets, asked->secrets_len) : NULL;
 }
 
 void spec_fini(struct job_spec *self)
@@ -81,4 +87,8 @@ void spec_fini(struct job_spec *self)
     release(self->project);
     release(self->module);
     release_given(self->given);
+    release(self->asked.directory);
+    release_texts(self->asked.fetch, self->asked.fetch_count);
+    release_texts(self->asked.variables, self->asked.variable_count);
+    wipe_drop((char *)(uintptr_t)self->asked.secrets);
 }

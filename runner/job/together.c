@@ -38,16 +38,19 @@ void together_drop(struct together *self, size_t module)
     verdict_init(verdict, JOB_RUN, path);
 }
 
-void together_leave_out(struct together *self, size_t module)
+struct job_end together_end(struct together *self, size_t module, const struct verdict *process,
+                            const struct job_end *end)
 {
-    struct together_module *at = &self->modules[module];
-    self->left_out += !at->is_left_out && at->state != TOGETHER_OVER;
-    at->is_left_out = at->state != TOGETHER_OVER;
-}
-
-bool together_is_last(const struct together *self)
-{
-    return self->told + 1 + self->left_out == self->count;
+    struct verdict *verdict = &self->modules[module].verdict;
+    if (self->modules[module].state == TOGETHER_OVER)
+        return (struct job_end){0};
+    verdict->begun = process->begun;
+    verdict->ended = process->ended;
+    verdict->exit_status = process->exit_status;
+    verdict->tampered = process->tampered;
+    buf_append(&verdict->internal, buf_str(&process->internal), process->internal.len);
+    bool is_bystander = self->now > 0 && self->now != module + 1;
+    return is_bystander ? (struct job_end){.wait_status = end->wait_status} : *end;
 }
 
 static bool tampered(struct verdict *process, const char *why)
@@ -56,24 +59,27 @@ static bool tampered(struct verdict *process, const char *why)
     return false;
 }
 
-static void finish(struct together *self, struct together_module *module,
-                   const struct record *record)
+static void finish(struct together_module *module, const struct record *record)
 {
     struct verdict *verdict = &module->verdict;
     module->state = TOGETHER_OVER;
-    self->left_out -= module->is_left_out;
-    module->is_left_out = false;
     module->us = record->stage.duration_us;
     verdict->deselected = (uint32_t)record->stage.deselected;
     verdict->ended = true;
     if (verdict->given)
         verdict_miss_functions(verdict, "", NULL);
+    verdict->exit_status = !verdict_is_good(verdict);
 }
 
 static bool take_stage(struct together *self, struct verdict *process, const struct record *record)
 {
     if (record->stage.what == RECORD_LEAVES) {
         self->leaves = true;
+        return false;
+    }
+    if (record->stage.what == RECORD_NOBODY) {
+        self->turns++;
+        self->now = 0;
         return false;
     }
     if (record->stage.module >= self->count)
@@ -85,7 +91,7 @@ static bool take_stage(struct together *self, struct verdict *process, const str
     self->turns++;
     self->now = record->stage.module + 1;
     if (record->stage.what == RECORD_OVER) {
-        finish(self, module, record);
+        finish(module, record);
         self->over[self->over_count++] = record->stage.module;
         self->now = 0;
     } else if (record->stage.what == RECORD_RUNS) {
@@ -103,8 +109,8 @@ static bool take_modules(struct together *self, struct verdict *process,
         return tampered(process, "a test that belongs to no module");
     struct verdict *verdict = &self->modules[self->now - 1].verdict;
     size_t before = bytes_of(verdict);
-    if (self->bytes >= TOGETHER_BYTES / 2 && record->kind == RECORD_PHASE)
-        verdict->has_no_room = true;
+    bool is_failure = record->kind == RECORD_PHASE && record->phase.outcome == RECORD_FAILED;
+    verdict->has_no_room = self->bytes >= TOGETHER_BYTES / 4 * (is_failure ? 3 : 2);
     bool has_finished = verdict_take_record(verdict, record);
     self->bytes += bytes_of(verdict) - before;
     process->turns += record->kind == RECORD_TURN;
@@ -135,6 +141,7 @@ bool together_take(struct together *self, struct verdict *process, const struct 
     case RECORD_END:
     case RECORD_MODULE:
     case RECORD_BLOB:
+    case RECORD_COVERED:
     case RECORD_KINDS:
         break;
     }

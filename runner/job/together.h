@@ -7,8 +7,8 @@
 
 #include "runner/job/verdict.h"
 
-/* Of ids and texts that one process may have us hold. Texts are dropped first: what needs them runs
- * alone, too. */
+/* Of ids and texts that one process may have us hold. Texts are dropped first, those of
+ * failures last. */
 #define TOGETHER_BYTES ((size_t)4 * VERDICT_IDS_BYTES)
 
 enum together_state {
@@ -21,8 +21,7 @@ enum together_state {
 struct together_module {
     struct verdict verdict;
     enum together_state state;
-    bool is_left_out; /* and not over nevertheless */
-    uint64_t us;      /* that it had the process, once it is over; its own word */
+    uint64_t us; /* that it had the process, once it is over; its own word */
 };
 
 struct together {
@@ -30,7 +29,6 @@ struct together {
     size_t count;
     size_t *over; /* those that are, in the order of their ends */
     size_t over_count;
-    size_t left_out; /* so many are */
     size_t told;     /* of those, for whoever tells what came of them */
     size_t now;      /* whose turn it is, counted from 1; 0: nobody's */
     size_t bytes;    /* of ids and texts held, of all modules */
@@ -43,11 +41,11 @@ void together_init(struct together *self, const char *const *paths, size_t count
                    const struct job_given *given);
 void together_fini(struct together *self);
 
-/* The module runs elsewhere: the process need not come to it. */
-void together_leave_out(struct together *self, size_t module);
-
-/* Is the module that is told next the last one to come? */
-bool together_is_last(const struct together *self);
+/* The process has ended as `end` says. Completes the verdict of a module that is not over with what
+ * `process` knows, and returns how it ended for that module: a module that was only waiting for
+ * another turn is not blamed for a limit. */
+struct job_end together_end(struct together *self, size_t module, const struct verdict *process,
+                            const struct job_end *end);
 
 /* Frees what is held of a module that is told. */
 void together_drop(struct together *self, size_t module);

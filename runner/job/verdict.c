@@ -116,7 +116,7 @@ static bool take_phase(struct verdict *self, const struct record *record)
     return test->finished && !was_finished && count_progress(self, test);
 }
 
-/* A given module's next process meets the same ones again. */
+/* A module's next process meets the same ones again. */
 static bool is_known_problem(const struct verdict *self, const struct record *record)
 {
     for (size_t i = 0; self->processes > 0 && i < self->problem_count; i++) {
@@ -169,10 +169,14 @@ static bool take_turn(struct verdict *self, const struct record *record)
 {
     if (record->turn.index >= self->case_count)
         return tampered(self, "an unknown test begins");
+    struct verdict_case *test = &self->cases[record->turn.index];
     self->running = record->turn.begins ? record->turn.index + 1 : 0;
     if (record->turn.begins) {
-        self->cases[record->turn.index].begun = true;
+        test->begun = true;
         self->turns++;
+    } else if (test->called && !test->finished) { /* a plugin's protocol without a teardown */
+        test->finished = true;
+        return count_progress(self, test);
     }
     return false;
 }
@@ -225,6 +229,7 @@ bool verdict_take_record(struct verdict *self, const struct record *record)
     case RECORD_REMOVED:
         return take_removed(self, record);
     case RECORD_COUNTED:
+        self->is_counted = true;
         self->deselected = (uint32_t)record->counted.deselected;
         return false;
     case RECORD_PHASE:
@@ -255,6 +260,9 @@ bool verdict_take_record(struct verdict *self, const struct record *record)
         return take_logged(self, record);
     case RECORD_WARNED:
         return take_warned(self, record);
+    case RECORD_COVERED:
+        self->coverage = (uint32_t)record->covered.percent_e2 + 1;
+        return false;
     case RECORD_KINDS:
         break;
     }

@@ -25,16 +25,19 @@
  * what it makes of that is judged as above. Where it ended badly the message begins with the limit.
  *
  * A test's outcome is the worst of its phases; failing outside of the call is an error; one that
- * was collected and of which no call was reported is an error too, unless it had been deselected
- * through pytest's hook before.
+ * was collected and whose call or teardown was not reported is an error too, unless it had been
+ * deselected before.
  *
- * Modules that share a process have a verdict each (together.h); one that did not pass runs once
- * more alone, and verdict_join() makes one verdict of both.
+ * What goes wrong after the last test belongs to no test. verdict_take_fault() sets it apart before
+ * the table applies, so that it changes no count.
  *
- * A module of the instructor's (`given`) that runs alone has as many processes as it takes. What
- * one ends of while a test runs is that test's alone (verdict_next()): it is in error, or has
- * failed where it met its own time, and the others run in the next one. Each function that its
- * source has and that no process collected is in error, too. */
+ * Modules that share a process have a verdict each (together.h); verdict_join() makes one verdict
+ * of two runs of a module.
+ *
+ * A module has as many processes as it takes. A process that ends while a test runs costs that test
+ * alone (verdict_next()): it is in error, or has failed where it met its own time, and the others
+ * run in the next process. In a module of the instructor's (`given`), each function that its source
+ * has and that no process collected is in error, too. */
 #ifndef RUNNER_JOB_VERDICT_H
 #define RUNNER_JOB_VERDICT_H
 
@@ -101,11 +104,18 @@ struct job_end {
 #define VERDICT_CASES_BYTES 16777216 /* of JSON lines a module; texts are dropped first */
 #define VERDICT_IDS_BYTES   8388608  /* of node ids a module */
 #define VERDICT_MESSAGE     1024
+#define VERDICT_FAULT       2048
 #define VERDICT_WARNED_BYTES 262144 /* of JSON lines about warnings a module */
 
 struct verdict_module {
     char *path; /* owned */
     uint64_t bytes;
+};
+
+/* An error that belongs to no test, such as an exit status that a hook sets. */
+struct verdict_fault {
+    char text[VERDICT_FAULT]; /* one line, then details; empty: there is none */
+    int exit_code;            /* of the process, as a shell has it */
 };
 
 struct verdict_case; /* one collected test */
@@ -122,7 +132,9 @@ struct verdict {
     struct record_order order;
     const char *tampered; /* static text, NULL while all records fit */
     bool begun;
+    bool is_counted; /* the collection came to its end */
     bool ended;
+    bool was_stopped; /* for the sake of other modules: the test that ran has not failed */
     int64_t exit_status; /* pytest's, once ended */
     struct verdict_case *cases;
     size_t case_count;
@@ -141,16 +153,18 @@ struct verdict {
     size_t module_count;
     size_t module_capacity;
     struct buf blob;
+    uint32_t coverage;        /* as in struct verdict_result */
     uint32_t finished;        /* tests with their last phase reported */
     struct job_counts counts; /* of finished tests, while it runs */
 
     struct together *together; /* JOB_TOGETHER; set behind verdict_init(), borrowed */
 
+    size_t running;     /* the test that runs now, counted from 1; 0: none */
+    unsigned turns;     /* tests that have begun in this process */
+    unsigned processes; /* that ended before it */
+
     /* NULL but for a module of the instructor's; set behind verdict_init(), borrowed. */
     const struct job_given *given;
-    size_t running;                      /* the test that runs now, counted from 1; 0: none */
-    unsigned turns;                      /* tests that have begun in this process */
-    unsigned processes;                  /* that ended before it */
     struct verdict_function **functions; /* by id */
     size_t function_count;
     size_t function_capacity;
@@ -175,11 +189,11 @@ bool verdict_take_record(struct verdict *self, const struct record *record);
  * a test was finished by it, so that progress can be shown. */
 bool verdict_take(struct verdict *self, const void *packet, size_t len);
 
-#define VERDICT_PROCESSES_MAX 100   /* that may run one given module */
+#define VERDICT_PROCESSES_MAX 100   /* that may run one module */
 #define VERDICT_KNOWN_MAX     16384 /* tests of one that is continued in another process */
 
-/* One process of a given module has ended as `end` says. What it ended of is laid to the test that
- * ran then. Returns true when another one is to run those that never began: its records are taken
+/* One process of a module has ended as `end` says. What it ended of is laid to the test that ran
+ * then. Returns true when another one is to run those that never began: its records are taken
  * as the first one's were. Else the module is over; where a test had the blame, `end` says no more
  * of it. */
 bool verdict_next(struct verdict *self, struct job_end *end);
@@ -188,18 +202,24 @@ bool verdict_next(struct verdict *self, struct job_end *end);
  * BLAKE2b-128 and a byte, 1 where it is done. */
 void verdict_write_known(const struct verdict *self, struct buf *out);
 
-/* Did all of its tests pass, or were skipped? False while something is not known, and where there
- * is no test. */
+/* Did all of its tests pass, or were skipped, if it has any? False while something is not known. */
 bool verdict_is_good(const struct verdict *self);
 
-/* A module that did not pass among others has run alone, which ended as `end` says. `self` takes
- * over what counts of `together` (whose contents are used up): where both collected the same tests
- * each that passed there, else the run with the larger share of passed tests, whole. `end` then
- * says no more than what still explains something. */
-void verdict_join(struct verdict *self, struct verdict *together, struct job_end *end);
+/* Called when a process has ended, after verdict_next(). If something went wrong after its last
+ * test, or outside the turn of any module, moves that from `self` and `end` to `out`; otherwise
+ * leaves all three alone. `output` is the end of what the process printed; may be NULL. */
+void verdict_take_fault(struct verdict *self, struct job_end *end, const char *output,
+                        struct verdict_fault *out);
 
-/* Did a test pass in `self` that did not in the `other` run of its module? */
-bool verdict_adds_to(struct verdict *self, struct verdict *other);
+/* Makes `self`, which ended as `end` says, the verdict of two runs of a module. `together` is the
+ * run among other modules, and is used up. `self` may have been concluded, and is to be again.
+ *
+ * A pass replaces a failure, and a failure replaces a skip or an expected failure; if `is_strict`,
+ * a failure in `together` stands. Where the runs collected different tests, the run with the larger
+ * share of passes gives the list, and the failures that only the other run has are added. `end`
+ * then says no more than what still explains something. */
+void verdict_join(struct verdict *self, struct verdict *together, bool is_strict,
+                  struct job_end *end);
 
 /* What the module comes to. */
 struct verdict_result {
@@ -208,6 +228,9 @@ struct verdict_result {
     char message[VERDICT_MESSAGE]; /* one line for people; empty where there is nothing to say */
     struct job_counts counts;
     uint32_t deselected;
+    uint32_t only_alone;    /* tests that failed among other modules and passed alone */
+    uint32_t only_together; /* the reverse */
+    uint32_t coverage;      /* hundredths of a percent, plus 1; 0: not measured */
     bool tampered;
     int exit_code; /* pytest's exit status; -1 when it said none. Of a script, as a shell has it */
 };
@@ -220,5 +243,9 @@ struct verdict_result {
  */
 void verdict_conclude(struct verdict *self, const struct job_end *end, const char *output,
                       struct buf *cases, struct verdict_result *out);
+
+/* Counts a fault as one more error of a concluded `module`, with a line whose phase is "session". */
+void verdict_count_fault(const struct verdict_fault *fault, const char *module, struct buf *cases,
+                         struct verdict_result *out);
 
 #endif

@@ -135,13 +135,14 @@ void verdict_case_fold(struct verdict_case *self, const struct record *phase, si
     hold_more(self, CASE_ERR, phase->phase.captured_err, room);
 }
 
-bool verdict_case_is_complete(const struct verdict_case *self, bool ended)
+bool verdict_case_is_complete(const struct verdict_case *self)
 {
-    return self->called && (self->finished || ended);
+    return self->called && self->finished;
 }
 
 void verdict_case_fail(struct verdict_case *self, const char *message)
 {
+    self->only = CASE_ANYWHERE;
     self->worst = CASE_ERROR;
     self->worst_when = RECORD_CALL;
     free(self->texts[CASE_MESSAGE]);

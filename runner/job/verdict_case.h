@@ -46,8 +46,10 @@ struct verdict_case {
     bool called;   /* a call was reported, or will never be: the set-up did not pass */
     bool finished; /* its teardown was reported */
     bool removed;  /* deselected after it had been collected */
-    bool begun;    /* of a given module: its turn came */
-    bool late;     /* likewise: it was ended for its time */
+    bool begun;    /* its turn came */
+    bool late;     /* of a given module: it was ended for its time */
+    bool is_missed;   /* likewise: stands for a function of which no test was collected */
+    bool has_crashed; /* of the project's own: it ended its process by a signal */
     enum case_only only;
 };
 
@@ -63,8 +65,8 @@ size_t verdict_case_log(struct verdict_case *self, struct cursor_text text, size
 /* Returns how many bytes of text it holds. */
 size_t verdict_case_bytes(const struct verdict_case *self);
 
-/* True when nothing more is needed to know its outcome. `ended`: pytest came to its end. */
-bool verdict_case_is_complete(const struct verdict_case *self, bool ended);
+/* True when nothing more is needed to know its outcome: its teardown is over. */
+bool verdict_case_is_complete(const struct verdict_case *self);
 
 /* Replaces the outcome by an error that nothing better is known about. */
 void verdict_case_fail(struct verdict_case *self, const char *message);

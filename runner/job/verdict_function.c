@@ -157,7 +157,7 @@ static void miss(struct verdict *self, const struct verdict_function *function, 
         return;
     owned_mem char *text = explain_missing(self, problem, why);
     struct verdict_case *test = verdict_add_case(self, id, strlen(id));
-    test->called = test->finished = true;
+    test->called = test->finished = test->is_missed = true;
     verdict_case_fail(test, text);
     if (problem && !problem->is_told)
         test->texts[CASE_LONGREPR] = mem_strdup(problem->longrepr);
@@ -186,6 +186,11 @@ void verdict_miss_functions(struct verdict *self, const char *why, const char *o
 
 void verdict_sum_functions(struct verdict *self)
 {
+    for (size_t i = 0; i < self->function_count; i++) { /* it may have been concluded before */
+        struct job_function *sum = &self->functions[i]->sum;
+        *sum = (struct job_function){.id = sum->id, .milli = sum->milli};
+    }
+    free(self->sums);
     for (size_t i = 0; i < self->case_count; i++) {
         const struct verdict_case *test = &self->cases[i];
         struct verdict_function *function = function_of_case(self, test);

@@ -5,11 +5,18 @@
 
 #include <string.h>
 
-static bool is_fine(enum case_outcome outcome) { return outcome < CASE_FAILED; }
+/* What one run says of a test. Of two runs the larger counts. */
+enum rank { RANK_UNKNOWN, RANK_SKIPPED, RANK_FAILED, RANK_PASSED };
 
-static enum case_outcome outcome_of(const struct verdict *self, const struct verdict_case *test)
+static enum rank rank_of(const struct verdict *self, const struct verdict_case *test)
 {
-    return verdict_case_is_complete(test, self->ended) ? test->worst : CASE_ERROR;
+    if (!verdict_case_is_complete(test))
+        return test->begun && !self->was_stopped ? RANK_FAILED : RANK_UNKNOWN;
+    if (test->is_missed)
+        return RANK_UNKNOWN;
+    if (test->worst >= CASE_FAILED)
+        return RANK_FAILED;
+    return test->worst == CASE_PASSED || test->worst == CASE_XPASSED ? RANK_PASSED : RANK_SKIPPED;
 }
 
 static size_t count_problems(const struct verdict *self)
@@ -20,138 +27,229 @@ static size_t count_problems(const struct verdict *self)
     return count;
 }
 
-bool verdict_is_good(const struct verdict *self)
+static bool has_only_good_tests(const struct verdict *self)
 {
-    if (!self->ended || self->tampered || self->internal.len > 0 || count_problems(self) > 0)
-        return false;
-    if (self->case_count == 0 && self->problem_count == 0 && self->deselected == 0)
-        return false;
     for (size_t i = 0; i < self->case_count; i++) {
         const struct verdict_case *test = &self->cases[i];
-        if (!test->removed && !is_fine(outcome_of(self, test)))
+        enum rank rank = rank_of(self, test);
+        if (!test->removed && rank != RANK_PASSED && rank != RANK_SKIPPED)
             return false;
     }
-    return true;
+    return count_problems(self) == 0;
 }
 
-/* ---- the tests of both ----------------------------------------------------------------------- */
+bool verdict_is_good(const struct verdict *self)
+{
+    return self->ended && !self->tampered && self->internal.len == 0 && has_only_good_tests(self);
+}
 
-/* Those that count, by id. */
-struct tests {
+/* ---- the tests of a run ---------------------------------------------------------------------- */
+
+struct entry {
+    struct verdict_case *test;
+    enum rank rank;
+    bool is_matched; /* the other run has it, too */
+};
+
+/* The tests that count, sorted by id. */
+struct run {
     struct verdict *verdict;
-    struct verdict_case **list;
+    struct entry *list;
     size_t count;
-    size_t fine;
+    size_t passed;
+    size_t failed;
+    size_t problems;
+    enum case_only only; /* for tests that pass in this run and fail in the other */
 };
 
 static int compare(const void *a, const void *b)
 {
-    const struct verdict_case *const *x = a;
-    const struct verdict_case *const *y = b;
-    int order = strcmp((*x)->id, (*y)->id);
-    return order != 0 ? order : (*x > *y) - (*x < *y);
+    const struct verdict_case *x = ((const struct entry *)a)->test;
+    const struct verdict_case *y = ((const struct entry *)b)->test;
+    int order = strcmp(x->id, y->id);
+    return order != 0 ? order : (x > y) - (x < y);
 }
 
-static struct tests tests_of(struct verdict *verdict)
+static struct run run_of(struct verdict *verdict, enum case_only only)
 {
-    struct tests tests = {
-        .verdict = verdict,
-        .list = mem_new_array(verdict->case_count + 1, sizeof(struct verdict_case *))};
+    struct run run = {.verdict = verdict,
+                      .list = mem_new_array(verdict->case_count + 1, sizeof(struct entry)),
+                      .problems = count_problems(verdict),
+                      .only = only};
     for (size_t i = 0; i < verdict->case_count; i++) {
         struct verdict_case *test = &verdict->cases[i];
         if (test->removed)
             continue;
-        tests.list[tests.count++] = test;
-        tests.fine += is_fine(outcome_of(verdict, test));
+        enum rank rank = rank_of(verdict, test);
+        run.list[run.count++] = (struct entry){.test = test, .rank = rank};
+        run.passed += rank == RANK_PASSED;
+        run.failed += rank == RANK_FAILED;
     }
-    qsort(tests.list, tests.count, sizeof(struct verdict_case *), compare);
-    return tests;
+    qsort(run.list, run.count, sizeof *run.list, compare);
+    return run;
 }
 
-static bool are_same(const struct tests *a, const struct tests *b)
+static bool have_same_tests(const struct run *a, const struct run *b)
 {
-    if (a->count != b->count || a->count == 0 ||
-        count_problems(a->verdict) != count_problems(b->verdict))
+    bool is_same = a->count == b->count && a->problems == b->problems;
+    for (size_t i = 0; is_same && i < a->count; i++)
+        is_same = strcmp(a->list[i].test->id, b->list[i].test->id) == 0;
+    return is_same;
+}
+
+/* Is the list of tests taken from the run among other modules? */
+static bool gives_list(const struct run *together, const struct run *alone, bool is_strict)
+{
+    if (together->passed + together->failed == 0 || have_same_tests(together, alone))
         return false;
-    for (size_t i = 0; i < a->count; i++)
-        if (strcmp(a->list[i]->id, b->list[i]->id) != 0)
-            return false;
-    return true;
-}
-
-/* Marks what passed in `self` and not in the other run. Returns whether there is any. */
-static bool mark(const struct tests *self, const struct tests *other, enum case_only only)
-{
-    size_t at = 0;
-    bool found = false;
-    for (size_t i = 0; i < self->count; i++) {
-        struct verdict_case *test = self->list[i];
-        while (at < other->count && strcmp(other->list[at]->id, test->id) < 0)
-            at++;
-        bool is_there = at < other->count && strcmp(other->list[at]->id, test->id) == 0;
-        bool was_fine = is_there && is_fine(outcome_of(other->verdict, other->list[at]));
-        if (is_fine(outcome_of(self->verdict, test)) && !was_fine) {
-            test->only = only;
-            found = true;
-        }
-        at += is_there;
-    }
-    return found;
-}
-
-bool verdict_adds_to(struct verdict *self, struct verdict *other)
-{
-    struct tests mine = tests_of(self);
-    struct tests theirs = tests_of(other);
-    bool adds = mark(&mine, &theirs, CASE_ONLY_TOGETHER);
-    free(mine.list);
-    free(theirs.list);
-    return adds;
+    if (is_strict && together->verdict->ended)
+        return true;
+    uint64_t all = together->count + together->problems;
+    uint64_t all_alone = alone->count + alone->problems;
+    uint64_t share = together->passed * (all_alone ? all_alone : 1);
+    uint64_t share_alone = alone->passed * all;
+    if (share != share_alone)
+        return share > share_alone;
+    return together->passed + together->failed > alone->passed + alone->failed;
 }
 
 /* ---- what counts ----------------------------------------------------------------------------- */
 
-/* The contents of two tests, or verdicts, change places: what is not taken is freed with the other
- * one. */
-static void take_passed_tests(const struct tests *self, const struct tests *other)
+/* A test that was running when its process ended has no outcome of its own yet. */
+static void complete(struct verdict_case *test)
 {
-    for (size_t i = 0; i < self->count; i++) {
-        struct verdict_case *mine = self->list[i];
-        struct verdict_case *theirs = other->list[i];
-        if (is_fine(outcome_of(self->verdict, mine)) ||
-            !is_fine(outcome_of(other->verdict, theirs)))
+    if (verdict_case_is_complete(test))
+        return;
+    verdict_case_fail(test, "the process ended while the test ran");
+    test->called = test->finished = true;
+}
+
+/* The contents of the two change places, so that each is freed once. */
+static void take_test(struct entry *mine, struct entry *theirs)
+{
+    struct verdict_case kept = *mine->test;
+    *mine->test = *theirs->test;
+    *theirs->test = kept;
+    complete(mine->test);
+}
+
+/* `strict` is the run whose failures stand, or NULL. */
+static void join_matches(struct run *base, struct run *other, const struct run *strict)
+{
+    size_t at = 0;
+    for (size_t i = 0; i < base->count; i++) {
+        struct entry *mine = &base->list[i];
+        while (at < other->count && strcmp(other->list[at].test->id, mine->test->id) < 0)
+            at++;
+        if (at == other->count || strcmp(other->list[at].test->id, mine->test->id) != 0)
             continue;
-        struct verdict_case kept = *mine;
-        *mine = *theirs;
-        *theirs = kept;
-        mine->called = mine->finished = true;
+        struct entry *theirs = &other->list[at++];
+        mine->is_matched = theirs->is_matched = true;
+        if (strict == base && mine->rank == RANK_FAILED)
+            continue;
+        if (theirs->rank == RANK_PASSED && mine->rank == RANK_FAILED)
+            theirs->test->only = other->only;
+        if (theirs->rank > mine->rank || (strict == other && theirs->rank == RANK_FAILED))
+            take_test(mine, theirs);
+        else if (mine->rank == RANK_PASSED && theirs->rank == RANK_FAILED)
+            mine->test->only = base->only;
     }
 }
 
-static void take_whole(struct verdict *self, struct verdict *other)
+/* Tests pass in one run only, too, where the other run could not import their module. */
+static void mark_unmatched(const struct run *base, const struct run *other)
 {
-    struct verdict kept = *self;
-    *self = *other;
-    *other = kept;
+    bool has_died = other->count == 0 && other->only == CASE_ONLY_ALONE && !other->verdict->ended;
+    for (size_t i = 0; (other->problems > 0 || has_died) && i < base->count; i++) {
+        const struct entry *mine = &base->list[i];
+        if (mine->rank == RANK_PASSED && (!mine->is_matched || other->passed + other->failed == 0))
+            mine->test->only = base->only;
+    }
 }
 
-/* Has `b` the larger share of tests that passed? Of the same share, more of them. */
-static bool is_better(const struct tests *a, const struct tests *b)
+static bool is_lone_failure(const struct entry *entry)
 {
-    uint64_t all_a = a->count + count_problems(a->verdict);
-    uint64_t all_b = b->count + count_problems(b->verdict);
-    uint64_t share_a = a->fine * (all_b ? all_b : 1);
-    uint64_t share_b = b->fine * (all_a ? all_a : 1);
-    return share_b != share_a ? share_b > share_a : b->fine > a->fine;
+    return !entry->is_matched && entry->rank == RANK_FAILED;
 }
 
-/* How it ended is of no account where every test has passed in one of both. */
+/* Orders two ids by their function; equal where they differ in parameters alone. */
+static int compare_functions(const char *a, const char *b)
+{
+    size_t len_a = strcspn(a, "["), len_b = strcspn(b, "[");
+    return len_a == len_b && strncmp(a, b, len_a) == 0 ? 0 : strcmp(a, b);
+}
+
+/* Random parameters give the tests of a function other ids in each run. So a failure that only
+ * `other` has is matched with one that only `base` has, of the same function: else both counted. */
+static void match_failures(const struct run *base, const struct run *other)
+{
+    size_t at = 0;
+    for (size_t i = 0; i < other->count; i++) {
+        struct entry *theirs = &other->list[i];
+        if (!is_lone_failure(theirs))
+            continue;
+        while (at < base->count &&
+               (!is_lone_failure(&base->list[at]) ||
+                compare_functions(base->list[at].test->id, theirs->test->id) < 0))
+            at++;
+        if (at < base->count && compare_functions(base->list[at].test->id, theirs->test->id) == 0)
+            base->list[at++].is_matched = theirs->is_matched = true;
+    }
+}
+
+static bool has_result_below(const struct verdict *self, const char *collector)
+{
+    for (size_t i = 0; i < self->case_count; i++) {
+        const struct verdict_case *test = &self->cases[i];
+        if (!test->removed && rank_of(self, test) >= RANK_FAILED &&
+            strncmp(test->id, collector, strlen(collector)) == 0)
+            return true;
+    }
+    return false;
+}
+
+static struct verdict_problem *problem_for(struct verdict *self, const char *id)
+{
+    for (size_t i = 0; i < self->problem_count; i++)
+        if (strcmp(self->problems[i].id, id) == 0)
+            return &self->problems[i];
+    self->problems = mem_grow(self->problems, &self->problem_capacity, self->problem_count + 1,
+                              sizeof *self->problems);
+    self->problems[self->problem_count] = (struct verdict_problem){0};
+    return &self->problems[self->problem_count++];
+}
+
+/* A collector that failed stays, unless the other run has a pass or a failure in its place. */
+static void add_problems(struct verdict *self, struct verdict *other, bool is_standing)
+{
+    bool has_own = count_problems(self) > 0;
+    for (size_t i = 0; !has_own && i < other->problem_count; i++) {
+        struct verdict_problem *theirs = &other->problems[i];
+        if (!theirs->failed || (!is_standing && has_result_below(self, theirs->id)))
+            continue;
+        struct verdict_problem *mine = problem_for(self, theirs->id);
+        struct verdict_problem kept = *mine;
+        *mine = *theirs;
+        *theirs = kept;
+        mine->is_told = false;
+    }
+}
+
+/* Moves the cases of `base`, so its list is of no use afterwards. */
+static void add_failures(const struct run *base, const struct run *other)
+{
+    for (size_t i = 0; i < other->count; i++) {
+        if (!is_lone_failure(&other->list[i]))
+            continue;
+        struct entry mine = {.test = verdict_add_case(base->verdict, "", 0)};
+        take_test(&mine, &other->list[i]);
+    }
+}
+
+/* How it ended is of no account where no test is left that it cost anything. */
 static void forget_end(struct verdict *self, struct job_end *end)
 {
-    struct verdict ended = *self;
-    ended.ended = true;
-    ended.internal = (struct buf)BUF_INIT;
-    if (!verdict_is_good(&ended))
+    if (self->case_count == 0 || !has_only_good_tests(self))
         return;
     *end = (struct job_end){0};
     buf_clear(&self->internal);
@@ -159,23 +257,35 @@ static void forget_end(struct verdict *self, struct job_end *end)
     self->exit_status = 0;
 }
 
-void verdict_join(struct verdict *self, struct verdict *together, struct job_end *end)
+void verdict_join(struct verdict *self, struct verdict *together, bool is_strict,
+                  struct job_end *end)
 {
-    if (self->tampered || end->foreign_record || end->cancelled || end->lost || end->setup_failed)
+    if (self->tampered || together->tampered || end->foreign_record || end->cancelled ||
+        end->lost || end->setup_failed)
         return;
-    struct tests mine = tests_of(self);
-    struct tests theirs = tests_of(together);
-    if (together->ended)
-        mark(&mine, &theirs, CASE_ONLY_ALONE);
-    mark(&theirs, &mine, CASE_ONLY_TOGETHER);
-    if (are_same(&mine, &theirs)) {
-        take_passed_tests(&mine, &theirs);
-        forget_end(self, end);
-    } else if (is_better(&mine, &theirs)) {
-        take_whole(self, together);
+    struct run alone = run_of(self, CASE_ONLY_ALONE);
+    struct run shared = run_of(together, CASE_ONLY_TOGETHER);
+    bool is_swapped = gives_list(&shared, &alone, is_strict);
+    struct run *base = is_swapped ? &shared : &alone;
+    struct run *other = is_swapped ? &alone : &shared;
+    join_matches(base, other, is_strict ? &shared : NULL);
+    mark_unmatched(base, other);
+    match_failures(base, other);
+    add_problems(base->verdict, other->verdict, is_strict && !is_swapped);
+    add_failures(base, other);
+    if (is_swapped) {
+        struct verdict kept = *self;
+        *self = *together;
+        *together = kept;
+        self->module = kept.module;
+        self->given = kept.given;
         if (self->ended)
             *end = (struct job_end){0};
     }
-    free(mine.list);
-    free(theirs.list);
+    if (self->exit_status == 0 && shared.failed > 0 && !has_only_good_tests(self))
+        self->exit_status = 1; /* the failure is of the other process */
+    if (shared.passed > 0)
+        forget_end(self, end);
+    free(alone.list);
+    free(shared.list);
 }

@@ -170,11 +170,23 @@ static bool judge_pytest(const struct verdict *self, struct verdict_result *out)
     return false;
 }
 
+static const struct verdict_case *first_crash(const struct verdict *self)
+{
+    for (size_t i = 0; i < self->case_count; i++) {
+        if (self->cases[i].has_crashed)
+            return &self->cases[i];
+    }
+    return NULL;
+}
+
 static void judge_counts(const struct verdict *self, struct verdict_result *out)
 {
     const struct job_counts *counts = &out->counts;
     uint32_t good = counts->passed + counts->xpassed + counts->xfailed;
-    if (counts->errors > 0)
+    const struct verdict_case *crashed = first_crash(self);
+    if (crashed)
+        say(out, OUTCOME_CRASHED, BLAME_TESTS, crashed->texts[CASE_MESSAGE]);
+    else if (counts->errors > 0)
         say(out, OUTCOME_ERROR, BLAME_TESTS, "");
     else if (counts->failed > 0)
         say(out, OUTCOME_FAILED, BLAME_TESTS,
@@ -195,8 +207,9 @@ static const char *why_unreported(const struct verdict *self, const struct verdi
                                   const struct verdict_result *out)
 {
     if (!self->ended)
-        return test->called || test->setup_passed ? "the process ended while the test ran"
-                                                  : "the test did not run";
+        return test->begun || test->called || test->setup_passed
+                   ? "the process ended while the test ran"
+                   : "the test did not run";
     if (out->tampered)
         return "its results cannot be trusted";
     return test->setup_passed ? "its result was not reported"
@@ -246,9 +259,11 @@ static void conclude_cases(struct verdict *self, struct case_writer *writer,
         writer->left += strlen(test->id) + BARE_MAX;
         if (test->removed)
             continue;
-        if (!verdict_case_is_complete(test, self->ended))
+        if (!verdict_case_is_complete(test))
             verdict_case_fail(test, why_unreported(self, test, out));
         verdict_case_count(test->worst, &out->counts);
+        out->only_alone += test->only == CASE_ONLY_ALONE;
+        out->only_together += test->only == CASE_ONLY_TOGETHER;
         write_case(writer, test);
     }
 }
@@ -342,6 +357,7 @@ void verdict_conclude(struct verdict *self, const struct job_end *end, const cha
 {
     struct case_writer writer = {.out = cases, .left = VERDICT_CASES_BYTES};
     *out = (struct verdict_result){.deselected = self->deselected,
+                                   .coverage = self->coverage,
                                    .exit_code = self->ended ? (int)self->exit_status : -1};
     if (self->kind == JOB_SCRIPT) {
         judge_script(self, end, out);

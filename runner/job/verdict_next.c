@@ -1,4 +1,4 @@
-/* From one process of a given module to the next, as verdict.h has it. */
+/* From one process of a module to the next, as verdict.h has it. */
 #include "proto/base/hash.h"
 #include "runner/job/engine.h"
 #include "runner/job/verdict_case.h"
@@ -54,6 +54,7 @@ static void blame(struct verdict *self, const struct job_end *end, const char *w
         test->duration_us = (uint64_t)end->late_ms * 1000;
     }
     test->late = end->late_ms > 0;
+    test->has_crashed = !self->given && !self->ended && WIFSIGNALED(end->wait_status);
     test->called = test->finished = true;
     test->removed = false;
     if (!was_finished) {
@@ -62,11 +63,12 @@ static void blame(struct verdict *self, const struct job_end *end, const char *w
     }
 }
 
-/* Ends that are the whole module's, whatever ran then. */
+/* Ends that are the whole module's, whatever ran then. A project's own module ends at any limit. */
 static bool is_whole(const struct verdict *self, const struct job_end *end)
 {
+    bool is_of_time = end->struck == JOB_LIMIT_WALL || end->struck == JOB_LIMIT_CPU;
     return end->cancelled || end->lost || end->setup_failed || end->foreign_record ||
-           self->tampered || end->struck == JOB_LIMIT_WALL || end->struck == JOB_LIMIT_CPU;
+           self->tampered || is_of_time || (!self->given && end->struck != JOB_LIMIT_NONE);
 }
 
 static void begin_anew(struct verdict *self)
@@ -76,6 +78,7 @@ static void begin_anew(struct verdict *self)
     self->running = 0;
     self->turns = 0;
     self->begun = false;
+    self->is_counted = false;
     self->ended = false;
     buf_clear(&self->internal);
 }
@@ -108,7 +111,7 @@ static bool give_up(struct verdict *self)
 bool verdict_next(struct verdict *self, struct job_end *end)
 {
     struct verdict_result why = {0};
-    if (!self->given || is_whole(self, end) || self->turns == 0)
+    if (self->kind != JOB_RUN || is_whole(self, end) || self->turns == 0)
         return false;
     bool has_died = verdict_judge_end(self, end, &why);
     bool has_blamed = self->running > 0;
@@ -125,6 +128,7 @@ bool verdict_next(struct verdict *self, struct job_end *end)
         *end = (struct job_end){0};
         self->ended = true;
         self->exit_status = 1;
+        buf_clear(&self->internal);
     }
     return false;
 }

@@ -38,6 +38,12 @@ static void put_key_count(msgpack_packer *packer, const char *key, uint64_t coun
     msgpack_pack_uint64(packer, count);
 }
 
+static void put_key_flag(msgpack_packer *packer, const char *key, bool flag)
+{
+    put_text(packer, key);
+    flag ? msgpack_pack_true(packer) : msgpack_pack_false(packer);
+}
+
 static const char *kind_name(enum job_kind kind)
 {
     static const char *const names[] = {"run",     "discover", "compile", "describe", "install",
@@ -90,13 +96,10 @@ static void put_given(msgpack_packer *packer, const struct wire_job *job)
         msgpack_pack_nil(packer);
         return;
     }
-    msgpack_pack_map(packer, 5);
+    msgpack_pack_map(packer, 4);
     put_text(packer, "import_ms");
     msgpack_pack_uint32(packer, given->import_ms);
-    put_text(packer, "known");
-    msgpack_pack_bin_with_body(packer, buf_str(job->known), job->known->len);
-    put_text(packer, "has_settings");
-    given->has_settings ? msgpack_pack_true(packer) : msgpack_pack_false(packer);
+    put_key_flag(packer, "has_settings", given->has_settings);
     put_key_texts(packer, "files", given->files, given->file_count);
     put_key_texts(packer, "hidden", given->hidden, given->hidden_count);
 }
@@ -110,13 +113,28 @@ static void put_together(msgpack_packer *packer, const struct wire_job *job)
         msgpack_pack_nil(packer);
         return;
     }
-    msgpack_pack_map(packer, 4);
+    msgpack_pack_map(packer, 3);
     put_key_count(packer, "ms", together->ms);
-    put_text(packer, "is_part");
-    together->is_part ? msgpack_pack_true(packer) : msgpack_pack_false(packer);
     put_text(packer, "mark");
     msgpack_pack_bin_with_body(packer, job->mark, strlen(job->mark));
     put_key_texts(packer, "modules", together->modules, together->module_count);
+}
+
+/* The secrets themselves come over the record socket: a server's memory is inherited by all later
+ * jobs of its environment, whoever sent them. */
+static void put_asked(msgpack_packer *packer, const struct job_asked *asked)
+{
+    static const char *const coverages[] = {"", "data", "report"};
+    put_text(packer, "asked");
+    msgpack_pack_map(packer, 8);
+    put_key_flag(packer, "is_strict", asked->is_strict);
+    put_key_flag(packer, "is_as_pytest", asked->is_as_pytest);
+    put_key_flag(packer, "is_command", asked->is_command);
+    put_key_text(packer, "directory", asked->directory ? asked->directory : "");
+    put_key_text(packer, "coverage", coverages[asked->coverage]);
+    put_key_texts(packer, "fetch", asked->fetch, asked->fetch_count);
+    put_key_texts(packer, "variables", asked->variables, asked->variable_count);
+    put_key_count(packer, "secrets_len", asked->secrets_len);
 }
 
 /* A program that is given as text; nil for all other jobs. */
@@ -137,7 +155,7 @@ void wire_encode_job(const struct wire_job *job, struct buf *out)
     const struct job_spec *spec = job->spec;
     msgpack_packer packer;
     msgpack_packer_init(&packer, out, append);
-    msgpack_pack_map(&packer, 15);
+    msgpack_pack_map(&packer, 18);
     put_key_count(&packer, "id", job->id);
     put_key_text(&packer, "kind", kind_name(spec->kind));
     put_key_text(&packer, "project", spec->project);
@@ -148,8 +166,12 @@ void wire_encode_job(const struct wire_job *job, struct buf *out)
     msgpack_pack_bin_with_body(&packer, job->confine->data ? job->confine->data : "",
                                job->confine->len);
     put_key_count(&packer, "layers", spec->layer_count);
-    put_text(&packer, "output");
-    spec->output_dir ? msgpack_pack_true(&packer) : msgpack_pack_false(&packer);
+    put_key_flag(&packer, "output", spec->output_dir != NULL);
+    put_key_flag(&packer, "is_part", spec->is_part);
+    put_text(&packer, "known");
+    msgpack_pack_bin_with_body(&packer, job->known ? buf_str(job->known) : "",
+                               job->known ? job->known->len : 0);
+    put_asked(&packer, &spec->asked);
     put_key_count(&packer, "cgroups", job->cgroup_count);
     put_key_text(&packer, "temp", job->temp_dir ? job->temp_dir : "");
     put_limits(&packer, job);

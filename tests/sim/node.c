@@ -354,6 +354,7 @@ static void do_effect(struct sim *self, struct sim_node *node, const struct mesh
         cloner_forget(self, node, effect->secret);
         return;
     case MESH_DROP:
+    case MESH_SEND_ENV:
     case MESH_RUNNING:
     case MESH_WHOLE:
         return;

@@ -167,24 +167,6 @@ static void several_records_may_share_a_packet(void **unused)
     buf_fini(&held);
 }
 
-/* Whoever hears of the last one believes that the process is gone. */
-static void what_runs_elsewhere_is_not_waited_for(void **unused)
-{
-    (void)unused;
-    together_leave_out(&together, 1);
-    together_leave_out(&together, 3);
-    together_leave_out(&together, 3);
-    runs(0, "a");
-    assert_false(together_is_last(&together)); /* 2 is to come */
-    together.told = 1;
-    assert_true(together_is_last(&together));
-    runs(1, "b"); /* it had begun when it was taken away */
-    assert_false(together_is_last(&together));
-    together.told = 2;
-    together_leave_out(&together, 1); /* too late */
-    assert_true(together_is_last(&together));
-}
-
 static void a_turn_that_nobody_has_is_tampering(void **unused)
 {
     (void)unused;
@@ -296,6 +278,7 @@ static void a_suite_that_dies_again_and_again_is_taken_apart(void **unused)
 
 static struct verdict_result result;
 static struct buf lines;
+static bool is_strict;
 
 /* `together` and alone: what each test came to, as runs_tests() has it. */
 static void joined(const char *first, const char *alone, struct job_end how, bool has_ended)
@@ -324,7 +307,7 @@ static void joined(const char *first, const char *alone, struct job_end how, boo
     runs_tests(alone);
     process.ended = has_ended;
     process.exit_status = 1;
-    verdict_join(&process, before, &how);
+    verdict_join(&process, before, is_strict, &how);
     buf_clear(&lines);
     verdict_conclude(&process, &how, NULL, &lines, &result);
     verdict_fini(&process);
@@ -391,7 +374,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(records_are_of_the_module_whose_turn_it_is, begin, end),
         cmocka_unit_test_setup_teardown(several_records_may_share_a_packet, begin, end),
-        cmocka_unit_test_setup_teardown(what_runs_elsewhere_is_not_waited_for, begin, end),
         cmocka_unit_test_setup_teardown(a_turn_that_nobody_has_is_tampering, begin, end),
         cmocka_unit_test_setup_teardown(what_passed_is_over_and_the_others_run_alone, begin, end),
         cmocka_unit_test_setup_teardown(who_ends_the_process_runs_alone_and_the_rest_goes_on, begin,

@@ -1,0 +1,185 @@
+"""The end of a run of pytest: its coverage, the files that go back to the caller, and the exit of Python.
+
+The files travel as one zip:
+
+    files/PATH      what the tests wrote, of the patterns in `fetch`
+    deleted         what they deleted of those, a path on each line
+    coverage        the data file of coverage.py, if the caller combines it
+    coverage.txt    the report that pytest-cov printed, if this process made it
+"""
+from __future__ import annotations
+
+import atexit
+import os
+import sys
+from typing import Any, Iterator, NoReturn
+
+import pytest
+
+FILES_MAX = 16 << 20  # bytes of the zip: BLOB_MAX in runner/job/verdict.c
+SECRET_MIN = 8
+RUNTIME = os.path.dirname(__file__)
+LIBRARY = os.path.dirname(os.__file__) + os.sep
+OF_PART = ("; its process ran only a part of the suite, so a check of the whole suite needs dist = no "
+           "(--mesh-dist=no)")
+
+
+def coverage_of(config: Any) -> Any:
+    """The plugin of pytest-cov, if it measures."""
+    plugin = config.pluginmanager.getplugin("_cov")
+    return plugin if getattr(plugin, "cov_controller", None) else None
+
+
+def threshold_of(config: Any) -> float:
+    plugin = coverage_of(config)
+    return (plugin.options.cov_fail_under or 0) if plugin else 0
+
+
+def skip_report(config: Any) -> None:
+    """Of a part of the suite neither the total nor the warnings of coverage.py mean anything."""
+    plugin = coverage_of(config)
+    if plugin:
+        plugin.options.cov_fail_under = 0
+        plugin.cov_controller.summary = lambda stream: 0
+        for cov in measurers(plugin):
+            cov._warn = lambda *words, **more: None
+        inorout = getattr(plugin.cov_controller.cov, "_inorout", None)
+        if inorout:
+            inorout.warn = lambda *words, **more: None
+
+
+def measurers(plugin: Any) -> list[Any]:
+    controller = plugin.cov_controller
+    return [cov for cov in (controller.cov, getattr(controller, "combining_cov", None)) if cov]
+
+
+class Ending:
+    """A plugin. The recorder sets `is_part` if tests of the suite run in another process."""
+
+    def __init__(self, stream: Any, root: str, job: dict[str, Any], records: Any) -> None:
+        self.stream, self.root, self.records = stream, root, records
+        self.is_part = job["is_part"]
+        self.wanted = job["asked"]["coverage"]
+        self.patterns = job["asked"]["fetch"]
+        self.secrets = [os.fsencode(value) for value in job["secrets"].values() if len(value) >= SECRET_MIN]
+        self.has_threshold = not job["given"] or job["given"]["has_settings"]
+        self.coverage: Any = None
+        self.before = self._look()
+
+    def _look(self) -> dict[str, tuple[int, int]]:
+        """Size and time of the files that may be fetched."""
+        if not self.patterns:
+            return {}
+        import pathlib
+
+        root = pathlib.Path(self.root)
+        matches = (path for pattern in self.patterns for path in root.glob(pattern.rstrip("/") or "*"))
+        files = (file for path in matches for file in ([path, *path.rglob("*")] if path.is_dir() else [path]))
+        return {file.relative_to(root).as_posix(): (file.stat().st_size, file.stat().st_mtime_ns) for file in files
+                if file.is_file() and not {"__pycache__", ".pytest_cache", ".testmesh"}.intersection(file.parts)}
+
+    @pytest.hookimpl(hookwrapper=True, tryfirst=True)
+    def pytest_load_initial_conftests(self, early_config: Any) -> Iterator[None]:
+        options = early_config.known_args_namespace
+        if self.wanted == "report" and getattr(options, "cov_source", None) == []:
+            options.cov_source = ["."]
+        yield
+
+    @pytest.hookimpl(hookwrapper=True, trylast=True)
+    def pytest_runtestloop(self, session: pytest.Session) -> Iterator[None]:
+        """pytest-cov makes its report when this returns."""
+        yield
+        self.stream.flush()
+        self.coverage = coverage_of(session.config)
+        if self.is_part or self.wanted == "data":
+            skip_report(session.config)
+        elif self.coverage:
+            if not self.has_threshold:
+                self.coverage.options.cov_fail_under = 0
+            for cov in measurers(self.coverage):  # `--cov` without a source measures the harness, too
+                cov.set_option("report:omit", [*(cov.get_option("report:omit") or ()), RUNTIME + "/*"])
+
+    def finish(self, status: int, watcher: Any) -> None:
+        """Called after pytest.main(). `watcher` tells what went wrong outside of the tests."""
+        files: dict[str, bytes] = {}
+        try:
+            if self.coverage:
+                self._add_coverage(files, watcher)
+            watcher.check_status(int(status), OF_PART if self.is_part else "")
+            self._add_files(files, watcher)
+            self._send(files, watcher)
+        except Exception as error:
+            watcher.tell(error)
+
+    def _add_coverage(self, files: dict[str, bytes], watcher: Any) -> None:
+        if self.wanted == "data":
+            path = self.coverage.cov_controller.cov.config.data_file
+            if os.path.isfile(path):
+                with open(path, "rb") as file:
+                    files["coverage"] = file.read()
+            return
+        total, least = self.coverage.cov_total, self.coverage.options.cov_fail_under
+        if self.is_part or total is None:
+            return
+        self.stream.send(self.records.COVERED, round(total * 100))
+        if self.wanted:
+            files["coverage.txt"] = self.coverage.cov_report.getvalue().encode()
+        from coverage.results import should_fail_under  # type: ignore[import-not-found]
+
+        digits = getattr(self.coverage.options, "cov_precision", None) or 0
+        if least and should_fail_under(total, least, digits):
+            watcher.say("the coverage of %.2f %% is below the required %g %%\n" % (total, least))
+
+    def _add_files(self, files: dict[str, bytes], watcher: Any) -> None:
+        after = self._look()
+        for path in sorted(path for path in after if after[path] != self.before.get(path)):
+            with open(os.path.join(self.root, path), "rb") as file:
+                files["files/" + path] = file.read()
+        deleted = sorted(self.before.keys() - after.keys())
+        if deleted:
+            files["deleted"] = os.fsencode("\n".join(deleted))
+        for name in [name for name in files if name.startswith("files/")]:
+            if any(secret in files[name] for secret in self.secrets):
+                del files[name]
+                watcher.say("%s is not returned: it contains the value of a secret variable\n" % name[len("files/"):])
+
+    def _send(self, files: dict[str, bytes], watcher: Any) -> None:
+        if not files:
+            return
+        import io
+        import zipfile
+
+        data = io.BytesIO()
+        with zipfile.ZipFile(data, "w") as archive:
+            for name, content in files.items():
+                archive.writestr(zipfile.ZipInfo(name), content, zipfile.ZIP_DEFLATED)
+        if data.tell() > FILES_MAX:
+            watcher.say("the files to return and the coverage data have %d MiB compressed; the limit for one process "
+                        "is %d MiB\n" % (data.tell() >> 20, FILES_MAX >> 20))
+        else:
+            self.stream.send_blob(data.getvalue())
+
+
+def has_compiled_package(before: frozenset[str]) -> bool:
+    paths = (getattr(module, "__dict__", {}).get("__file__") for name, module in list(sys.modules.items())
+             if name not in before and type(module) is type(sys))
+    return any(isinstance(path, str) and path.endswith(".so") and ("-packages" in path or not path.startswith(LIBRARY))
+               for path in paths)
+
+
+def leave(status: int, is_strict: bool, before: frozenset[str]) -> NoReturn:
+    """Ends the process as Python would, so that an abort at its exit shows. `before`: the server's modules.
+
+    Taking the interpreter apart costs as much as the run of a small project, and it waits for threads that a test left
+    behind. So outside strict mode it is done only where compiled code could crash in it."""
+    threading = sys.modules.get("threading")
+    has_threads = threading is not None and sum(not thread.daemon for thread in threading.enumerate()) > 1
+    try:
+        if is_strict or (not has_threads and has_compiled_package(before)):
+            import ctypes
+
+            ctypes.pythonapi.Py_Exit(status)
+    except Exception:  # a Python without ctypes, or a project with a ctypes.py
+        pass
+    atexit._run_exitfuncs()
+    os._exit(status)
