@@ -12,7 +12,8 @@ testmesh_room(cli_core
         notes.c
         report.c
         result.c
-        secrets.c seen.c
+        secrets.c
+        seen.c
         skip.c
         slowest.c
         text.c

@@ -22,7 +22,8 @@ void host_send_env(struct host *self, uint64_t eval, uint64_t peer)
         struct wire_msg msg = {
             .kind = WIRE_ENV,
             .env = {.eid = eval, .values = {(const uint8_t *)secret.env.bytes, secret.env.len}}};
-        (void)host_send(self, peer, &msg); /* the ASSIGN behind it fails the same way */
+        if (host_send(self, peer, &msg) != 0) /* the ASSIGN behind it fails the same way */
+            log_debug("env_not_sent", "eval=%" PRIu64, eval);
     }
     secret_close(&secret);
 }
