@@ -1,9 +1,9 @@
-"""Which tests are asked for: the words of the command line and of --lf, as the mesh takes them and as they count."""
+"""What is decided here about the tests: the order of their reports, and those of --lf."""
 
 from __future__ import annotations
 
 import os
-from typing import Any, Iterable
+from typing import Iterable
 
 import pytest
 
@@ -17,31 +17,6 @@ def _below(config: pytest.Config, word: str) -> str:
     return os.path.relpath(whole, str(config.rootpath)).replace(os.sep, "/") + separator + rest
 
 
-def _relative(config: pytest.Config, word: str) -> str:
-    below = _below(config, word)
-    if not os.path.exists(os.path.join(str(config.rootpath), below.partition("::")[0])):
-        raise pytest.UsageError(f"file or directory not found: {word}")
-    if below.startswith("../") or below == "..":
-        raise pytest.UsageError(f"--mesh: {word} is not below {config.rootpath}, whose files are sent")
-    return below
-
-
-def _asked_words(config: pytest.Config) -> list[str]:
-    """Without words pytest takes `testpaths`, which the mesh reads itself, or the folder where it was started."""
-    words = list(getattr(config.option, "file_or_dir", None) or [])
-    here = str(config.invocation_params.dir)
-    if words or os.path.realpath(here) == os.path.realpath(str(config.rootpath)):
-        return words
-    return [here]
-
-
-def _failed_before(config: pytest.Config) -> list[str]:
-    cache = getattr(config, "cache", None)
-    if not cache or not config.getoption("lf", False):
-        return []
-    return [nodeid for nodeid in cache.get("cache/lastfailed", {}) if nodeid]
-
-
 def contains(asked: str, nodeid: str) -> bool:
     """Whether a folder, a file, a class or a test stands for this test."""
     return asked == "." or nodeid == asked or (nodeid.startswith(asked) and nodeid[len(asked)] in "/:[")
@@ -49,66 +24,37 @@ def contains(asked: str, nodeid: str) -> bool:
 
 class Choice:
     def __init__(self, config: pytest.Config) -> None:
-        self.option = config.option
-        self.asked = [_relative(config, word) for word in _asked_words(config)]
-        if "." in self.asked:
-            self.asked = []
+        cache = getattr(config, "cache", None)
         self.order = [_below(config, word) for word in config.args]
-        self.failed = [nodeid for nodeid in _failed_before(config)
-                       if not self.asked or any(contains(word, nodeid) for word in self.asked)]
+        self.before = {nodeid for nodeid in (cache.get("cache/lastfailed", {}) if cache else ()) if nodeid}
+        self.is_failed_first = bool(config.getoption("failedfirst", False))
+        is_last_failed = config.getoption("lf", False)
+        self.is_nothing = is_last_failed and not self.before and config.getoption("last_failed_no_failures") == "none"
+        self.failed = {nodeid for nodeid in self.before  # empty: all tests count
+                       if is_last_failed and (config.rootpath / nodeid.partition("::")[0]).exists()}
 
-    def is_asked(self, nodeid: str) -> bool:
-        return not self.asked or any(contains(word, nodeid) for word in self.asked)
-
-    def concerns(self, collector: str) -> bool:
-        """Whether a file or class that cannot be collected keeps something asked for from running."""
-        return self.is_asked(collector) or any(contains(collector, word) for word in self.asked)
-
-    def check_found(self, nodeids: list[str], deselected: int) -> None:
-        """A single test that is asked for has to be there."""
-        for word in self.asked:
-            if "::" in word and not deselected and not any(contains(word, nodeid) or contains(nodeid, word)
-                                                           for nodeid in nodeids):
-                raise pytest.UsageError(f"not found: {word}")
-
-    def place(self, nodeid: str) -> int:
-        """Which word of the command line, or of `testpaths`, comes to this test first."""
-        return next((at for at, word in enumerate(self.order) if contains(word, nodeid)), len(self.order))
+    def place(self, nodeid: str) -> tuple[bool, int]:
+        """By --ff, then by the word of the command line, or of `testpaths`, that comes to this test first."""
+        return (self.is_failed_first and nodeid not in self.before,
+                next((at for at, word in enumerate(self.order) if contains(word, nodeid)), len(self.order)))
 
     def is_left_out(self, nodeid: str) -> bool:
         """By --lf: it passed the last time."""
-        return bool(self.failed) and nodeid not in self.failed
+        return bool(self.failed) and nodeid not in self.failed and not any(
+            nodeid[:at] in self.failed for at, letter in enumerate(nodeid) if letter in "/:")
+
+    def is_stale(self, nodeids: Iterable[str]) -> bool:
+        """Whether none of the last failures exists any more; then pytest runs all tests."""
+        return bool(self.failed) and all(self.is_left_out(nodeid) and not any(contains(nodeid, failed)
+                                                                              for failed in self.failed)
+                                         for nodeid in nodeids)
 
     def is_deselected(self, nodeid: str) -> bool:
         """Whether pytest counts what --lf leaves out: functions of files that are not named it never collects."""
         path, _, name = nodeid.partition("::")
-        return "::" in name.partition("[")[0] or any(word.partition("::")[0] == path for word in self.asked)
+        return "::" in name.partition("[")[0] or any(word.partition("::")[0] == path for word in self.order)
 
-    def _paths(self) -> list[str]:
-        return sorted({word.partition("::")[0] for word in self.failed or self.asked})
-
-    def _arguments(self) -> Iterable[str]:
-        option: Any = self.option
-        if option.keyword:
-            yield "-k" + option.keyword
-        if option.markexpr:
-            yield "-m" + option.markexpr
-        if option.verbose > 0:
-            yield "-" + "v" * min(option.verbose, 2)
-        style = getattr(option, "tbstyle", "auto")
-        if style not in ("auto", "no"):
-            yield "--tb=" + ("short" if style == "line" else style)
-        for name, word in (("showlocals", "--showlocals"), ("runxfail", "--runxfail"),
-                           ("strict_markers", "--strict-markers")):
-            if getattr(option, name, False):
-                yield word
-
-    def options(self) -> dict[str, Any]:
-        """The field `options` of a submission."""
-        options: dict[str, Any] = {"layout": "one"}
-        paths, arguments = self._paths(), list(self._arguments())
-        if paths and len(paths) <= PATHS_MAX:
-            options["paths"] = paths
-        if arguments:
-            options["pytest_args"] = arguments
-        return options
+    def paths(self) -> list[str]:
+        """The files that are enough to run, relative to the rootdir; empty: all."""
+        paths = sorted({nodeid.partition("::")[0] for nodeid in self.failed})
+        return paths if len(paths) <= PATHS_MAX else []

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import base64
+import contextlib
+import email.utils
 import gzip
 import http.client
 import ipaddress
@@ -22,6 +24,7 @@ ROOM_S = 600    # that a full mesh is asked again
 AWAY_S = 60     # that nodes may be away while tests run
 TOKEN_SPACE = " \t\r\n"
 PIECE = 1 << 16
+GATEWAY = (502, 503, 504)  # what a proxy answers for a node that is away
 PACKED_JSON = {"Accept": "application/json", "Accept-Encoding": "gzip"}
 
 
@@ -82,6 +85,14 @@ def proxies() -> dict[str, str]:
     return {scheme: address for scheme, address in found.items() if address}
 
 
+def patience(retry_after: str) -> int | None:
+    """Seconds; the header has those or a date."""
+    if retry_after.isascii() and retry_after.isdigit():
+        return int(retry_after)
+    date = email.utils.parsedate_tz(retry_after)
+    return max(0, round(email.utils.mktime_tz(date) - time.time())) if date else None
+
+
 def _problem(error: urllib.error.HTTPError) -> Refused:
     try:
         said = json.loads(error.read())
@@ -137,8 +148,11 @@ class Node:
         except urllib.error.HTTPError as error:
             wait = error.headers.get("Retry-After", "")
             refused = _problem(error)
-            if error.code in (429, 503) and wait.isdigit():
-                raise Busy(refused, int(wait)) from None
+            seconds = patience(wait)
+            if seconds is not None and error.code in (429, *GATEWAY):
+                raise Busy(refused, seconds) from None
+            if error.code in GATEWAY and not refused.code:
+                raise NoNode(str(refused)) from None
             raise refused from None
         except urllib.error.URLError as error:
             raise NoNode(f"no node answers at {self.name} ({error.reason})") from None
@@ -157,13 +171,15 @@ class Node:
         raise AssertionError
 
     def ask(self, method: str, path: str, body: Form | None = None, timeout: float = SILENCE_S) -> Any:
-        """The JSON of an answer."""
+        """The JSON of an answer, or the bytes of a zip."""
         try:
             with self.open(method, path, body, timeout, PACKED_JSON) as answer:
                 text = answer.read()
                 self.heard += len(text)
                 if answer.headers.get("Content-Encoding") == "gzip":
                     text = gzip.decompress(text)
+                if answer.headers.get_content_type() == "application/zip":
+                    return text
         except (OSError, http.client.HTTPException) as error:
             raise NoNode(f"{self.name} does not answer any more ({error or type(error).__name__})") from None
         try:
@@ -172,7 +188,14 @@ class Node:
             raise NoNode(f"the server at {self.name} is not a testmesh node") from None
 
     def ping(self) -> None:
-        self.ask("GET", "/ping", timeout=CONNECT_S)
+        with contextlib.suppress(Busy):  # it is there
+            self.ask("GET", "/ping", timeout=CONNECT_S)
+
+    @property
+    def is_private(self) -> bool:
+        """Whether nobody on the way reads what is sent."""
+        return all(url.startswith("https:") or is_loopback(urllib.parse.urlsplit(url).hostname or "")
+                   for url in self.urls)
 
     def insist(self, method: str, path: str, body: Form | None = None,
                tell: Callable[[str], None] | None = None) -> Any:
@@ -199,6 +222,8 @@ class Node:
         with self.open("GET", path, None, SILENCE_S, {"Accept": "text/event-stream"}) as answer:
             for raw in answer:
                 self.heard += len(raw)
+                if not raw.endswith(b"\n"):
+                    return
                 line = raw.decode("utf-8").rstrip("\r\n")
                 if line.startswith("event: "):
                     name = line[7:]

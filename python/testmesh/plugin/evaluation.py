@@ -2,14 +2,16 @@
 
 from __future__ import annotations
 
+import http.client
 import json
 import time
-from typing import IO, Any, NamedTuple
+import urllib.parse
+from typing import IO, Any, Iterator, NamedTuple
 
 import pytest
 
 from testmesh.plugin import tree
-from testmesh.plugin.client import AWAY_S, Form, Node, NoNode, Refused
+from testmesh.plugin.client import AWAY_S, ROOM_S, Busy, Form, Node, NoNode, Refused
 from testmesh.plugin.memory import JSON_MAX, Memory
 
 SERVER_ERROR = 500
@@ -34,7 +36,7 @@ class Progress:
     def __init__(self, config: pytest.Config) -> None:
         self.reporter: Any = config.pluginmanager.getplugin("terminalreporter")
         self.is_live = bool(self.reporter and getattr(self.reporter, "isatty", False))
-        self.is_quiet = config.option.verbose < 0
+        self.is_quiet = getattr(config.option, "verbose", 0) < 0
         self.told = time.monotonic()
 
     def show(self, text: str) -> None:
@@ -67,25 +69,21 @@ def failures(projects: dict[str, Any]) -> int:
 
 
 class Evaluation:
-    def __init__(self, config: pytest.Config, node: Node) -> None:
-        self.node = node
-        self.root = str(config.rootpath)
+    def __init__(self, config: pytest.Config, node: Node, files: dict[str, str], secrets: dict[str, str]) -> None:
+        self.node, self.files = node, files
+        self.secrets = {"env": json.dumps(secrets)} if secrets else {}  # a field of the form
         self.progress = Progress(config)
-        self.paths = tree.list_files(self.root)
         self.memory = Memory(config)
-        self.is_change = False  # the mesh had the other files
         self.id = ""
-        if not self.paths:
-            raise pytest.UsageError(f"--mesh: {self.root} has no files")
 
     def submit(self, options: dict[str, Any]) -> None:
-        self.memory.look(self.root, self.paths)
+        self.memory.look(self.files)
         self.id = self._send_changes(options) or self._send_all(options)
 
     def _send_all(self, options: dict[str, Any]) -> str:
-        self.progress.show(f"sending {len(self.paths)} files")
-        with tree.pack(self.root, self.paths) as archive:
-            return self._send(archive, dict(options))
+        self.progress.show(f"sending {len(self.files)} files")
+        with tree.pack(self.files) as archive:
+            return self._send("/evaluation", json.dumps(options), archive)
 
     def _send_changes(self, options: dict[str, Any]) -> str | None:
         """The mesh has the files of the last run. None: not any more, or too much is new."""
@@ -101,11 +99,10 @@ class Evaluation:
         text = json.dumps(request)
         if len(text.encode()) > JSON_MAX:
             return None
-        self.progress.show(f"sending {len(change.changed)} of {len(self.paths)} files")
-        archive = tree.pack(self.root, files) if files else None
+        self.progress.show(f"sending {len(change.changed)} of {len(self.files)} files")
+        archive = tree.pack({name: self.files[name] for name in files}) if files else None
         try:
-            answer = self.node.insist("POST", f"/evaluation/{change.evaluation}/rerun",
-                                      Form({"options": text}, archive, NAME), self.progress.show)
+            return self._send(f"/evaluation/{change.evaluation}/rerun", text, archive)
         except Refused as error:
             if error.status >= SERVER_ERROR:
                 raise
@@ -113,20 +110,10 @@ class Evaluation:
         finally:
             if archive:
                 archive.close()
-        self.is_change = True
-        return str(answer["id"])
 
-    def _send(self, archive: IO[bytes], options: dict[str, Any]) -> str:
-        try:
-            answer = self.node.insist("POST", "/evaluation", Form({"options": json.dumps(options)}, archive, NAME),
-                                      self.progress.show)
-        except Refused as error:
-            if error.code != "path-missing" or "paths" not in options:
-                raise
-            # The project begins further down than the rootdir: all of it runs, and what was asked for is shown.
-            del options["paths"]
-            return self._send(archive, options)
-        return str(answer["id"])
+    def _send(self, path: str, options: str, archive: IO[bytes] | None) -> str:
+        form = Form({"options": options, **self.secrets}, archive, NAME)
+        return str(self.node.insist("POST", path, form, self.progress.show)["id"])
 
     def follow(self, enough: int) -> None:
         """Until its end, or until so many tests have failed; 0: any number may."""
@@ -143,10 +130,12 @@ class Evaluation:
                     if enough and failures(projects) >= enough:
                         self.cancel()
                         return
-            except (OSError, NoNode) as error:
-                if time.monotonic() - heard > AWAY_S:
-                    raise MeshFault(str(error)) from None
-                time.sleep(1)
+                raise NoNode(f"the stream of {self.node.name} broke")
+            except (OSError, http.client.HTTPException, NoNode) as error:
+                pause, limit = (max(1, error.seconds), ROOM_S) if isinstance(error, Busy) else (1, AWAY_S)
+                if time.monotonic() - heard + pause > limit:
+                    raise MeshFault(str(error) or type(error).__name__) from None
+                time.sleep(pause)
 
     def cancel(self) -> None:
         try:
@@ -168,3 +157,13 @@ class Evaluation:
             warned += page.get("warnings", [])
             cursor = page["next"]
         return Results(document, tests, warned)
+
+    def zips(self, document: dict[str, Any]) -> Iterator[bytes]:
+        """What the processes returned."""
+        places = {module["files"]: f"{project}/{path}" for project, found in document.get("module_results", {}).items()
+                  for path, module in found.items() if module.get("files")}
+        for place in places.values():
+            try:
+                yield self.node.insist("GET", f"/evaluation/{self.id}/files/{urllib.parse.quote(place)}")
+            except Refused as error:
+                raise MeshFault(f"{place}: {error}") from None

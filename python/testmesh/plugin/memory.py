@@ -40,12 +40,11 @@ class Memory:
         self.before: dict[str, Any] = (self.cache.get(KEY, None) if self.cache else None) or {}
         self.files: dict[str, Row] = {}
 
-    def look(self, root: str, paths: list[str]) -> None:
+    def look(self, files: dict[str, str]) -> None:
         """Reads the files that are not as they were by size, time and inode."""
         known = self.before.get("files", {})
         now = time.time_ns()
-        for path in paths:
-            whole = os.path.join(root, path)
+        for path, whole in files.items():
             found = os.lstat(whole)
             facts = [found.st_size, found.st_mtime_ns, found.st_ino, found.st_mode]
             row = known.get(path)

@@ -6,23 +6,22 @@ that a file which cannot be collected ends the run as it does without a mesh, an
 
 from __future__ import annotations
 
-import os
 import time
 from types import SimpleNamespace
-from typing import Any
+from typing import Any, Generator
 
 import pytest
 
-from testmesh.plugin import tree
+from testmesh.plugin import request, returned, verdict
 from testmesh.plugin.choice import Choice
 from testmesh.plugin.client import Node, NoNode, Refused
-from testmesh.plugin.evaluation import SERVER_ERROR, Evaluation, MeshFault
+from testmesh.plugin.command import Command
+from testmesh.plugin.evaluation import SERVER_ERROR, Evaluation, MeshFault, Results
+from testmesh.plugin.layout import PROJECT, Layout
 from testmesh.plugin.reports import Translator, is_collector
+from testmesh.plugin.verdict import Fault, Record
 
 INTERNAL_ERROR = 3
-PROJECT = "/work/project"  # as the tests see it
-
-Record = dict[str, Any]
 
 
 class Excuse:
@@ -35,26 +34,24 @@ class Excuse:
         return "mesh: " + self.text
 
 
-def check(document: dict[str, Any]) -> None:
-    """Whether there are results of the tests' own."""
-    for project in document.get("projects", {}).values():
-        if project.get("blame") == "cluster":
-            raise MeshFault(project.get("message") or "the project could not be run")
-        if project.get("outcome") == "setup_failed":
-            raise pytest.UsageError(f"--mesh: {project['message']}")
-    for modules in document.get("module_results", {}).values():
-        for path, module in modules.items():
-            if module.get("blame") == "cluster":
-                raise MeshFault(f"{path}: {module.get('message') or module['outcome']}")
-
-
 class MeshRun:
-    def __init__(self, config: pytest.Config, node: Node) -> None:
-        self.config, self.node = config, node
-        self.root = str(config.rootpath)
-        self.translator = Translator(PROJECT, self.root)
+    def __init__(self, config: pytest.Config, node: Node, command: Command) -> None:
+        self.config, self.node, self.command = config, node, command
+        self.translator = Translator(PROJECT, str(config.rootpath))
         self.tests: list[Record] = []
         self.warned: dict[str, list[Record]] = {}  # by test
+        self.notes: list[str] = []
+        self.faults: list[Fault] = []
+        self.coverage_report = ""
+        self.is_cut_short = False  # files were cancelled
+
+    @pytest.hookimpl(hookwrapper=True, tryfirst=True)
+    def pytest_cmdline_main(self) -> Generator[None, Any, None]:
+        option = self.config.option
+        if hasattr(option, "numprocesses"):  # of pytest-xdist
+            option.numprocesses, option.dist, option.tx = None, "no", []
+        self.command.refuse_options()
+        yield
 
     def pytest_report_header(self) -> str:
         return f"mesh: {self.node.name}"
@@ -78,61 +75,129 @@ class MeshRun:
             many = "s" if session.testsfailed != 1 else ""
             raise session.Interrupted(f"{session.testsfailed} error{many} during collection")
         self._replay(session)
+        if self.is_cut_short:
+            raise session.Interrupted("the evaluation was cancelled on the mesh")
         return True
 
+    @pytest.hookimpl(hookwrapper=True, tryfirst=True)
+    def pytest_sessionfinish(self, session: pytest.Session, exitstatus: int) -> Generator[None, Any, None]:
+        """Hooks had their say on the mesh. Here, where no test ran, they may only excuse a run without tests."""
+        yield
+        if self.faults:
+            session.exitstatus = max(fault.code for fault in self.faults)
+        elif exitstatus != pytest.ExitCode.NO_TESTS_COLLECTED:
+            session.exitstatus = exitstatus
+
+    @pytest.hookimpl(hookwrapper=True, tryfirst=True)
+    def pytest_terminal_summary(self, terminalreporter: Any) -> Generator[None, Any, None]:
+        yield
+        if self.coverage_report:
+            terminalreporter.write_sep("-", "coverage")
+            terminalreporter.write_line(self.coverage_report.strip("\n"))
+
+    @pytest.hookimpl(tryfirst=True)
+    def pytest_unconfigure(self) -> None:
+        """Last of all, and also without a summary: the line of totals does not show a fault."""
+        writer = self.config.get_terminal_writer() if self.config.pluginmanager.hasplugin("terminalreporter") else None
+        lines = [("mesh: " + note, {"yellow": True}) for note in dict.fromkeys(self.notes)]
+        for fault in self.faults:
+            lines += [(fault.detail.strip("\n"), {})] if fault.detail.strip() else []
+            lines.append(("mesh: ERROR: " + fault.message, {"red": True, "bold": True}))
+        for text, marks in lines:
+            if writer:
+                writer.line(self.translator.localise(text), **marks)
+            else:
+                print(text)
+
     def _run(self, session: pytest.Session) -> None:
-        choice = Choice(self.config)
-        begin = time.monotonic()
-        evaluation = Evaluation(self.config, self.node)
-        evaluation.submit(choice.options())
-        try:
-            evaluation.follow(self.config.getoption("maxfail", 0))
-        except KeyboardInterrupt:
-            evaluation.cancel()
-            self._report(session, evaluation, choice)
-            self._replay(session)
-            raise
-        self._report(session, evaluation, choice)
+        config, choice, begin = self.config, Choice(self.config), time.monotonic()
+        if choice.is_nothing:
+            return
+        is_measured = request.coverage_form(config, self.command) == "data"
+        data_file = returned.stop_measuring(config).config.data_file if is_measured else None
+        layout = Layout(config)
+        options = request.make_options(config, self.command, layout)
+        secrets = request.read_secrets(config.option.mesh_env)
+        self.translator = Translator(PROJECT, str(layout.top))
+        self.notes += layout.notes
+        if secrets and not self.node.is_private:
+            self.notes.append(f"warning: the values of --mesh-env went to {self.node.name} without TLS")
+        evaluation = Evaluation(config, self.node, layout.files, secrets)
+        results = self._evaluate(session, evaluation, layout, choice, options)
+        if choice.is_stale(record["test"] for record in results.tests):
+            choice.failed.clear()
+            results = self._evaluate(session, evaluation, layout, choice, options)
+        self._report(session, results, choice)
+        self._take_returned(returned.Returned(layout, evaluation.zips(results.document)), options, data_file)
+        if config.getoption("capture", None) in ("no", "tee-sys") or config.getoption("log_cli_level", None):
+            self.notes.append(f"the tests printed on the mesh; see: testmesh logs {evaluation.id} project FILE")
         kilobytes = (self.node.sent + self.node.heard) / 1000
         evaluation.progress.end(
             f"evaluation {evaluation.id} took {time.monotonic() - begin:.1f} s and {kilobytes:.1f} kB")
 
-    def _report(self, session: pytest.Session, evaluation: Evaluation, choice: Choice) -> None:
-        """Tells what there is to tell before the first test, and keeps the tests for the loop."""
+    def _evaluate(self, session: pytest.Session, evaluation: Evaluation, layout: Layout, choice: Choice,
+                  options: dict[str, Any]) -> Results:
+        paths = [layout.name(layout.root / path) for path in choice.paths()]
+        is_narrowed = paths and all(path in layout.files for path in paths)
+        evaluation.submit({**options, "paths": paths} if is_narrowed else options)
+        runs_to_end = choice.failed or request.is_as_pytest(self.config)
+        try:
+            evaluation.follow(0 if runs_to_end else self.config.getoption("maxfail", 0))
+        except KeyboardInterrupt:
+            evaluation.cancel()
+            self._report(session, self._fetch(evaluation, layout), choice)
+            self._replay(session)
+            raise
+        return self._fetch(evaluation, layout)
+
+    def _fetch(self, evaluation: Evaluation, layout: Layout) -> Results:
+        """With the node ids of here. A fault that the mesh counts as a test is none."""
         document, tests, warned = evaluation.fetch()
-        check(document)
-        start = tree.find_start(evaluation.paths, sorted({record["module"] for record in tests}))
+        verdict.check(document)
+        evaluation.memory.keep(None if document.get("ignored") else evaluation.id)
+        modules = verdict.modules(document)
+        ran = {path for path, module in modules.items() if module.get("outcome") != "cancelled"}
+        tests = [record for record in tests if record["module"] in ran and record.get("phase") != "session"]
+        self.is_cut_short = len(ran) < len(modules) or document.get("status") == "cancelled"
+        self.faults = verdict.faults(document, tests)
         for record in tests + warned:
-            record.update({key: start + record[key] for key in ("module", "test") if key in record})
-        # Changes can be sent of what the mesh has as it is here. Without a test nobody knows where the project begins.
-        is_whole = not start and not document.get("ignored") and (evaluation.is_change or bool(tests))
-        evaluation.memory.keep(evaluation.id if is_whole else None)
-        self.translator = Translator(PROJECT, os.path.join(self.root, start))
-        modules = {start + path: module for found in document.get("module_results", {}).values()
-                   for path, module in found.items() if module.get("outcome") != "cancelled"}
-        left_out = sum(module.get("deselected") or 0 for module in modules.values())
-        choice.check_found([record["test"] for record in tests], left_out)
+            record.update({key: layout.local_id(record[key]) for key in ("module", "test") if key in record})
+        return Results(document, tests, warned)
+
+    def _report(self, session: pytest.Session, results: Results, choice: Choice) -> None:
+        """Tells what there is to tell before the first test, and keeps the tests for the loop."""
+        document, tests, warned = results
+        self.notes += verdict.notes(document, tests, bool(self.config.option.mesh_python))
+        left_out = sum(module.get("deselected") or 0 for module in verdict.modules(document).values())
         tests.sort(key=lambda record: (choice.place(record["test"]), record["module"].split("/")))
-        left_out += self._take([record for record in tests if record["module"] in modules], choice)
+        left_out += self._take(tests, choice)
         if left_out:
             self.config.hook.pytest_deselected(items=[SimpleNamespace(nodeid="") for _ in range(left_out)])
         self._warn(warned)
         session.testscollected = len(self.tests)
 
+    def _take_returned(self, files: returned.Returned, options: dict[str, Any], data_file: str | None) -> None:
+        files.write_files(options.get("fetch", []), options.get("coverage") == "report")
+        if data_file:
+            files.leave_coverage(data_file)
+        self.coverage_report = files.coverage_report()
+        self.notes += files.notes + request.unmeasured(options)
+        self.faults += map(Fault, files.faults)
+
     def _take(self, records: list[Record], choice: Choice) -> int:
         """Returns how many of them pytest would call deselected."""
         left_out = 0
+        collectors = set()  # each file below a broken folder tells of it
         for record in records:
             if is_collector(record):
-                if choice.concerns(record["test"]):
+                if record["test"] not in collectors:
                     self.config.hook.pytest_collectreport(report=self.translator.collector(record))
-            elif not choice.is_asked(record["test"]):
-                continue
+                collectors.add(record["test"])
             elif choice.is_left_out(record["test"]):
                 left_out += choice.is_deselected(record["test"])
             else:
                 self.tests.append(record)
-        self._forget_collect_errors({record["module"] for record in self.tests})
+        self._forget_collect_errors({record["module"] for record in self.tests} - collectors)
         return left_out
 
     def _forget_collect_errors(self, modules: set[str]) -> None:

@@ -9,6 +9,8 @@ import tempfile
 import zipfile
 from typing import IO, Iterator
 
+import pytest
+
 # As cli/skip.c has them.
 FOLDERS = frozenset((".git", ".hg", ".svn", ".bzr", "__pycache__", ".tox", ".nox", ".pytest_cache", ".mypy_cache",
                      ".ruff_cache", ".hypothesis", ".ipynb_checkpoints", ".eggs", "node_modules", "__MACOSX"))
@@ -65,22 +67,33 @@ def is_sent(root: str, path: str) -> bool:
     return stat.S_ISREG(mode) or stat.S_ISLNK(mode)
 
 
-def find_start(paths: list[str], modules: list[str]) -> str:
-    """The folder, with its slash, at which the mesh lets the project begin: there all of its modules are."""
-    known = set(paths)
-    starts = {path[:len(path) - len(module)] for module in modules[:1] for path in paths
-              if path == module or path.endswith("/" + module)}
-    return min((start for start in starts if all(start + module in known for module in modules)), key=len, default="")
+def gather(root: str, notes: list[str]) -> dict[str, str]:
+    """The paths of the files to send, by their names. A link that would be broken on the mesh is followed."""
+    files = {}
+    for name in list_files(root):
+        path = os.path.join(root, name)
+        target = os.path.join(os.path.dirname(name), os.readlink(path)) if os.path.islink(path) else name
+        if os.path.isabs(target) or os.path.normpath(target).split(os.sep)[0] == "..":
+            if os.path.isdir(path) and not os.path.exists(os.path.join(path, "pyvenv.cfg")):
+                raise pytest.UsageError(f"--mesh: the link {path} leads to a folder outside of {root} or by an "
+                                        "absolute path; replace it, or have git ignore it")
+            is_file = os.path.isfile(path)
+            notes.append(f"the link {name} leads out of the project: "
+                         + ("the file that it names is sent" if is_file else "it is not sent"))
+            if not is_file:
+                continue
+            path = os.path.realpath(path)
+        files[name.replace(os.sep, "/")] = path
+    return files
 
 
-def pack(root: str, paths: list[str]) -> IO[bytes]:
+def pack(files: dict[str, str]) -> IO[bytes]:
     """A zip with these files: a temporary file without a name."""
     file = tempfile.TemporaryFile()
     with zipfile.ZipFile(file, "w", zipfile.ZIP_DEFLATED, compresslevel=1) as archive:
-        for path in paths:
-            whole = os.path.join(root, path)
+        for name, whole in files.items():
             mode = os.lstat(whole).st_mode
-            entry = zipfile.ZipInfo(path, BEGIN)
+            entry = zipfile.ZipInfo(name, BEGIN)
             entry.external_attr = mode << 16
             entry.compress_type = zipfile.ZIP_DEFLATED
             if stat.S_ISLNK(mode):

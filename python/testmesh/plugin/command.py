@@ -1,0 +1,134 @@
+"""The words of the command line. Each option goes to the mesh, has its effect here, or is refused by name."""
+
+from __future__ import annotations
+
+import importlib.util
+import os
+import shlex
+from typing import Any, Iterable, Iterator, NamedTuple
+
+import pytest
+
+# Groups of options that shape the report or divide the work; those of pytest, pytest-xdist and report plugins.
+LOCAL_GROUPS = frozenset(("mesh", "terminal reporting", "xdist", "reporting", "jsonreport"))
+LOCAL = frozenset(("--noconftest", "--lf", "--last-failed", "--ff", "--failed-first", "--lfnf",
+                   "--last-failed-no-failures", "--cache-clear", "-x", "--exitfirst", "--maxfail", "--debug"))
+OF_XDIST = frozenset(("-n", "--numprocesses", "--maxprocesses", "--dist", "--max-worker-restart"))  # each has a value
+REFUSED = {"usepdb": "--pdb", "trace": "--trace", "stepwise": "--stepwise", "stepwise_skip": "--stepwise-skip",
+           "stepwise_reset": "--stepwise-reset", "looponfail": "--looponfail", "setuponly": "--setup-only",
+           "setupplan": "--setup-plan"}
+OWN_NAMES = ("testmesh", "testmesh.plugin")
+
+
+class Word(NamedTuple):
+    """An option with its values, or without a name a path. `head` is what stands in one word with the first value."""
+
+    name: str
+    head: str
+    values: list[str]
+    is_known: bool = True
+
+    def spell(self) -> list[str]:
+        if self.head:
+            return [self.head + self.values[0]]
+        return [self.name, *self.values] if self.name else self.values
+
+
+def is_importable(warning_filter: str) -> bool:
+    category = [*warning_filter.split(":"), "", ""][2].strip()
+    package = category.partition(".")[0]
+    return "." not in category or not package.isidentifier() or importlib.util.find_spec(package) is not None
+
+
+class Command:
+    """Made before pytest reads conftest.py files: what those add is for the tests, in whichever group."""
+
+    def __init__(self, config: pytest.Config, parser: Any, args: list[str]) -> None:
+        self.config, self.parser, self.args = config, parser, list(args)
+        grouped = {name for group in parser._groups if group.name in LOCAL_GROUPS
+                   for option in group.options for name in option.names()}
+        self.local = (grouped | LOCAL | OF_XDIST) - {"--full-trace"}
+        self.settings: list[Word] = []  # of `addopts`, which the mesh reads itself
+        self.typed: list[Word] = []     # with those of PYTEST_ADDOPTS
+
+    def tolerate_settings(self) -> None:
+        """Settings may speak of packages that only the mesh installs. There they are checked."""
+        config: Any = self.config
+        config._validate_config_options = lambda: None
+        for filters in (config.getini("filterwarnings"), config.known_args_namespace.pythonwarnings or []):
+            filters[:] = filter(is_importable, filters)
+
+    def read(self) -> list[str]:
+        """Returns the words for the pytest here: without the options of plugins that it lacks."""
+        count = len(self.config.getini("addopts"))
+        self.settings, self.typed = list(self._split(self.args[:count])), list(self._split(self.args[count:]))
+        words = [word for word in self.settings + self.typed if word.is_known or word.name.startswith("--mesh")]
+        return [text for word in sorted(words, key=lambda word: not word.name) for text in word.spell()]
+
+    def _split(self, args: Iterable[str]) -> Iterator[Word]:
+        """As argparse does. The value of an unknown option looks like a path, and keeps its place."""
+        actions = (getattr(self.parser, "optparser", None) or self.parser._getparser())._option_string_actions
+        left = list(args)
+        while left:
+            text = left.pop(0)
+            if text == "--":
+                yield from (Word("", "", [path]) for path in left)
+                return
+            if not text.startswith("-") or text == "-":
+                yield Word("", "", [text])
+                continue
+            is_long = text.startswith("--") or text.partition("=")[0] in actions
+            name = text.partition("=")[0] if is_long else text[:2]
+            action, rest = actions.get(name), text[len(name):]
+            nargs = action.nargs if action else None if name in OF_XDIST else 0
+            if rest and action and nargs == 0 and not is_long:  # -vx
+                left.insert(0, "-" + rest)
+                yield Word(name, "", [])
+            elif rest:
+                head = name + "=" if rest.startswith("=") else name
+                yield Word(name, head, [text[len(head):]], bool(action))
+            else:
+                most = nargs if isinstance(nargs, int) else 1 if nargs in (None, "?") else len(left)
+                count = next((at for at, value in enumerate(left[:most]) if value.startswith("-") and " " not in value),
+                             most)
+                yield Word(name, "", left[:count], bool(action))
+                del left[:count]
+
+    def values(self, name: str) -> list[str]:
+        """What an option was given, also one that is unknown here; "" where it has no value."""
+        words = [*self.settings, *self.typed, Word("-", "", [])]
+        return ["".join(word.values or ([] if after.name or word.is_known else after.values))
+                for word, after in zip(words, words[1:]) if word.name == name]
+
+    def _is_local(self, word: Word) -> bool:
+        return word.name in self.local or (word.name == "-p" and "".join(word.values) in OWN_NAMES)
+
+    def refuse_options(self) -> None:
+        for dest, name in REFUSED.items():
+            if getattr(self.config.option, dest, False):
+                raise pytest.UsageError(f"--mesh: {name} does not work on a mesh")
+
+    def forwarded(self, is_as_pytest: bool) -> list[Word]:
+        """The words for the mesh. Only a run in one process stops by itself at `--maxfail`."""
+        option = self.config.option
+        plugins = [name.strip() for name in os.environ.get("PYTEST_PLUGINS", "").split(",") if name.strip()]
+        words = [word for word in (*(Word("-p", "", [name]) for name in plugins), *self.typed)
+                 if not self._is_local(word)]
+        if any(word.name.startswith("--mesh") for word in self.settings):
+            kept = [text for word in self.settings if not self._is_local(word) for text in word.spell()]
+            words.append(Word("-o", "", ["addopts=" + shlex.join(kept)]))
+        if option.maxfail:
+            words.append(Word("--maxfail", "--maxfail=", [str(option.maxfail if is_as_pytest else 0)]))
+        return words + list(self._form_of_messages())
+
+    def _form_of_messages(self) -> Iterator[Word]:
+        """Tracebacks and comparisons are worded where the tests run."""
+        option = self.config.option
+        louder = sum((word.name in ("-v", "--verbose")) - (word.name in ("-q", "--quiet")) for word in self.settings)
+        if getattr(option, "verbose", 0) > 0:
+            yield from [Word("-v", "", [])] * (option.verbose - louder)
+        style = getattr(option, "tbstyle", "auto")
+        if style not in ("auto", "no"):
+            yield Word("--tb", "--tb=", ["short" if style == "line" else style])
+        if getattr(option, "showlocals", False):
+            yield Word("--showlocals", "", [])

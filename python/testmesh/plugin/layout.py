@@ -1,0 +1,135 @@
+"""Which folder is the project on the mesh, what goes with it, and what paths are called on each side."""
+
+from __future__ import annotations
+
+import glob
+import os
+import re
+import sys
+from pathlib import Path
+from typing import Any, Iterator
+
+import pytest
+
+from testmesh.plugin import tree
+from testmesh.plugin.command import Word
+
+if sys.version_info >= (3, 11):
+    import tomllib
+else:
+    import tomli as tomllib  # pytest needs it, too
+
+PROJECT = "/work/project"  # as the tests see it
+OUTSIDE = ".testmesh-outside"  # ../../lib is sent as OUTSIDE/_/_/lib (runner/env/describe_local.py)
+BUILD_FILES = ("pyproject.toml", "setup.py", "setup.cfg")
+TEST_FOLDERS = ("tests", "test", "testing")
+PATH_LINE = re.compile(r"^\s*(?:(?:-e|--editable)[ =]*)?(?:file:)?(\.\./[^\s\[;#]*)", re.M)
+NO_PATHS = ("-k", "-m", "-p", "-o", "-W", "--deselect")
+
+
+def table(value: Any, *keys: str) -> dict[str, Any]:
+    for key in keys:
+        value = value.get(key) if isinstance(value, dict) else None
+    return value if isinstance(value, dict) else {}
+
+
+def read_toml(path: Path) -> dict[str, Any]:
+    try:
+        return table(tomllib.loads(path.read_text(encoding="utf-8-sig")))
+    except (OSError, ValueError):
+        return {}  # the mesh says what is wrong with it
+
+
+def members(folder: Path) -> set[Path]:
+    """Of the uv workspace that begins here."""
+    workspace = table(read_toml(folder / "pyproject.toml"), "tool", "uv", "workspace")
+    listed, excluded = ({Path(path) for pattern in workspace.get(key, ())
+                         for path in glob.glob(os.path.join(glob.escape(str(folder)), str(pattern)))}
+                        for key in ("members", "exclude"))
+    return listed - excluded
+
+
+def find_top(root: Path, here: Path) -> Path:
+    """The rootdir, unless it is only the folder of the tests or a member of a workspace."""
+    folders = [root, *root.parents]
+    checkout = next((folder for folder in folders if (folder / ".git").exists()), None)
+    reach = folders[:1 + max(at for at, folder in enumerate(folders) if folder in (root, here, checkout))]
+    is_tests = root.name in TEST_FOLDERS and root != checkout and len(reach) > 1
+    top = next((folder for folder in reach[is_tests:] if any((folder / name).exists() for name in BUILD_FILES)),
+               reach[is_tests])
+    if top in root.parents and not is_tests and any(root.glob("requirements*.txt")):
+        top = root
+    return next((folder for folder in top.parents if top in members(folder)), top)
+
+
+def path_dependencies(folder: Path) -> Iterator[Path]:
+    project = read_toml(folder / "pyproject.toml")
+    poetry = table(project, "tool", "poetry")
+    tables = [table(project, "tool", "uv", "sources"), table(poetry, "dependencies"), table(poetry, "dev-dependencies"),
+              *(table(group, "dependencies") for group in table(poetry, "group").values()),
+              table(read_toml(folder / "Pipfile"), "packages")]
+    paths = [table(value).get("path") for sources in tables for value in sources.values()]
+    for file in (*folder.glob("*requirements*.txt"), *folder.glob("requirements/*.txt")):
+        if file.is_file():
+            paths += PATH_LINE.findall(file.read_text(encoding="utf-8-sig", errors="replace"))
+    yield from (Path(os.path.normpath(folder / path)) for path in paths if isinstance(path, str) and path[:1] != "/")
+    yield from sorted(members(folder))
+
+
+class Layout:
+    def __init__(self, config: pytest.Config) -> None:
+        self.root, self.here = config.rootpath, config.invocation_params.dir
+        self.top = find_top(self.root, self.here)
+        self.start = self.here if self.here.is_relative_to(self.top) else self.root  # of pytest on the mesh
+        self.notes = [] if self.top == self.root else [f"the project is {self.top}, above the rootdir"]
+        self.files = tree.gather(str(self.top), self.notes)  # by their names on the mesh
+        if not self.files:
+            raise pytest.UsageError(f"--mesh: {self.top} has no files")
+        self._add_dependencies()
+        if config.inipath and self.name(config.inipath) not in self.files:
+            raise pytest.UsageError(f"--mesh: {config.inipath} is not among the files of {self.top} that are sent")
+
+    def _add_dependencies(self) -> None:
+        folders = [self.top]
+        for folder in folders:  # which grows by the dependencies of each
+            folders += [found for found in dict.fromkeys(path_dependencies(folder))
+                        if found not in folders and found.is_dir()]
+        for folder in folders:
+            if not folder.is_relative_to(self.top):
+                place = OUTSIDE + "/" + "/".join("_" if part == ".." else part for part in self.name(folder).split("/"))
+                self.files.update({f"{place}/{name}": path
+                                   for name, path in tree.gather(str(folder), self.notes).items()})
+
+    def name(self, path: Path) -> str:
+        """Relative to the top."""
+        return Path(os.path.relpath(path, self.top)).as_posix()
+
+    def local_id(self, nodeid: str) -> str:
+        """Node ids are relative to the top on the mesh, and to the rootdir here."""
+        if self.top == self.root:
+            return nodeid
+        path, separator, rest = nodeid.partition("::")
+        return Path(os.path.relpath(self.top / path, self.root)).as_posix() + separator + rest
+
+    def arguments(self, words: list[Word]) -> list[str]:
+        """With paths as they are right on the mesh."""
+        if self.start != self.here and all(word.name for word in words):
+            raise pytest.UsageError(f"--mesh: pytest would collect {self.here}, which is outside of {self.top}")
+        texts: list[str] = []
+        is_value = False  # perhaps, of an unknown option
+        for word in words:
+            values = [self._translate(value, not word.name and not is_value) for value in word.values]
+            texts += (word if word.name in NO_PATHS else word._replace(values=values)).spell()
+            is_value = not word.is_known and not word.values
+        return texts
+
+    def _translate(self, value: str, is_collected: bool) -> str:
+        path, separator, rest = value.partition("::")
+        whole = Path(os.path.normpath(self.here / path))
+        name = self.name(whole)
+        if is_collected and os.path.exists(whole) and name != "." and name not in self.files and \
+                not any(file.startswith(name + "/") for file in self.files):
+            raise pytest.UsageError(f"--mesh: {path} is not among the files of {self.top} that are sent")
+        if path and whole.is_relative_to(self.top) and (os.path.isabs(path) or self.start != self.here):
+            return Path(os.path.relpath(whole, self.start)).as_posix() + separator + rest
+        return value

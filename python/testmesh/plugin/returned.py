@@ -1,0 +1,139 @@
+"""What the processes on the mesh sent back: files that tests wrote, and coverage (runner/harness/ending.py)."""
+
+from __future__ import annotations
+
+import contextlib
+import fnmatch
+import io
+import os
+import sqlite3
+import tempfile
+import uuid
+import zipfile
+from pathlib import Path
+from typing import Any, Iterable, Sequence
+
+import pytest
+
+from testmesh.plugin.layout import OUTSIDE, PROJECT, Layout
+
+UNPACKED_MAX = 1 << 30  # bytes of one zip's files
+
+
+def matches(pattern: Sequence[str], parts: Sequence[str]) -> bool:
+    """As pathlib globs; a folder stands for all that is in it."""
+    if not pattern:
+        return True
+    if pattern[0] == "**":
+        return any(matches(pattern[1:], parts[at:]) for at in range(len(parts) + 1))
+    return bool(parts) and fnmatch.fnmatchcase(parts[0], pattern[0]) and matches(pattern[1:], parts[1:])
+
+
+def stop_measuring(config: pytest.Config) -> Any:
+    """No test runs in this process. Returns the Coverage object of pytest-cov, which goes on to combine and report."""
+    cov = config.pluginmanager.getplugin("_cov").cov_controller.cov  # type: ignore[union-attr]
+    cov.stop()
+    cov.save = lambda: None
+    return cov
+
+
+class Returned:
+    """Tests decide what is in the zips, so no name in them is trusted."""
+
+    def __init__(self, layout: Layout, zips: Iterable[bytes]) -> None:
+        self.layout = layout
+        self.notes: list[str] = []
+        self.faults: list[str] = []
+        self.versions: dict[str, set[bytes]] = {}  # of each entry
+        for data in zips:
+            with zipfile.ZipFile(io.BytesIO(data)) as archive:
+                if sum(entry.file_size for entry in archive.infolist()) > UNPACKED_MAX:
+                    self.faults.append(f"the files of one process are larger than {UNPACKED_MAX >> 20} MiB")
+                    continue
+                for name in archive.namelist():
+                    self.versions.setdefault(name, set()).add(archive.read(name))
+
+    def _objection(self, name: str) -> str | None:
+        parts = name.split("/")
+        path = self.layout.top.joinpath(*parts)
+        if any(part in ("", ".", "..") or "\\" in part for part in parts) or not path.is_relative_to(self.layout.root):
+            return "it is not below the rootdir"
+        if any(part.lower().rstrip(". ") == ".git" for part in parts):
+            return "it is in .git"
+        if any(self.layout.top.joinpath(*parts[:at + 1]).is_symlink() for at in range(len(parts))):
+            return "its path leads through a link"
+        if len(self.versions["files/" + name]) > 1:
+            return "several processes wrote it differently; use --mesh-dist=no"
+        return None
+
+    def write_files(self, patterns: list[str], is_report: bool) -> None:
+        """`is_report`: coverage.xml names the folder of the sources."""
+        names = sorted(name[len("files/"):] for name in self.versions if name.startswith("files/"))
+        found = {pattern: [name for name in names if matches(pattern.split("/"), name.split("/"))]
+                 for pattern in patterns}
+        self.notes += [f"the tests wrote no file of the pattern {pattern}" for pattern in found if not found[pattern]]
+        for name in sorted(set().union(*found.values())):
+            objection = self._objection(name)
+            content = next(iter(self.versions["files/" + name]))
+            if is_report and name.endswith(".xml"):
+                content = content.replace(f"<source>{PROJECT}".encode(), b"<source>" + os.fsencode(self.layout.top))
+            try:
+                if not objection:
+                    self._write(self.layout.top / name, content)
+            except OSError as error:
+                objection = error.strerror
+            if objection:
+                self.faults.append(f"{name} is not fetched: {objection}")
+            else:
+                self.notes.append(f"fetched {name}")
+        deleted = {name for text in self.versions.get("deleted", ()) for name in os.fsdecode(text).split("\n")}
+        self.notes += [f"the tests deleted {name}; here it is kept" for name in sorted(deleted)]
+
+    @staticmethod
+    def _write(path: Path, content: bytes) -> None:
+        """By a new name first, so that not even a hard link is written through."""
+        path.parent.mkdir(parents=True, exist_ok=True)
+        fresh = path.with_name(f".{uuid.uuid4().hex}.tmp")
+        try:
+            fresh.write_bytes(content)
+            if path.is_file():
+                fresh.chmod(path.stat().st_mode & 0o777)
+            fresh.replace(path)
+        finally:
+            fresh.unlink(missing_ok=True)
+
+    def coverage_report(self) -> str:
+        return "".join(text.decode(errors="replace") for text in self.versions.get("coverage.txt", ()))
+
+    def leave_coverage(self, data_file: str) -> None:
+        """Puts the data of each process beside `data_file`, where coverage.py finds what it combines."""
+        foreign: set[str] = set()
+        folder, name = os.path.split(os.path.abspath(data_file))
+        os.makedirs(folder, exist_ok=True)
+        for data in self.versions.get("coverage", ()):
+            handle, path = tempfile.mkstemp(prefix=name + ".mesh.", dir=folder)
+            with os.fdopen(handle, "wb") as file:
+                file.write(data)
+            with contextlib.closing(sqlite3.connect(path)) as database, database:
+                foreign.update(self._localise(database))
+        packages = sorted({path.partition("-packages/")[2].partition("/")[0] for path in foreign} - {""})
+        if packages:
+            self.notes.append("the coverage leaves out packages that are installed on the mesh: " + ", ".join(packages))
+
+    def _localise(self, database: sqlite3.Connection) -> list[str]:
+        """Returns the files that do not exist here, and takes them out."""
+        foreign = []
+        for number, path in database.execute("select id, path from file").fetchall():
+            name = path[len(PROJECT) + 1:] if path.startswith(PROJECT + "/") else None
+            if name is not None and (name in self.layout.files or not name.startswith(OUTSIDE)):
+                local = self.layout.files[name] if name.startswith(OUTSIDE) else self.layout.top / name
+                if os.path.exists(local):
+                    database.execute("update file set path = ? where id = ?", (os.path.realpath(local), number))
+                    continue
+                self.notes.append(f"the coverage leaves out {name}, which exists only on the mesh")
+            elif not path.startswith("/"):  # relative_files
+                continue
+            foreign.append(path)
+            for table, key in (("line_bits", "file_id"), ("arc", "file_id"), ("tracer", "file_id"), ("file", "id")):
+                database.execute(f"delete from {table} where {key} = ?", (number,))
+        return foreign

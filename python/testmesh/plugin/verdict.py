@@ -1,0 +1,69 @@
+"""What the document of an evaluation says besides the results of single tests."""
+
+from __future__ import annotations
+
+import sys
+from typing import Any, NamedTuple
+
+import pytest
+
+from testmesh.plugin.evaluation import MeshFault
+
+Record = dict[str, Any]
+
+FINE = ("passed", "no_tests", "cancelled")  # outcomes of a module
+LISTED = {"alone": "failed with other files and passed alone",
+          "together": "failed without the files before it and passed after them"}
+
+
+class Fault(NamedTuple):
+    """An error that belongs to no test, and the exit code that it asks for."""
+
+    message: str
+    detail: str = ""
+    code: int = pytest.ExitCode.TESTS_FAILED
+
+
+def check(document: Record) -> None:
+    """Whether there are results of the tests' own."""
+    if not document.get("projects"):
+        raise pytest.UsageError(f"--mesh: {document.get('message') or 'the mesh found no project in the files'}")
+    for project in document["projects"].values():
+        if project.get("blame") == "cluster":
+            raise MeshFault(project.get("message") or "the project could not be run")
+        if project.get("outcome") == "setup_failed":
+            raise pytest.UsageError("--mesh: " + "\n".join([project["message"], *project.get("notes", ())]))
+    for path, module in modules(document).items():
+        if module.get("blame") == "cluster":
+            raise MeshFault(f"{path}: {module.get('message') or module['outcome']}")
+
+
+def modules(document: Record) -> dict[str, Record]:
+    return {path: module for found in document.get("module_results", {}).values() for path, module in found.items()}
+
+
+def faults(document: Record, tests: list[Record]) -> list[Fault]:
+    """Those of the project, and whatever else went wrong that no test shows."""
+    found = [Fault(fault["message"], fault["detail"], fault["exit_code"] if 0 < fault["exit_code"] < 256 else 1)
+             for project in document["projects"].values() for fault in project.get("faults", ())]
+    shown = {record["module"] for record in tests if record["outcome"] in ("failed", "error")}
+    for path, module in modules(document).items():
+        if module.get("exit_code") in (pytest.ExitCode.INTERNAL_ERROR, pytest.ExitCode.USAGE_ERROR) and not found:
+            found.append(Fault(module.get("message") or f"pytest failed at {path}", "", module["exit_code"]))
+        elif module.get("outcome") not in FINE and path not in shown and not found:
+            found.append(Fault(f"{path}: {module.get('message') or module.get('outcome') or 'it did not run'}"))
+    return found
+
+
+def notes(document: Record, tests: list[Record], is_python_named: bool) -> list[str]:
+    found = [note for project in document["projects"].values() for note in project.get("notes", ())]
+    found += [f"{record['test']} {LISTED[record['passes_only']]}" for record in tests if "passes_only" in record]
+    found += [project["message"] for project in document["projects"].values()
+              if project.get("message") and not tests and not project.get("faults")]
+    own = "%d.%d" % sys.version_info[:2]
+    others = sorted({module["python"] for module in modules(document).values()
+                     if module.get("python") and not (module["python"] + ".").startswith(own + ".")})
+    if others and not is_python_named:
+        found.append(f"warning: the tests ran with Python {' and '.join(others)}, not {own}; "
+                     f"--mesh-python {own} insists")
+    return found
