@@ -12,7 +12,6 @@ testmesh_room(cli_core
         notes.c
         report.c
         result.c
-        secrets.c
         seen.c
         skip.c
         slowest.c
@@ -48,6 +47,7 @@ testmesh_room(cli
         rerun.c
         rm.c
         run.c
+        secrets.c
         show.c
         stress.c
         terminal.c
