@@ -151,6 +151,15 @@ void executor_drop(struct executor *self, uint64_t eval)
     (void)eval;
 }
 
+void executor_keep_env(struct executor *self, uint64_t eval, const struct variables *values)
+{
+    (void)self;
+    (void)eval;
+    (void)values;
+}
+
+void executor_sweep_env(struct executor *self) { (void)self; }
+
 void executor_learn(struct executor *self, const struct delta *delta)
 {
     (void)self;

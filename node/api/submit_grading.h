@@ -16,8 +16,8 @@ struct submit_note {
 
 struct submit_grading {
     struct opt_list variables; /* NAME=VALUE, of the section [env] */
-    struct doc_grading doc; /* borrows from the rest, and from what it was made of */
-    bool is_said;           /* false: `doc` says nothing, and a document needs none */
+    struct doc_grading doc;    /* borrows from the rest, and from what it was made of */
+    bool is_said;              /* false: `doc` says nothing, and a document needs none */
     struct doc_points *points;
     struct doc_hidden *hidden;
     size_t point_capacity;

@@ -9,7 +9,8 @@
 /* The most files of a suite that runs in one process: they go to a node in one message. */
 #define ASKED_UNDIVIDED_MAX 1000
 
-/* Says whether `pytest_args` are more than an instructor's tests may have, or `directory` is set. */
+/* Says whether `pytest_args` are more than an instructor's tests may have, or `directory` is set.
+ */
 bool asked_is_command(const struct doc_options *options);
 
 /* Sets `args` and `asked` of a job. They borrow from `req`, `secrets` and `variables`, which has

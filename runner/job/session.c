@@ -314,8 +314,8 @@ static void take_module(struct session *self, size_t module, const struct job *j
         self->callbacks->waits(self->arg, at);
         return;
     }
-    struct job_result result = {.wall_ms = end.struck == JOB_LIMIT_WALL ? end.used
-                                                                        : shared->us / 1000,
+    struct job_result result = {.wall_ms =
+                                    end.struck == JOB_LIMIT_WALL ? end.used : shared->us / 1000,
                                 .cold_start = process->cold_start};
     job_judge(verdict, job_printed(job, module), &end, &result);
     settle(self, at, &result);
