@@ -189,11 +189,11 @@ void variables_mask_cases(const struct variables *self, struct buf *cases)
         if (*at == '#')
             buf_putc(&masked, *at++);
         owned_json *line = json_in_parse(at, (size_t)(end - at), NULL);
-        struct json_out json;
         mask_texts(self, line);
         mask_texts(self, json_object_get(line, "other"));
-        json_out_init(&json, &masked);
-        json_out_value(&json, line);
+        /* With the default of 17 digits, a time of 0.003 would become 0.0030000000000000001. */
+        owned_mem char *text = json_dumps(line, JSON_COMPACT | JSON_REAL_PRECISION(15));
+        buf_puts(&masked, text ? text : "null");
         buf_putc(&masked, '\n');
     }
     buf_fini(cases);
