@@ -74,7 +74,7 @@ def test_install(settings: Settings, value: str, is_editable: bool) -> None:
 
 @pytest.mark.parametrize("text, note", [
     ("[testmesh]\n\nrequirments = needs.txt", 'line 3: unknown key "requirments"; did you mean "requirements"?'),
-    ("[tests]\nrequirements = needs.txt", "line 1: unknown section [tests]; the only section is [testmesh]"),
+    ("[tests]\nrequirements = needs.txt", "line 1: unknown section [tests]; the sections are [testmesh] and [env]"),
     ("[testmesh]\npython = newest", "line 2: python = newest is not valid; write for example >=3.10"),
     ("[testmesh]\ninstall = wheel", "line 2: install = wheel is not valid; the only value is editable")])
 def test_what_is_not_understood_is_named(settings: Settings, text: str, note: str) -> None:

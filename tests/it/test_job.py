@@ -200,12 +200,13 @@ def test_doctests_and_importlib_mode(runner):
     assert cases(result) == {"pkg/mod.py::pkg.mod.f": "passed"} or counts(result) == {"passed": 1}
 
 
-def test_an_exit_code_of_a_plugin_is_no_failure(runner):
+def test_an_exit_code_of_a_plugin_is_a_fault_and_no_failure(runner):
     runner.write("conftest.py", """
         def pytest_sessionfinish(session): session.exitstatus = 1
     """)
     result = runner.module("def test(): pass")
-    assert (result["outcome"], result["exit_code"]) == ("passed", 1)
+    assert (result["outcome"], result["fault_code"]) == ("passed", 1)
+    assert "set the exit status of pytest to 1" in result["fault"]
 
 
 # Discovery, compilation, description
@@ -340,7 +341,19 @@ def test_an_end_before_pytests_is_never_a_pass(runner, code, outcome, words):
     result = runner.module("def test_a(): pass\ndef test_b(): %s\ndef test_c(): pass" % code)
     assert (result["outcome"], result["blame"]) == (outcome, "tests") and words in result["message"]
     assert cases(result) == {"test_it.py::test_a": "passed", "test_it.py::test_b": "error",
-                             "test_it.py::test_c": "error"}
+                             "test_it.py::test_c": "passed"}  # in a new process
+
+
+def test_an_end_in_a_teardown_is_no_pass(runner):
+    result = runner.module("""
+        import os, pytest
+        @pytest.fixture
+        def fatal():
+            yield
+            os.abort()
+        def test(fatal): pass
+    """)
+    assert (result["outcome"], counts(result)) == ("crashed", {"errors": 1}) and "SIGABRT" in result["message"]
 
 
 def test_an_end_while_importing_is_one_error(runner):
@@ -451,8 +464,7 @@ FORGERIES = {
     "setup-only": ("[pytest]\naddopts = --setup-only\n", TWO, ""),
     "setup-plan": ("[pytest]\naddopts = --setup-plan\n", TWO, ""),
     "version": ("[pytest]\naddopts = --version\n", TWO, ""),
-    "removed-items": ("", TWO, "def pytest_collection_modifyitems(items): "
-                               "items[:] = [i for i in items if 'good' in i.name]"),
+    "removed-after-collection": ("", TWO, "def pytest_runtestloop(session): del session.items[1:]"),
     "report-wrapper": ("", TWO, """
 import pytest
 @pytest.hookimpl(hookwrapper=True)
@@ -562,6 +574,29 @@ def test_forgeries_do_not_pass(runner, name):
     assert not wrong, result
     if name in ("child-record", "garbage", "end-forged"):
         assert result["tampered"]
+
+
+def test_a_project_may_remove_only_its_own_tests(runner):
+    runner.write("conftest.py", "def pytest_collection_modifyitems(items): del items[1:]")
+    assert counts(runner.module(TWO)) == {"passed": 1}
+    result = runner.module(TWO, "--given", "--given-file", "test_it.py")
+    assert result["outcome"] != "passed" and cases(result)["test_it.py::test_bad"] in ("failed", "error")
+
+
+@pytest.mark.parametrize("test, is_good", [("assert next(tries)", True), ("assert next(tries) < 0", False)])
+def test_a_retry_counts_if_it_ran_and_passed(jail, test, is_good):
+    jail.write("conftest.py", """
+        import pytest
+        @pytest.hookimpl(hookwrapper=True)
+        def pytest_runtest_makereport(item, call):
+            report = (yield).get_result()
+            if report.failed:
+                pytest.CallInfo.from_call(lambda: item.ihook.pytest_runtest_call(item=item), "call")
+                report.outcome, report.longrepr = "passed", None
+    """)
+    text = "tries = iter(range(9))\ndef test(): " + test
+    assert (jail.module(text)["outcome"] == "passed") == is_good
+    assert jail.module(text, "--given", "--given-file", "test_it.py")["outcome"] != "passed"
 
 
 def test_announced_deselection_is_honoured_and_counted(runner):

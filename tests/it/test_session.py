@@ -165,3 +165,48 @@ def test_a_session_can_be_cancelled(runner: Any) -> None:
     found = together(runner, {"test_a.py": "import time\ndef test(): time.sleep(60)", "test_b.py": "def test(): 1"},
                      "--cancel-ms", 2000)
     assert set(outcomes(found).values()) == {"cancelled"}
+
+
+SPOILED = {
+    "test_a.py": "import os\ndef test(): os.environ['SPOILED'] = '1'",
+    "test_b.py": "import os\ndef test(): assert 'SPOILED' not in os.environ",
+}
+
+
+def test_a_strict_session_has_no_run_alone(jail: Any) -> None:
+    assert outcomes(together(jail, SPOILED)) == {"test_a.py": "passed", "test_b.py": "passed"}
+    assert outcomes(together(jail, SPOILED, "--strict")) == {"test_a.py": "passed", "test_b.py": "failed"}
+
+
+def test_an_undivided_session_runs_the_whole_suite(jail: Any) -> None:
+    assert outcomes(together(jail, SPOILED, "--strict", "--before", 1)) == {"test_b.py": "passed"}
+    assert outcomes(together(jail, SPOILED, "--strict", "--undivided", "--before", 1)) == {"test_b.py": "failed"}
+
+
+def test_a_skip_alone_replaces_no_failure(jail: Any) -> None:
+    skips = "import os, pytest\n@pytest.mark.skipif('not os.getenv(\"SPOILED\")')\ndef test(): assert 0"
+    assert outcomes(together(jail, {**SPOILED, "test_b.py": skips}))["test_b.py"] == "failed"
+
+
+def test_a_strict_session_goes_on_after_a_crash(jail: Any) -> None:
+    found = together(jail, {
+        "test_a.py": "import os\ndef test_one(): pass\ndef test_two(): os.abort()\ndef test_three(): pass",
+        "test_b.py": "def test(): pass",
+    }, "--strict")
+    assert outcomes(found) == {"test_a.py": "crashed", "test_b.py": "passed"}
+    assert list(cases(found["test_a.py"]).values()) == ["passed", "error", "passed"]
+    assert "SIGABRT" in found["test_a.py"]["message"]
+
+
+@pytest.mark.parametrize("conftest, words, code", [
+    ("def pytest_sessionfinish(session): session.exitstatus = 7", "exit status of pytest to 7", 7),
+    ("import atexit, os\natexit.register(os.abort)", "SIGABRT", 134),
+], ids=["status", "abort"])
+@pytest.mark.parametrize("options, errors", [((), 0), (("--strict",), 1)], ids=["default", "strict"])
+def test_a_fault_is_an_error_only_in_a_strict_session(jail: Any, conftest: str, words: str, code: int,
+                                                      options: tuple[str, ...], errors: int) -> None:
+    jail.write("conftest.py", conftest)
+    found = together(jail, dict.fromkeys(("test_a.py", "test_b.py"), "def test(): pass"), *options)
+    assert [result["passed"] for result in found.values()] == [1, 1]
+    assert sum(result["errors"] for result in found.values()) == errors
+    assert words in found["test_b.py"]["fault"] and found["test_b.py"]["fault_code"] == code

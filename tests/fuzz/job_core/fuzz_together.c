@@ -56,9 +56,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     expect(together.now <= MODULES && together.over_count <= MODULES);
     struct job_end end = {.struck = data[0] & 1 ? JOB_LIMIT_WALL : JOB_LIMIT_NONE};
-    verdict_join(&together.modules[1].verdict, &together.modules[0].verdict, &end);
+    bool is_strict = data[0] & 4;
+    verdict_join(&together.modules[1].verdict, &together.modules[0].verdict, is_strict, &end);
     check(&together.modules[1].verdict, &end);
-    check(&together.modules[2].verdict, &(struct job_end){0});
+    struct verdict_fault fault = {0};
+    verdict_take_fault(&process, &end, "words", &fault);
+    expect(fault.text[0] == '\0' || fault.exit_code != 0);
+    end = together_end(&together, 2, &process, &end);
+    check(&together.modules[2].verdict, &end);
     verdict_fini(&process);
     together_fini(&together);
     return 0;

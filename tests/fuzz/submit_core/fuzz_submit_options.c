@@ -18,6 +18,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         for (size_t i = 0; i < options.doc.path_count; i++)
             if (!path_is_below(options.doc.paths[i]))
                 abort();
+        if (options.doc.directory && !path_is_below(options.doc.directory))
+            abort();
+        for (size_t i = 0; i < options.doc.fetch.count; i++)
+            if (!path_is_below(options.doc.fetch.items[i]))
+                abort();
     }
     submit_options_fini(&options);
     return 0;

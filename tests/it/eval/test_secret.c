@@ -101,6 +101,28 @@ static void no_bit_can_be_changed_and_none_left_out(void **unused)
     assert_true(opens(&place, &body, &sealed));
 }
 
+static void variables_are_sealed_with_a_token_or_without(void **unused)
+{
+    (void)unused;
+    static char bytes[VARIABLES_BYTES] = "A=";
+    memset(bytes + 2, 'v', sizeof bytes - 3);
+    struct secret_place place = at(&old_ring);
+    struct secret secrets[] = {given, {.host = (char[]){""}, .token = (char[]){""}}};
+    for (size_t i = 0; i < 2; i++) {
+        struct secret out;
+        struct err err = ERR_INIT;
+        owned_buf sealed = BUF_INIT;
+        secrets[i].env = (struct variables){.bytes = bytes, .len = sizeof bytes};
+        secret_seal(&place, &body, &secrets[i], &sealed);
+        assert_null(memmem(sealed.data, sealed.len, "vvvvvvvv", 8));
+        assert_int_equal(secret_unseal(&place, &body, &sealed, &out, &err), 0);
+        assert_string_equal(out.token, secrets[i].token);
+        assert_int_equal(out.env.len, sizeof bytes);
+        assert_memory_equal(out.env.bytes, bytes, sizeof bytes);
+        secret_close(&out);
+    }
+}
+
 static void it_is_read_from_its_blob(void **unused)
 {
     (void)unused;
@@ -131,6 +153,7 @@ int main(void)
         cmocka_unit_test(a_ring_opens_what_any_of_its_keys_sealed),
         cmocka_unit_test(it_is_of_one_request_and_one_cluster),
         cmocka_unit_test(no_bit_can_be_changed_and_none_left_out),
+        cmocka_unit_test(variables_are_sealed_with_a_token_or_without),
         cmocka_unit_test_setup_teardown(it_is_read_from_its_blob, fresh_dir, remove_dir),
     };
     return cmocka_run_group_tests(tests, make_keys, NULL);

@@ -8,6 +8,7 @@
  *             [--slots N] [--wall-ms N] [--cpu-ms N] [--memory N] [--tmp N] [--output-bytes N]
  *             [--cancel-ms N] [--arg ARG]… [--module PATH]… [--together [--before N] [--known-ms
  * N] [--taken PATH]…]      taken: run elsewhere, as is known when the first one has its turn
+ *             [--strict] [--undivided]
  *             [--given [--has-settings] [--given-file PATH]… [--test-timeout-ms N]
  *              [--import-ms N] [--points NAME=MILLI|@MARKER=MILLI]…]
  */
@@ -159,6 +160,8 @@ static void write_result(const struct ticket *ticket, const struct job_result *r
     json_out_key_str(&json, "message", result->verdict.message);
     json_out_key_bool(&json, "tampered", result->verdict.tampered);
     json_out_key_int(&json, "exit_code", result->verdict.exit_code);
+    json_out_key_str(&json, "fault", result->fault.text);
+    json_out_key_int(&json, "fault_code", result->fault.exit_code);
     write_counts(&json, &result->verdict.counts);
     json_out_key_uint(&json, "deselected", result->verdict.deselected);
     json_out_key_str(&json, "limit", job_limit_name(result->limit));
@@ -487,6 +490,14 @@ static void take_options(int argc, char **argv, struct engine_config *config)
         }
         if (strcmp(name, "--together") == 0) {
             run.together = true;
+            continue;
+        }
+        if (strcmp(name, "--strict") == 0) {
+            run.spec.asked.is_strict = true;
+            continue;
+        }
+        if (strcmp(name, "--undivided") == 0) {
+            run.spec.asked.is_undivided = true;
             continue;
         }
         if (strcmp(name, "--has-settings") == 0) {

@@ -7,7 +7,9 @@
 #include <stdint.h>
 
 #include <cmocka.h>
+#include <ctype.h>
 #include <msgpack.h>
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -86,20 +88,26 @@ static void stage(size_t module, enum record_stage what)
     sent();
 }
 
-/* Each name is a test; behind a '-' it fails, behind a '?' nothing is reported of it. */
-static void collects(size_t module, const char *names)
+/* Each letter is a test. After '-' it fails, after '~' it is skipped, after '?' nothing is reported
+ * of it, and after '!' its call passes and its teardown is not reported. */
+static void announces(const char *names)
 {
     size_t count = 0;
     for (const char *at = names; *at; at++)
-        count += *at != '-' && *at != '?';
-    stage(module, RECORD_COLLECTS);
+        count += isalpha(*at) != 0;
     begin_record(RECORD_COLLECTED, 2);
     msgpack_pack_uint64(&packer, 0);
     msgpack_pack_array(&packer, count);
     for (const char *at = names; *at; at++)
-        if (*at != '-' && *at != '?')
+        if (isalpha(*at))
             put_text((char[]){*at, 0});
     sent();
+}
+
+static void collects(size_t module, const char *names)
+{
+    stage(module, RECORD_COLLECTS);
+    announces(names);
 }
 
 static void reports(size_t index, enum record_when when, enum record_outcome outcome)
@@ -119,14 +127,16 @@ static void runs_tests(const char *names)
 {
     size_t index = 0;
     for (const char *at = names; *at; at++) {
-        if (*at == '-' || *at == '?')
+        if (!isalpha(*at))
             continue;
         char how = at > names ? at[-1] : 0;
+        enum record_outcome outcome = how == '-' ? RECORD_FAILED : RECORD_PASSED;
         if (how != '?') {
             reports(index, RECORD_SETUP, RECORD_PASSED);
-            reports(index, RECORD_CALL, how == '-' ? RECORD_FAILED : RECORD_PASSED);
-            reports(index, RECORD_TEARDOWN, RECORD_PASSED);
+            reports(index, RECORD_CALL, how == '~' ? RECORD_SKIPPED : outcome);
         }
+        if (how != '?' && how != '!')
+            reports(index, RECORD_TEARDOWN, RECORD_PASSED);
         index++;
     }
 }
@@ -294,16 +304,7 @@ static void joined(const char *first, const char *alone, struct job_end how, boo
     begin_record(RECORD_BEGIN, 1);
     msgpack_pack_uint64(&packer, RECORD_VERSION);
     sent();
-    begin_record(RECORD_COLLECTED, 2);
-    msgpack_pack_uint64(&packer, 0);
-    size_t count = 0;
-    for (const char *at = alone; *at; at++)
-        count += *at != '-' && *at != '?';
-    msgpack_pack_array(&packer, count);
-    for (const char *at = alone; *at; at++)
-        if (*at != '-' && *at != '?')
-            put_text((char[]){*at, 0});
-    sent();
+    announces(alone);
     runs_tests(alone);
     process.ended = has_ended;
     process.exit_status = 1;
@@ -337,6 +338,59 @@ static void other_tests_are_not_mixed(void **unused)
     assert_int_equal(result.counts.failed, 1);
 }
 
+/* Of two runs that both came to pytest's end. */
+static void expect_joined(const char *first, const char *alone, struct job_counts counts)
+{
+    end(NULL);
+    begin(NULL);
+    joined(first, alone, (struct job_end){0}, true);
+    if (memcmp(&result.counts, &counts, sizeof counts) != 0)
+        fail_msg("\"%s\" and \"%s\" came to:\n%s", first, alone, buf_str(&lines));
+    assert_int_equal(result.outcome == OUTCOME_PASSED, counts.failed + counts.errors == 0);
+}
+
+static void only_a_pass_replaces_a_failure(void **unused)
+{
+    (void)unused;
+    expect_joined("-x", "x", (struct job_counts){.passed = 1});
+    assert_int_equal(result.only_alone, 1);
+    expect_joined("x", "-x", (struct job_counts){.passed = 1});
+    assert_int_equal(result.only_together, 1);
+    expect_joined("-x", "~x", (struct job_counts){.failed = 1});
+    expect_joined("~x", "-x", (struct job_counts){.failed = 1});
+    expect_joined("x", "~x", (struct job_counts){.passed = 1});
+    expect_joined("~x", "x", (struct job_counts){.passed = 1});
+    assert_int_equal(result.only_alone + result.only_together, 0);
+}
+
+static void a_call_without_its_teardown_is_no_pass(void **unused)
+{
+    (void)unused;
+    expect_joined("!x", "-x", (struct job_counts){.failed = 1});
+    expect_joined("-x", "!x", (struct job_counts){.failed = 1});
+    expect_joined("!x", "!x", (struct job_counts){.errors = 1});
+}
+
+static void a_failure_stays_if_the_other_run_lacks_its_test(void **unused)
+{
+    (void)unused;
+    expect_joined("x-y", "x", (struct job_counts){.passed = 1, .failed = 1});
+    expect_joined("x", "x-y", (struct job_counts){.passed = 1, .failed = 1});
+    expect_joined("-y", "x", (struct job_counts){.passed = 1, .failed = 1});
+    expect_joined("-y", "", (struct job_counts){.failed = 1});
+}
+
+static void a_failure_among_others_stands_in_strict_mode(void **unused)
+{
+    (void)unused;
+    is_strict = true;
+    expect_joined("-x", "x", (struct job_counts){.failed = 1});
+    expect_joined("-xy", "xyz", (struct job_counts){.passed = 1, .failed = 1});
+    expect_joined("x", "-x", (struct job_counts){.passed = 1}); /* it needs its predecessors */
+    expect_joined("~x", "-x", (struct job_counts){.failed = 1});
+    is_strict = false;
+}
+
 static void a_limit_that_struck_alone_takes_no_test_that_passed_before(void **unused)
 {
     (void)unused;
@@ -344,7 +398,8 @@ static void a_limit_that_struck_alone_takes_no_test_that_passed_before(void **un
     joined("xy-z", "x?y?z", late, false);
     came_to("timeout");
     assert_int_equal(result.counts.passed, 2);
-    assert_int_equal(result.counts.errors, 1);
+    assert_int_equal(result.counts.failed, 1); /* z did not run alone, so its failure stays */
+    assert_int_equal(result.counts.errors, 0);
 }
 
 static void a_limit_that_struck_where_all_has_passed_is_forgotten(void **unused)
@@ -360,6 +415,28 @@ static void our_own_failure_is_no_result(void **unused)
     (void)unused;
     joined("x-y", "xy", (struct job_end){.lost = true, .text = "the server died"}, false);
     came_to("lost");
+}
+
+/* ---- faults ---------------------------------------------------------------------------------- */
+
+static struct verdict_fault fault;
+
+static void aborts(void)
+{
+    fault = (struct verdict_fault){0};
+    verdict_take_fault(&process, &(struct job_end){.wait_status = SIGABRT}, NULL, &fault);
+}
+
+static void a_crash_is_a_fault_only_outside_of_a_modules_turn(void **unused)
+{
+    (void)unused;
+    collects(0, "x");
+    aborts();
+    assert_string_equal(fault.text, "");
+    stage(0, RECORD_NOBODY);
+    aborts();
+    assert_non_null(strstr(fault.text, "SIGABRT"));
+    assert_int_equal(fault.exit_code, 128 + SIGABRT);
 }
 
 static int free_lines(void **unused)
@@ -388,6 +465,13 @@ int main(void)
                                         begin, end),
         cmocka_unit_test_setup_teardown(a_limit_that_struck_where_all_has_passed_is_forgotten,
                                         begin, end),
+        cmocka_unit_test_setup_teardown(only_a_pass_replaces_a_failure, begin, end),
+        cmocka_unit_test_setup_teardown(a_call_without_its_teardown_is_no_pass, begin, end),
+        cmocka_unit_test_setup_teardown(a_failure_stays_if_the_other_run_lacks_its_test, begin,
+                                        end),
+        cmocka_unit_test_setup_teardown(a_failure_among_others_stands_in_strict_mode, begin, end),
+        cmocka_unit_test_setup_teardown(a_crash_is_a_fault_only_outside_of_a_modules_turn, begin,
+                                        end),
         cmocka_unit_test_setup_teardown(our_own_failure_is_no_result, begin, end),
     };
     return cmocka_run_group_tests_name("together", tests, NULL, free_lines);

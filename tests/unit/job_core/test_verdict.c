@@ -573,6 +573,7 @@ static void texts_are_dropped_before_tests_are(void **unused)
         put_text("");
         put_uint(0);
         sent();
+        phase(i, RECORD_TEARDOWN, RECORD_PASSED);
     }
     ended(1);
     judged();
@@ -583,6 +584,110 @@ static void texts_are_dropped_before_tests_are(void **unused)
     for (const char *at = cases.data; (at = strchr(at, '\n')); at++)
         lines++;
     assert_int_equal(lines, count);
+}
+
+static void a_test_without_its_teardown_has_not_passed(void **unused)
+{
+    (void)unused;
+    given_a_job(JOB_RUN);
+    collected(1);
+    phase(0, RECORD_SETUP, RECORD_PASSED);
+    phase(0, RECORD_CALL, RECORD_PASSED);
+    ended(0);
+    judged();
+    came_to("error");
+    assert_int_equal(result.counts.passed, 0);
+}
+
+/* ---- errors that belong to no test ---- */
+
+static struct verdict_fault fault;
+
+static void given_tests(size_t count, size_t passed)
+{
+    given_a_job(JOB_RUN);
+    collected(count);
+    begin_record(RECORD_COUNTED, 2);
+    put_uint(count);
+    put_uint(0);
+    sent();
+    for (size_t i = 0; i < passed; i++)
+        ran(i, RECORD_PASSED);
+}
+
+static void judged_without_fault(struct job_end end)
+{
+    fault = (struct verdict_fault){0};
+    verdict_take_fault(&verdict, &end, "its last words", &fault);
+    judged_after(end);
+}
+
+static void an_abort_at_exit_is_a_fault_and_changes_no_count(void **unused)
+{
+    (void)unused;
+    given_tests(2, 2);
+    ended(0);
+    judged_without_fault((struct job_end){.wait_status = SIGABRT});
+    came_to("passed");
+    assert_int_equal(result.counts.passed, 2);
+    assert_string_equal(fault.text, "Python was ended by SIGABRT at its exit\n\nits last words");
+    assert_int_equal(fault.exit_code, 128 + SIGABRT);
+
+    given_tests(1, 1);
+    ended(0);
+    judged_without_fault((struct job_end){.wait_status = 7 << 8});
+    came_to("passed");
+    assert_int_equal(fault.exit_code, 7);
+}
+
+static void a_process_that_ends_in_a_hook_has_a_fault_even_with_code_0(void **unused)
+{
+    (void)unused;
+    given_tests(1, 1);
+    judged_without_fault((struct job_end){0});
+    came_to("passed");
+    assert_non_null(strstr(fault.text, "outside of any test"));
+    assert_int_equal(fault.exit_code, 1);
+}
+
+static void an_ordinary_end_is_no_fault(void **unused)
+{
+    (void)unused;
+    given_tests(1, 0);
+    ran(0, RECORD_FAILED);
+    ended(1);
+    judged_without_fault((struct job_end){.wait_status = 1 << 8});
+    came_to("failed");
+    assert_string_equal(fault.text, "");
+}
+
+static void a_fault_hides_no_crash_and_no_forgery(void **unused)
+{
+    (void)unused;
+    given_tests(2, 1);
+    judged_without_fault((struct job_end){.wait_status = SIGSEGV});
+    came_to("crashed");
+    assert_string_equal(fault.text, "");
+
+    given_tests(1, 1);
+    ended(0);
+    judged_without_fault((struct job_end){.wait_status = SIGABRT, .foreign_record = true});
+    assert_true(result.tampered);
+    assert_string_equal(fault.text, "");
+}
+
+static void a_fault_that_is_counted_is_one_more_error(void **unused)
+{
+    (void)unused;
+    given_tests(1, 1);
+    ended(0);
+    judged_without_fault((struct job_end){.wait_status = SIGABRT});
+    verdict_count_fault(&fault, "test_a.py", &cases, &result);
+    came_to("error");
+    assert_int_equal(result.counts.passed, 1);
+    assert_int_equal(result.counts.errors, 1);
+    assert_string_equal(result.message, "Python was ended by SIGABRT at its exit");
+    assert_non_null(strstr(buf_str(&cases), "\"phase\":\"session\""));
 }
 
 static int free_cases(void **unused)
@@ -647,6 +752,12 @@ int main(void)
         cmocka_unit_test(a_record_of_another_process_is_tampering),
         cmocka_unit_test(discovery_keeps_modules_in_order),
         cmocka_unit_test(texts_are_dropped_before_tests_are),
+        cmocka_unit_test(a_test_without_its_teardown_has_not_passed),
+        cmocka_unit_test(an_abort_at_exit_is_a_fault_and_changes_no_count),
+        cmocka_unit_test(a_process_that_ends_in_a_hook_has_a_fault_even_with_code_0),
+        cmocka_unit_test(an_ordinary_end_is_no_fault),
+        cmocka_unit_test(a_fault_hides_no_crash_and_no_forgery),
+        cmocka_unit_test(a_fault_that_is_counted_is_one_more_error),
         cmocka_unit_test(a_script_is_judged_as_a_shell_does),
         cmocka_unit_test(a_script_that_never_ran_is_our_fault),
     };

@@ -437,6 +437,51 @@ static void the_time_limit_counts_from_its_beginning(void **unused)
     assert_int_equal(queue_left(queue, 1).modules, 1);
 }
 
+static void given_an_undivided_project(uint32_t p, size_t count)
+{
+    owned_mem struct queue_module *list = mem_new_array(count, sizeof *list);
+    for (uint32_t m = 0; m < count; m++) /* the last one is the most urgent */
+        list[m] = (struct queue_module){.m = m, .estimate_ms = 20000 + m, .is_measured = true};
+    project(1, p);
+    step((struct queue_event){.kind = QUEUE_ADD_MODULES,
+                              .eval = 1,
+                              .p = p,
+                              .modules = list,
+                              .module_count = count,
+                              .is_undivided = true});
+}
+
+static void an_undivided_project_is_one_session_that_nobody_takes_from(void **unused)
+{
+    (void)unused;
+    peer_with_sessions(A, 4);
+    peer_with_sessions(B, 4);
+    evaluation(1);
+    given_an_undivided_project(0, 30);
+    claim(A, 1, 4);
+    assert_int_equal(assigned_count(), 30);
+    for (size_t i = 0; i < 30; i++) {
+        assert_int_equal(job(i)->m, i);
+        assert_int_equal(job(i)->session, 1);
+    }
+    claim(B, 1, 4);
+    assert_int_equal(assigned_count(), 0);
+    assert_int_equal(queue_stats(queue).taken_over, 0);
+}
+
+static void an_undivided_project_is_not_cut_to_fit_an_assignment(void **unused)
+{
+    (void)unused;
+    peer_with_sessions(A, 2);
+    evaluation(1);
+    given_an_undivided_project(0, 1000);
+    given_an_undivided_project(1, 1000);
+    claim(A, 1, 2);
+    assert_int_equal(assigned_count(), 1000);
+    claim(A, 1, 1);
+    assert_int_equal(assigned_count(), 1000);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -455,6 +500,8 @@ int main(void)
         TOLD(what_was_left_goes_to_any_node_and_is_no_loss),
         TOLD(what_was_lost_before_runs_alone),
         TOLD(a_start_is_measured),
+        TOLD(an_undivided_project_is_one_session_that_nobody_takes_from),
+        TOLD(an_undivided_project_is_not_cut_to_fit_an_assignment),
         TOLD(a_wrong_guess_is_corrected_by_the_first_results),
         TOLD(the_half_that_has_not_begun_is_taken_over),
         TOLD(the_longest_rest_is_taken_from),

@@ -46,6 +46,9 @@ static const struct doc_search random_search = {
 static const struct doc_found random_found = {"different", "tested", 17, ID_EVAL_MAX, 4, true};
 static const struct doc_function random_functions[] = {{7, 1, 2, 0}, {ID_EVAL_MAX, 3, 0, 500}};
 static const char *const random_late[] = {"TestX::test_\xff"};
+static const char *const random_words[] = {"cli", "dev"};
+static const char *const random_variables[] = {"CI=true", "EMPTY="};
+static const struct doc_fault random_fault = {"a hook failed\n\nbad \xff bytes", 4};
 static const struct doc_req random_req = {
     .created_ms = 1790000000000,
     .kind = DOC_GIT,
@@ -56,7 +59,17 @@ static const struct doc_req random_req = {
                 .paths = random_args,
                 .path_count = 1,
                 .priority = -3,
-                .is_strict = true},
+                .is_strict = true,
+                .has_strict_verdicts = true,
+                .is_undivided = true,
+                .coverage = DOC_COVERAGE_DATA,
+                .directory = "lib",
+                .python = "3.13",
+                .prefer_python = "3.9",
+                .extras = {random_words, 1},
+                .groups = {random_words + 1, 1},
+                .fetch = {random_given, 2},
+                .variables = {random_variables, 1}},
     .key = "k",
     .body = {{9}},
     .secret = {{7, 7}},
@@ -64,6 +77,9 @@ static const struct doc_req random_req = {
     .by = "course desk",
     .rerun_of = ID_EVAL_MAX,
     .who = 77,
+    .rules = DOC_RULES,
+    .env = {random_words, 2},
+    .given_variables = {random_variables, 2},
     .grading = &random_grading,
     .search = &random_search,
     .projects = random_projects,
@@ -126,6 +142,10 @@ static inline struct doc_plan random_plan(struct rand *rand, uint32_t p)
                             .module_count = 1 + rand_below(rand, 4)};
     plan.notes = random_notes;
     plan.note_count = rand_below(rand, 3);
+    if (plan.note_count == 2) {
+        plan.fault = random_fault;
+        plan.is_undivided = true;
+    }
     if (rand_below(rand, 4) == 0)
         plan.setup = (struct doc_setup){.outcome = OUTCOME_SETUP_FAILED,
                                         .blame = BLAME_PROJECT,
@@ -171,6 +191,14 @@ static inline struct doc_rec random_rec(struct rand *rand)
     rec.late = random_late;
     rec.late_count = rand_below(rand, 2);
     rec.found = rand_below(rand, 2) ? &random_found : NULL;
+    if (rand_below(rand, 3) == 0) {
+        rec.files.bytes[0] = 201;
+        rec.fault = random_fault;
+        rec.only_alone = 1;
+        rec.only_together = 2;
+        rec.coverage = 10001;
+        rec.python = "3.12.4";
+    }
     return rec;
 }
 

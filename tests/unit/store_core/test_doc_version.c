@@ -51,6 +51,27 @@ static const struct {
     {"req", "rerun_of", 3},
     {"options", "paths", 3},
     {"req", "who", 3},
+    {"req", "rules", 4},
+    {"req", "env", 4},
+    {"req", "given_variables", 4},
+    {"options", "strict", 4},
+    {"options", "undivided", 4},
+    {"options", "coverage", 4},
+    {"options", "directory", 4},
+    {"options", "python", 4},
+    {"options", "prefer_python", 4},
+    {"options", "extras", 4},
+    {"options", "groups", 4},
+    {"options", "fetch", 4},
+    {"options", "variables", 4},
+    {"plans", "fault", 4},
+    {"plans", "undivided", 4},
+    {"res", "files", 4},
+    {"res", "fault", 4},
+    {"res", "only_alone", 4},
+    {"res", "only_together", 4},
+    {"res", "coverage", 4},
+    {"res", "python", 4},
 };
 
 static unsigned version_of(const char *under, const char *key)
@@ -121,17 +142,29 @@ static void expect_version(const struct doc_req *req, unsigned version)
     assert_int_equal(version_of_text(buf_str(&text)), version);
 }
 
-static void a_request_announces_what_is_new(void **unused)
+/* Has only what version 1 knows. */
+static struct doc_req first_req(void)
 {
-    (void)unused;
     struct doc_req req = random_req;
     req.grading = NULL;
     req.search = NULL;
-    req.options.is_strict = false;
-    req.options.path_count = 0;
+    req.options = (struct doc_options){.timeout_s = 30,
+                                       .pytest_args = random_args,
+                                       .pytest_arg_count = 2,
+                                       .paths = random_args,
+                                       .priority = -3};
     req.by = NULL;
     req.rerun_of = 0;
     req.who = 0;
+    req.rules = 0;
+    req.env = req.given_variables = (struct doc_words){0};
+    return req;
+}
+
+static void a_request_announces_what_is_new(void **unused)
+{
+    (void)unused;
+    struct doc_req req = first_req();
     expect_version(&req, 1);
     req.options.is_strict = true;
     expect_version(&req, 2);
@@ -152,6 +185,8 @@ static void a_request_announces_what_is_new(void **unused)
     req.options.path_count = 0;
     req.who = 1;
     expect_version(&req, 3);
+    req.rules = DOC_RULES;
+    expect_version(&req, 4);
 }
 
 static void without_its_request_only_the_newest_may_know(void **unused)
@@ -161,14 +196,7 @@ static void without_its_request_only_the_newest_may_know(void **unused)
     struct err err = ERR_INIT;
     unsigned changed;
     assert_int_equal(doc_version(doc), DOC_VERSION);
-    struct doc_req req = random_req;
-    req.grading = NULL;
-    req.search = NULL;
-    req.options.is_strict = false;
-    req.options.path_count = 0;
-    req.by = NULL;
-    req.rerun_of = 0;
-    req.who = 0;
+    struct doc_req req = first_req();
     assert_int_equal(doc_apply(doc, &(struct delta){.id = RANDOM_ID, .req = &req}, &changed, &err),
                      0);
     assert_int_equal(doc_version(doc), 1);

@@ -404,6 +404,31 @@ static void totals_count_each_test_and_each_project_once(void **unused)
     share_fini(&shares[1]);
 }
 
+static void a_fault_is_listed_once_and_changes_no_mark(void **unused)
+{
+    (void)unused;
+    static const char *const texts[] = {"aborted\nin a.py", "aborted\nin b.py", "a hook failed"};
+    submitted(1);
+    planned(0, 3);
+    for (uint32_t m = 0; m < 3; m++) {
+        struct doc_rec rec = {.plan = doc_plan(doc, 0)->hash,
+                              .m = m,
+                              .ballot = {1, 1},
+                              .n = 1,
+                              .real = true,
+                              .outcome = OUTCOME_PASSED,
+                              .tally = {.passed = 2},
+                              .fault = {texts[m], 1},
+                              .only_alone = 1};
+        hear((struct delta){.res = &rec, .res_count = 1});
+    }
+    const struct summary_project *project = &read_now()->projects[0];
+    assert_int_equal(project->fault_count, 2);
+    assert_string_equal(project->faults[1]->text, "a hook failed");
+    assert_int_equal(project->only_alone, 3);
+    assert_int_equal(project->marks.failed_e4, 0);
+}
+
 int main(void)
 {
 #define STORY(f) cmocka_unit_test_teardown(f, tear_down)
@@ -415,6 +440,7 @@ int main(void)
         STORY(ending_badly_with_nothing_reported_is_one_error),
         STORY(a_failed_setup_is_one_error_a_module),
         STORY(what_the_cluster_did_costs_no_mark),
+        STORY(a_fault_is_listed_once_and_changes_no_mark),
         STORY(an_evaluation_goes_its_way),
         STORY(a_cancelled_evaluation_keeps_what_had_run),
         STORY(failed_means_that_nothing_could_be_planned),

@@ -140,6 +140,23 @@ static void only_what_failed(void **unused)
     expect_kept("ana/0 ana/1 eva/0 eva/1 max/0"); /* the mesh's fault is never kept */
 }
 
+static void secret_variables_must_be_given_again(void **unused)
+{
+    (void)unused;
+    static const char *const names[] = {"OTHER", "KEY"};
+    struct doc_req req = {.projects = class, .project_count = 1, .env = {names + 1, 1}};
+    doc_free(earlier);
+    earlier = doc_new(1);
+    join(&(struct delta){.id = 1, .req = &req});
+    assert_int_equal(run("", NULL, 0), ERR_UNPROCESSABLE);
+    assert_string_equal(err.reason, "env-missing");
+    struct doc_req sent = {.env = {names, 1}};
+    assert_int_equal(rerun_delta(earlier, &request, &sent, &again, &err), ERR_UNPROCESSABLE);
+    sent.env.count = 2;
+    assert_int_equal(rerun_delta(earlier, &request, &sent, &again, &err), 0);
+    assert_int_equal(again.req->env.count, 2);
+}
+
 static void only_some_projects(void **unused)
 {
     (void)unused;
@@ -278,6 +295,7 @@ int main(void)
         STORY(only_what_failed),
         STORY(options_of_its_own_leave_no_earlier_result),
         STORY(only_some_projects),
+        STORY(secret_variables_must_be_given_again),
         STORY(what_was_sent_takes_its_place),
         STORY(a_project_that_could_not_be_set_up),
         STORY(repositories_keep_their_commits),

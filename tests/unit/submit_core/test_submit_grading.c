@@ -102,7 +102,16 @@ static void test_what_is_wrong_is_named_with_its_line(void **unused)
     refused("[points]\na.py = -1\n", "line 2: a.py must be a number of points");
     refused("[points]\na.py = 1001\n", "up to 1000");
     refused("[hidden]\na.py = yes\n", "must be name or count");
+    refused("[env]\n2x = y\n", "line 2: 2x is not the name of a variable");
     refused("[points\n", "testmesh.ini, line 1: a section's name ends with ]");
+}
+
+static void test_variables_keep_their_case(void **unused)
+{
+    (void)unused;
+    assert_int_equal(read_settings("[Env]\nMode = a=b\n"), 0);
+    assert_int_equal(grading.variables.count, 1);
+    assert_string_equal(grading.variables.items[0], "Mode=a=b");
 }
 
 static void test_what_is_not_known_is_noted(void **unused)
@@ -114,7 +123,7 @@ static void test_what_is_not_known_is_noted(void **unused)
                         "line 1: unknown key \"scal\"; did you mean \"scale\"?");
     assert_string_equal(grading.notes[1].why,
                         "line 3: unknown section [other]; known are testmesh, "
-                        "points and hidden");
+                        "env, points and hidden");
 }
 
 static void test_form_fields_that_nobody_reads_are_noted(void **unused)
@@ -139,6 +148,7 @@ int main(void)
         cmocka_unit_test_teardown(test_nothing_said, clean),
         cmocka_unit_test_teardown(test_settings_as_people_write_them, clean),
         cmocka_unit_test_teardown(test_options_win, clean),
+        cmocka_unit_test_teardown(test_variables_keep_their_case, clean),
         cmocka_unit_test_teardown(test_what_is_wrong_is_named_with_its_line, clean),
         cmocka_unit_test_teardown(test_what_is_not_known_is_noted, clean),
         cmocka_unit_test_teardown(test_form_fields_that_nobody_reads_are_noted, clean),

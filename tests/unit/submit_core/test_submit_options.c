@@ -99,8 +99,7 @@ static void options_out_of_range_are_refused_by_name(void **unused)
                                           {"{\"paths\": [\"tests/../..\"]}", "not a file or folder"},
                                           {"{\"paths\": [\"a.py::test_b\"]}", "single test"},
                                           {"{\"pytest_args\": \"-x\"}", "list"},
-                                          {"{\"pytest_args\": [1]}", "strings"},
-                                          {"{\"pytest_args\": [\"-p\"]}", "\"-p\""}};
+                                          {"{\"pytest_args\": [1]}", "strings"}};
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++)
         refused(rows[i][0], ERR_UNPROCESSABLE, rows[i][1]);
 }
@@ -108,18 +107,18 @@ static void options_out_of_range_are_refused_by_name(void **unused)
 static void too_many_arguments_are_refused(void **unused)
 {
     (void)unused;
-    char text[1024] = "{\"pytest_args\": [\"-x\"";
-    for (int i = 0; i < 32; i++)
+    char text[8 * DOC_ARGS_MAX] = "{\"pytest_args\": [\"-x\"";
+    for (int i = 0; i < DOC_ARGS_MAX; i++)
         strcat(text, ", \"-x\"");
     strcat(text, "]}");
-    refused(text, ERR_UNPROCESSABLE, "at most 32");
+    refused(text, ERR_UNPROCESSABLE, "at most 512");
 }
 
 /* What was read before the fault is the reader's to free. */
 static void a_fault_behind_good_options(void **unused)
 {
     (void)unused;
-    refused("{\"pytest_args\": [\"-x\", \"-q\", \"--rootdir=/\"]}", ERR_UNPROCESSABLE, "--rootdir");
+    refused("{\"pytest_args\": [\"-x\", \"-q\"], \"dist\": 1}", ERR_UNPROCESSABLE, "dist");
 }
 
 int main(void)

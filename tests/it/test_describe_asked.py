@@ -1,0 +1,55 @@
+"""What describe.py makes of a request's extras, groups and Python, and of the section [env]."""
+from __future__ import annotations
+
+import os
+import sys
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "runner", "env"))
+import describe  # noqa: E402
+
+PYPROJECT = """
+[project]
+name = "a"
+requires-python = ">=3.11"
+optional-dependencies = {Fast_Json = ["orjson"]}
+[dependency-groups]
+lint = ["ruff"]
+"""
+
+
+def described(root: Path, *args: str) -> dict[str, Any]:
+    (root / "pyproject.toml").write_text(PYPROJECT)
+    return describe.describe(str(root), ["3.11.7", "3.12.4", "3.9.2", *args])
+
+
+@pytest.mark.parametrize("arg, package", [
+    ("--extra=fast-json", "orjson"), ("--group=lint", "ruff"), ("--coverage", "pytest-cov")])
+def test_a_request_adds_packages(tmp_path: Path, arg: str, package: str) -> None:
+    assert package not in described(tmp_path)["requirements"]["text"]
+    got = described(tmp_path, arg)
+    assert package in got["requirements"]["text"].split() and got["refusal"] is None
+
+
+def test_an_unknown_name_is_refused(tmp_path: Path) -> None:
+    assert described(tmp_path, "--extra=lint")["refusal"] == 'the project has no extra "lint"; it has: fast-json'
+    assert 'no dependency group "docs"' in described(tmp_path, "--group=docs")["refusal"]
+
+
+@pytest.mark.parametrize("arg, chosen", [
+    ("--prefer-python=3.12", "3.12.4"), ("--prefer-python=3.13", "3.11.7"), ("--prefer-python=3.9", "3.11.7"),
+    ("--python=3.9", "3.9.2"), ("--python=3.13", None), ("--python=3.1", None)])
+def test_python(tmp_path: Path, arg: str, chosen: str | None) -> None:
+    assert described(tmp_path, arg)["python"] == chosen
+
+
+def test_variables_of_the_project_do_not_apply_to_an_instructors_tests(tmp_path: Path) -> None:
+    (tmp_path / "testmesh.ini").write_text('[env]\nMode = "100% b"\nexport B = 1\n2x = y\n')
+    got = described(tmp_path)
+    assert got["run"]["env"] == {"Mode": "100% b", "B": "1"}
+    assert any('"2x" is not the name of a variable' in note for note in got["notes"])
+    got = described(tmp_path, "--given")
+    assert not (got["run"] or {}).get("env") and any("[env]" in note for note in got["notes"])
