@@ -261,7 +261,7 @@ class Recorder:
         self.missing = {}      # (nodeid, when) -> a word on the file that was not there
         self.raised = {}       # (nodeid, when) -> the report was made of an exception
         self.inner = {}        # nodeid -> its call raised, whatever hooks further out made of it
-        self.calls = {}        # nodeid -> how often its function was called for one report
+        self.called = {}       # nodeid -> its item, if it was called again since pytest began the report of its call
         self.harmless = (pytest.skip.Exception, pytest.xfail.Exception, pytest.exit.Exception)
 
     # The module that was asked for, in this process: a project's addopts may name other paths, or
@@ -441,20 +441,17 @@ class Recorder:
     @pytest.hookimpl(hookwrapper=True, trylast=True)
     def pytest_runtest_call(self, item):
         self.inner.pop(item.nodeid, None)
-        self.calls[item.nodeid] = self.calls.get(item.nodeid, 0) + 1
+        self.called[item.nodeid] = item
         result = yield
         if result.excinfo:
             self.inner[item.nodeid] = self._is_harmful(result.excinfo)
 
     @pytest.hookimpl(hookwrapper=True, tryfirst=True)
     def pytest_runtest_makereport(self, item, call):
-        calls = self.calls.get(item.nodeid, 0)
+        self.called.pop(item.nodeid, None)
         yield
         excinfo = call.excinfo and (call.excinfo.type, call.excinfo.value)
-        # pytest-retry calls the test again from this hook. Then `inner` says how the last call ended.
-        was_retried = self.is_own and call.when == "call" and self.calls.pop(item.nodeid, 0) > calls and \
-            not getattr(item, "_excinfo", None)  # where a test of unittest keeps its failure
-        self.raised[item.nodeid, call.when] = self._is_harmful(excinfo) and not was_retried
+        self.raised[item.nodeid, call.when] = self._is_harmful(excinfo)
         if excinfo and _is_full(excinfo[1]):
             self.full.add((item.nodeid, call.when))
         if excinfo:
@@ -518,7 +515,11 @@ class Recorder:
             return None, 0
         raised = self.raised.get((report.nodeid, report.when))
         if when == r.CALL:
-            raised = raised or self.inner.get(report.nodeid)
+            # pytest-retry calls the test again while the report is made. Then `inner` says how the last call ended.
+            again = self.called.get(report.nodeid) if self.is_own else None
+            # A test of unittest keeps its failure in `_excinfo`.
+            was_retried = again is not None and not getattr(again, "_excinfo", None)
+            raised = (raised and not was_retried) or self.inner.get(report.nodeid)
         if when == r.SUBTEST:
             raised = False
         return r.XPASSED if xfail else r.PASSED, r.RAISED if raised else 0
