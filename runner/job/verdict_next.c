@@ -47,8 +47,11 @@ static void blame(struct verdict *self, const struct job_end *end, const char *w
     struct verdict_case *test = &self->cases[self->running - 1];
     char text[VERDICT_MESSAGE];
     bool was_finished = test->finished;
+    bool is_in_teardown = test->has_phase[RECORD_CALL] && test->worst < CASE_FAILED;
     explain(self, end, why, text, sizeof(text));
     verdict_case_fail(test, text);
+    if (is_in_teardown && !end->late_ms)
+        test->worst_when = RECORD_TEARDOWN;
     if (end->late_ms) {
         test->worst = CASE_FAILED;
         test->duration_us = (uint64_t)end->late_ms * 1000;

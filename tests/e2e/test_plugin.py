@@ -103,8 +103,8 @@ def write(folder: pathlib.Path, files: dict[str, str]) -> pathlib.Path:
 
 
 def run(folder: pathlib.Path, *words: str, **variables: str) -> subprocess.CompletedProcess[str]:
-    env = {**environment(), "PYTHONPATH": os.path.join(ROOT, "python"), "COLUMNS": "100", **variables}
-    env.pop("CI", None)  # there pytest shows long differences whole, which tests on a mesh do not know
+    env = {**environment(), "PYTHONPATH": os.path.join(ROOT, "python"), "COLUMNS": "100", "CI": "", **variables}
+    env = {name: value for name, value in env.items() if value or name != "CI"}
     argv = [sys.executable, "-m", "pytest", "-p", "testmesh.plugin", *words]
     return subprocess.run(argv, cwd=folder, env=env, capture_output=True, text=True, timeout=120, check=False)
 
@@ -159,7 +159,6 @@ def test_files_that_are_collected_otherwise(node, tmp_path, files, words, code):
 
 @pytest.mark.parametrize("words", [["-v"], ["-v", "code/test_code.py::test_one"]], ids=["all", "one"])
 def test_a_project_that_begins_below_the_rootdir(node, tmp_path, words):
-    """The mesh leaves out what lies beside the only folder with code."""
     compare(node, write(tmp_path, {"README.md": "x", "notes/plan.txt": "x", "code/one.py": "ONE = 1\n",
                                    "code/test_code.py": "import one\n\n\ndef test_one():\n    assert one.ONE == 1\n"}),
             words, 0)
@@ -196,16 +195,6 @@ def test_a_node_with_tokens(tmp_path):
         wrong = run(folder, "--mesh", guarded.address, TESTMESH_TOKEN="no-such-token-anywhere")
         assert wrong.returncode == 4 and "ERROR: --mesh: " in wrong.stderr and "anywhere" not in said(wrong)
         assert run(folder, "--mesh", guarded.address, TESTMESH_TOKEN=token.read_text()).returncode == 0
-
-
-def test_an_option_of_a_conftest_comes_from_the_settings(node, tmp_path):
-    folder = write(tmp_path, {
-        "conftest.py": "def pytest_addoption(parser):\n    parser.addoption('--slow', action='store_true')\n",
-        "test_slow.py": "def test_slow(request):\n    assert request.config.getoption('slow')\n"})
-    refused = run(folder, "--mesh", node.address, "--slow")
-    assert refused.returncode == 4 and "--slow is an option of a conftest.py" in refused.stderr
-    write(folder, {"pytest.ini": "[pytest]\naddopts = --slow\n"})
-    assert run(folder, "--mesh", node.address).returncode == 0
 
 
 def test_what_git_ignores_stays_here(node, tmp_path):

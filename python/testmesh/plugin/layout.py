@@ -118,6 +118,9 @@ class Layout:
         texts: list[str] = []
         is_value = False  # perhaps, of an unknown option
         for word in words:
+            if word.name == "--basetemp" and not (self.here / "".join(word.values)).resolve().is_relative_to(self.top):
+                self.notes.append("--basetemp is left out: on the mesh each process has a temporary folder of its own")
+                continue
             values = [self._translate(value, not word.name and not is_value) for value in word.values]
             texts += (word if word.name in NO_PATHS else word._replace(values=values)).spell()
             is_value = not word.is_known and not word.values

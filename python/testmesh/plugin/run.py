@@ -160,6 +160,7 @@ class MeshRun:
         tests = [record for record in tests if record["module"] in ran and record.get("phase") != "session"]
         self.is_cut_short = len(ran) < len(modules) or document.get("status") == "cancelled"
         self.faults = verdict.faults(document, tests)
+        tests = [record for record in tests if not verdict.is_echo(record, self.faults)]
         for record in tests + warned:
             record.update({key: layout.local_id(record[key]) for key in ("module", "test") if key in record})
         return Results(document, tests, warned)

@@ -11,7 +11,7 @@ from testmesh.plugin.evaluation import MeshFault
 
 Record = dict[str, Any]
 
-FINE = ("passed", "no_tests", "cancelled")  # outcomes of a module
+FINE = ("passed", "skipped", "no_tests", "cancelled")  # outcomes of a module
 LISTED = {"alone": "failed with other files and passed alone",
           "together": "failed without the files before it and passed after them"}
 
@@ -53,6 +53,12 @@ def faults(document: Record, tests: list[Record]) -> list[Fault]:
         elif module.get("outcome") not in FINE and path not in shown and not found:
             found.append(Fault(f"{path}: {module.get('message') or module.get('outcome') or 'it did not run'}"))
     return found
+
+
+def is_echo(record: Record, found: list[Fault]) -> bool:
+    """Whether a result only says that a fault kept its file from running."""
+    return record["test"] == record["module"] and any(
+        record.get("message") == fault.message and fault.code != pytest.ExitCode.INTERRUPTED for fault in found)
 
 
 def notes(document: Record, tests: list[Record], is_python_named: bool) -> list[str]:

@@ -1,0 +1,154 @@
+"""Generated suites have the same outcomes and exit code under pytest and under `pytest --mesh --mesh-dist=no`.
+
+TESTMESH_SUITES=FIRST:END chooses other seeds.
+"""
+
+from __future__ import annotations
+
+import itertools
+import json
+import os
+import pathlib
+import random
+import subprocess
+
+import pytest
+from test_plugin import run, write
+
+SEEDS = range(*map(int, os.environ.get("TESTMESH_SUITES", "0:30").split(":")))
+SCOPES = ("function", "class", "module", "package", "session")
+FOLDERS = ("", "unit/", "unit/deep/", "api/")
+FAILS = ("assert 1 == 2", "raise OSError('no')", "pytest.fail('no')", "raise SystemExit(0)")
+LEAVES = ("pytest.skip('not now')", "pytest.xfail('known')")
+DEPENDS = ("state.seen.append(1)", "assert not state.seen", "assert state.seen", "state.seen or pytest.skip('first')",
+           "warnings.warn('old', DeprecationWarning)")
+ENDS = ("os.abort()", "os.kill(os.getpid(), 11)", "os._exit(3)", "pytest.exit('enough', 6)", "raise KeyboardInterrupt")
+MARKS = ("skip", "xfail", "xfail(strict=True)", "slow", "slow", "parametrize('value', [1, 2])")
+HOOKS = (
+    "def pytest_collection_modifyitems(items):\n    items.reverse()\n",
+    "def pytest_collection_modifyitems(items):\n    items[:] = [item for item in items if '_1' not in item.name]\n",
+    "def pytest_runtest_setup(item):\n    if item.name == 'test_0':\n        pytest.skip('by a hook')\n",
+    "def pytest_runtest_teardown(item):\n    assert item.name != 'test_2'\n",
+    "def pytest_sessionfinish(session):\n    session.exitstatus = session.exitstatus or 1\n",
+    "def pytest_collection_modifyitems():\n    raise pytest.UsageError('no')\n",
+    "collect_ignore_glob = ['*_1.py']\n",
+    "import not_there\n",
+)
+OPTIONS = (["-x"], ["--maxfail=2"], ["-k", "not _0"], ["-m", "not slow"], ["-m", ""], ["-W", "error"], ["--runxfail"],
+           ["--ignore=api"], ["--deselect", "test_m0.py::test_0"], ["--continue-on-collection-errors"],
+           ["-o", "xfail_strict=true"], ["--import-mode=importlib"], ["."])
+IMPORTS = "import os, warnings\nimport pytest\nimport state\n\n"
+# Writes down each report, here; on the mesh its file is thrown away with the sandbox.
+WITNESS = """import json
+
+def note(report, when):
+    with open("reports.jsonl", "a") as file:
+        print(json.dumps([report.nodeid, when, report.outcome, hasattr(report, "wasxfail")]), file=file)
+
+def pytest_runtest_logreport(report):
+    note(report, report.when)
+
+def pytest_collectreport(report):
+    if not report.passed:
+        note(report, "collect")
+"""
+
+Report = tuple[str, str, str, bool]
+
+
+class Suite:
+    def __init__(self, seed: int) -> None:
+        self.dice = dice = random.Random(seed)
+        self.may_end = dice.random() < 0.25
+        self.files = {"pytest.ini": "[pytest]\nmarkers = slow\npythonpath = .\n", "state.py": "seen = []\n",
+                      "witness.py": WITNESS, "spoil.py": "import state\n\nstate.seen.append(1)\n",
+                      "tail.py": "def test_tail():\n    pass\n"}
+        fixtures: dict[str, list[str]] = {folder: [] for folder in FOLDERS}
+        for folder in FOLDERS:
+            self.files[folder + "__init__.py" if folder else "README"] = ""
+            if dice.random() < 0.6:
+                hook = dice.choice(HOOKS) if dice.random() < 0.3 else ""
+                self.files[folder + "conftest.py"] = IMPORTS + self._fixtures(fixtures[folder], folder) + hook
+        for number in range(dice.randint(1, 5)):
+            folder = dice.choice(FOLDERS)
+            visible = [name for above in FOLDERS if folder.startswith(above) for name in fixtures[above]]
+            self.files[f"{folder}test_m{number}.py"] = self._module(visible)
+        self.words = [word for option in dice.sample(OPTIONS, dice.choice((0, 1, 1, 2))) for word in option]
+
+    def _action(self, quiet: int) -> str:
+        kinds = self.dice.choices((("pass",), FAILS, LEAVES, DEPENDS, ENDS), (quiet, 1, 1, 3, self.may_end))
+        return self.dice.choice(kinds[0])
+
+    def _fixtures(self, names: list[str], place: str) -> str:
+        text = ""
+        for number in range(self.dice.randint(0, 2)):
+            names.append(f"fix_{place.replace('/', '_')}{number}")
+            text += (f"@pytest.fixture(scope={self.dice.choice(SCOPES)!r}, autouse={self.dice.random() < 0.2})\n"
+                     f"def {names[-1]}():\n    {self._action(14)}\n    yield\n    {self._action(8)}\n\n")
+        return text
+
+    def _module(self, fixtures: list[str]) -> str:
+        dice = self.dice
+        top = dice.choices(("", "pytest.importorskip('not_there')\n", "1 / 0\n", "state.seen.append(0)\n"), (30, 1, 1, 2))
+        text = IMPORTS + top[0] + self._fixtures(fixtures, "own/")
+        indent = "    " if dice.random() < 0.3 else ""
+        text += "class TestAll:\n" if indent else ""
+        for number in range(dice.randint(1, 4)):
+            mark = dice.choice(MARKS) if dice.random() < 0.3 else ""
+            names = ["self"] * bool(indent) + ["value"] * ("value" in mark)
+            names += dice.sample(fixtures, dice.randint(0, min(2, len(fixtures))))
+            text += f"{indent}@pytest.mark.{mark}\n" if mark else ""
+            text += f"{indent}def test_{number}({', '.join(names)}):\n{indent}    {self._action(8)}\n\n"
+        return text
+
+
+def observe(folder: pathlib.Path, *words: str) -> tuple[subprocess.CompletedProcess[str], list[Report]]:
+    file = folder / "reports.jsonl"
+    file.write_text("")
+    done = run(folder, "-p", "witness", "-p", "no:cacheprovider", *words, PYTHONDONTWRITEBYTECODE="1")
+    return done, [tuple(json.loads(line)) for line in file.read_text().splitlines()]
+
+
+def outcomes(reports: list[Report]) -> set[Report]:
+    """Set-ups and teardowns count where they do not pass. A broken folder without tests is a fault on the mesh."""
+    return {report for report in reports if ".py" in report[0] and (report[1] == "call" or report[2] != "passed")}
+
+
+def passed(reports: list[Report]) -> set[str]:
+    def having(when: str) -> set[str]:
+        return {report[0] for report in reports if report[1:3] == (when, "passed")}
+
+    return having("call") & having("teardown")
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_a_suite_is_judged_as_pytest_judges_it(node, tmp_path, seed):
+    suite = Suite(seed)
+    folder = write(tmp_path, suite.files)
+    plain, expected = observe(folder, *suite.words)
+    meshed, found = observe(folder, *suite.words, f"--mesh={node.address}", "--mesh-dist=no")
+    told = f"{suite.words}\n{plain.stdout}{plain.stderr}\n{meshed.stdout}{meshed.stderr}"
+    is_cut_off = plain.returncode < 0 or (plain.returncode == 3 and "INTERNALERROR" not in plain.stdout)
+    if is_cut_off:
+        assert meshed.returncode != 0, told
+    else:
+        assert (meshed.returncode, outcomes(found)) == (plain.returncode, outcomes(expected)), told
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_no_test_passes_that_passed_in_no_run(node, tmp_path, seed):
+    """In default mode: plain pytest passes it with all files, with its own file, or alone."""
+    suite = Suite(seed)
+    folder = write(tmp_path, suite.files)
+    meshed, found = observe(folder, *suite.words, f"--mesh={node.address}", "--mesh-lenient")
+    assert "the mesh failed" not in meshed.stdout + meshed.stderr
+    doubted = passed(found)
+    words = [word for word in suite.words if word != "."] + ["--maxfail=0", "--continue-on-collection-errors"]
+    if doubted:
+        doubted -= passed(observe(folder, *words)[1])
+    for before, after in itertools.product(([], ["-p", "spoil"]), ([], ["tail.py"])):  # in place of other files
+        for path in sorted({name.partition("::")[0] for name in doubted}):
+            doubted -= passed(observe(folder, *words, *before, path, *after)[1])
+        for name in sorted(doubted):  # as after a crash
+            doubted -= passed(observe(folder, *words, *before, name, *after)[1])
+    assert not doubted, f"{suite.words}\n{meshed.stdout}{meshed.stderr}"
