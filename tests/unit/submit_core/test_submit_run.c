@@ -31,8 +31,7 @@ static int read_members(const char *members)
 static int check(const char *members, const struct doc_grading *grading)
 {
     assert_int_equal(read_members(members), 0);
-    req.grading = grading;
-    return submit_run_check(&req, &err);
+    return submit_run_check(&(struct doc_req){.options = options.doc, .grading = grading}, &err);
 }
 
 static int clean(void **unused)
