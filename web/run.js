@@ -5,7 +5,7 @@ import { compared } from './compare.js';
 import { Matrix, whoFails } from './matrix.js';
 
 const finished = project => ['done', 'failed', 'cancelled'].includes(project.status);
-const good = project => finished(project) && project.outcome === 'passed';
+const good = project => finished(project) && project.outcome === 'passed' && !project.faults;
 const kinds = {
   all: ['All', () => true],
   look: ['Need a look', project => finished(project) && !good(project)],

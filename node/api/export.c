@@ -97,7 +97,10 @@ void export_canvas(struct http_exchange *x, void *arg) { lookup_evaluation(arg, 
 static void *open_junit(struct telling *self)
 {
     struct junit *writer = mem_new(sizeof *writer);
-    *writer = (struct junit){.summary = &self->summary, .to = &self->text};
+    *writer = (struct junit){.summary = &self->summary,
+                             .project = self->project,
+                             .to = &self->text,
+                             .is_strict = self->is_strict};
     junit_begin(writer);
     return writer;
 }

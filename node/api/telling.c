@@ -158,5 +158,6 @@ void telling_start(struct api *api, struct http_exchange *x, const struct doc *d
                                                .free_state = free_telling};
     struct telling *self = mem_new(sizeof *self);
     self->kind = kind;
+    self->is_strict = doc->req && doc->req->options.has_strict_verdicts;
     lists_read(api, x, doc, &reader, self);
 }

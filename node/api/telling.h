@@ -24,6 +24,7 @@ struct telling {
     const struct telling_kind *kind;
     struct summary summary;
     const struct doc_grading *grading; /* or NULL */
+    bool is_strict;                    /* the evaluation's verdicts are */
     struct scores scores;
     const struct summary_project *project; /* this one alone; NULL: all */
     uint32_t out_of;                       /* the best mark that was asked for, in hundredths */

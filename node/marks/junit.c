@@ -2,6 +2,7 @@
 
 #include "proto/base/clock.h"
 #include "proto/base/json.h"
+#include "proto/base/mem.h"
 #include "proto/base/utf8.h"
 
 #include <inttypes.h>
@@ -55,8 +56,6 @@ void junit_begin(struct junit *self)
     put_attribute(self->to, "name", self->summary->name);
     buf_puts(self->to, ">\n");
 }
-
-void junit_end(struct junit *self) { buf_puts(self->to, "</testsuites>\n"); }
 
 static void begin(void *state, const struct summary_module *module)
 {
@@ -151,6 +150,35 @@ static void end(void *state, const struct summary_module *module, bool is_whole)
     else if (!is_whole)
         put_element(self->to, "system-err", NULL, "the tests are on no reachable node");
     buf_puts(self->to, "</testsuite>\n");
+}
+
+static void put_faults(struct junit *self, const struct summary_project *project)
+{
+    buf_puts(self->to, "<testsuite name=\"outside of the tests\"");
+    put_attribute(self->to, "package", project->name);
+    put_counts(self->to, &(struct summary_tally){.errors = project->fault_count}, 0);
+    buf_puts(self->to, ">\n");
+    for (size_t i = 0; i < project->fault_count; i++) {
+        const char *text = project->faults[i]->text;
+        owned_mem char *message = mem_strndup(text, strcspn(text, "\n"));
+        buf_puts(self->to, "<testcase");
+        put_attribute(self->to, "classname", project->name);
+        buf_printf(self->to, " name=\"error %zu outside of the tests\" time=\"0\">", i + 1);
+        put_element(self->to, "error", message, text);
+        buf_puts(self->to, "</testcase>\n");
+    }
+    buf_puts(self->to, "</testsuite>\n");
+}
+
+void junit_end(struct junit *self)
+{
+    for (size_t p = 0; p < self->summary->project_count; p++) {
+        const struct summary_project *project = &self->summary->projects[p];
+        bool is_told = self->is_strict && project->tally.errors > 0;
+        if (project->fault_count > 0 && !is_told && (!self->project || self->project == project))
+            put_faults(self, project);
+    }
+    buf_puts(self->to, "</testsuites>\n");
 }
 
 const struct teller junit_teller = {.begin = begin, .test = put_test, .end = end};

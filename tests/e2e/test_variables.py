@@ -23,7 +23,7 @@ TELLS = ("import logging\nimport os\nimport sys\nimport warnings\n\nimport pytes
          "def test_skips():\n    pytest.skip(KEY)\n\n\n"
          "@pytest.mark.parametrize('key', [KEY])\ndef test_named(key):\n    assert not key\n\n\n"
          "@pytest.mark.parametrize('key', [KEY])\ndef test_named_passes(key, record_property):\n"
-         "    record_property('key', key)\n    warnings.warn(key)\n")
+         "    record_property('key', key)\n    warnings.warn_explicit(key, UserWarning, key, 1)\n")
 AT_EXIT = "import os\n\n\ndef pytest_sessionfinish():\n    raise RuntimeError(os.environ['API_KEY'])\n"
 
 

@@ -9,6 +9,7 @@ import socketserver
 import subprocess
 import threading
 import time
+import xml.etree.ElementTree as xml
 import zipfile
 from typing import Any, Iterator, NamedTuple
 
@@ -114,6 +115,9 @@ def test_an_error_outside_of_the_tests_fails_the_run_and_keeps_the_mark(node: No
     assert run(node, project, "--fail-under", "50").code == 1
     strict = run(node, project, "--strict")
     assert strict.code == 1 and words in strict.text and strict.project["nota"] < 20, strict.text
+    for id in (ran.id, strict.id):
+        (error,) = xml.fromstring(node.get(f"/evaluation/{id}/junit.xml").body).iter("error")
+        assert words in error.attrib["message"]
 
 
 def test_a_rerun_of_failures_does_not_lose_an_error_outside_of_the_tests(node: Node, tmp_path: pathlib.Path) -> None:
