@@ -1,4 +1,4 @@
-"""The first release and this one: their nodes in one mesh, and a data folder that both have had."""
+"""Earlier releases and this one: their nodes in one mesh, and a data folder that both have had."""
 
 import json
 from typing import NamedTuple
@@ -21,10 +21,10 @@ MIXED = {
 }
 
 
-@pytest.fixture(scope="module")
-def old_program() -> str:
+@pytest.fixture(scope="module", params=[released.COMMIT, released.PREVIOUS], ids=["first", "previous"])
+def old_program(request: pytest.FixtureRequest) -> str:
     try:
-        made = released.program()
+        made = released.program(request.param)
     except released.NoHistory as why:
         pytest.skip(str(why))
     return made
@@ -45,7 +45,7 @@ def read_all(node: Node, id: str) -> dict:
 
 
 class Past(NamedTuple):
-    """What a node of the first release has left, killed in the middle of its work."""
+    """What a node of an earlier release has left, killed in the middle of its work."""
     node: Node
     done: str
     said: dict  # about it
@@ -96,8 +96,8 @@ def test_a_data_folder_opens_whole(past: Past) -> None:
 # ---- a mesh ----
 
 def graded(node: Node) -> str:
-    """What only this release keeps whole: tests that an instructor gave along."""
-    fields = [("options", None, "application/json", json.dumps({"layout": "class"}).encode()),
+    """What only this release keeps whole: strict mode, here with tests that an instructor gave along."""
+    fields = [("options", None, "application/json", json.dumps({"layout": "class", "strict": True}).encode()),
               ("tests", "tests.zip", "application/zip", zips.of_files(GIVEN))]
     return node.submit(zips.of_files(GRADED), fields=fields)
 
@@ -142,6 +142,8 @@ def test_a_mesh_is_upgraded_node_by_node(old_program: str, past: Past, tmp_path:
         ids = [lead_and_die(mesh, node, number) for number, node in enumerate(mesh.nodes)]
         for id in ids:
             check_steady(mesh, id)
+        mesh.wait_agree()
+        assert b"runs an earlier release" in new[0].get(f"/evaluation/{ids[2]}").body
         only_new = graded(new[0])
         document = mesh.wait_same(only_new, among=new)
         assert document["projects"]["ana"]["nota"] == 20

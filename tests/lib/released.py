@@ -1,4 +1,4 @@
-"""The first release's program, built from this repository's own history: what today's has to live with."""
+"""The programs of earlier releases, built from this repository's own history: what today's has to live with."""
 
 import fcntl
 import os
@@ -6,7 +6,8 @@ import subprocess
 
 from node import ROOT
 
-COMMIT = "e463c74d35e7a0f5ff452d78557295a4e1300930"
+COMMIT = "e463c74d35e7a0f5ff452d78557295a4e1300930"  # the first release
+PREVIOUS = "a4f71426544a131dc41569024e842714177f0d95"  # the last one without strict mode
 FOLDER = os.path.join(ROOT, "build", "released")
 BUILD_S = 600
 
@@ -15,24 +16,24 @@ class NoHistory(Exception):
     """Says why the program cannot be had."""
 
 
-def program() -> str:
+def program(commit: str = COMMIT) -> str:
     """Its path. What is built already is not built again; who comes while another one builds it waits."""
-    path = os.path.join(FOLDER, COMMIT, "build", "testmesh")
+    path = os.path.join(FOLDER, commit, "build", "testmesh")
     os.makedirs(FOLDER, exist_ok=True)
     with open(os.path.join(FOLDER, "lock"), "w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not os.path.exists(path):
-            build(os.path.join(FOLDER, COMMIT))
+            build(commit, os.path.join(FOLDER, commit))
     return path
 
 
-def build(folder: str) -> None:
-    known = subprocess.run(["git", "-C", ROOT, "cat-file", "-e", COMMIT + "^{commit}"], stdin=subprocess.DEVNULL,
+def build(commit: str, folder: str) -> None:
+    known = subprocess.run(["git", "-C", ROOT, "cat-file", "-e", commit + "^{commit}"], stdin=subprocess.DEVNULL,
                            capture_output=True, text=True)
     if known.returncode != 0:
         raise NoHistory(f"the history of the release is not here: {known.stderr.strip()}")
     os.makedirs(folder, exist_ok=True)
-    archive = subprocess.run(["git", "-C", ROOT, "archive", COMMIT], stdout=subprocess.PIPE, check=True)
+    archive = subprocess.run(["git", "-C", ROOT, "archive", commit], stdout=subprocess.PIPE, check=True)
     subprocess.run(["tar", "-x", "-C", folder], input=archive.stdout, check=True)
     # Nobody waits for this program: the cheapest build will do, and its warnings are history.
     for command in (["cmake", "-G", "Ninja", "-B", "build", "-DTESTMESH_TESTS=OFF", "-DCMAKE_C_FLAGS=-O0 -w"],
