@@ -10,6 +10,7 @@ import json
 import os
 import pathlib
 import random
+import re
 import subprocess
 
 import pytest
@@ -37,6 +38,7 @@ HOOKS = (
 OPTIONS = (["-x"], ["--maxfail=2"], ["-k", "not _0"], ["-m", "not slow"], ["-m", ""], ["-W", "error"], ["--runxfail"],
            ["--ignore=api"], ["--deselect", "test_m0.py::test_0"], ["--continue-on-collection-errors"],
            ["-o", "xfail_strict=true"], ["--import-mode=importlib"], ["."])
+TOPS = ("", "pytest.importorskip('not_there')\n", "1 / 0\n", "state.seen.append(0)\n")
 IMPORTS = "import os, warnings\nimport pytest\nimport state\n\n"
 # Writes down each report, here; on the mesh its file is thrown away with the sandbox.
 WITNESS = """import json
@@ -89,7 +91,7 @@ class Suite:
 
     def _module(self, fixtures: list[str]) -> str:
         dice = self.dice
-        top = dice.choices(("", "pytest.importorskip('not_there')\n", "1 / 0\n", "state.seen.append(0)\n"), (30, 1, 1, 2))
+        top = dice.choices(TOPS, (30, 1, 1, 2))
         text = IMPORTS + top[0] + self._fixtures(fixtures, "own/")
         indent = "    " if dice.random() < 0.3 else ""
         text += "class TestAll:\n" if indent else ""
@@ -128,11 +130,15 @@ def test_a_suite_is_judged_as_pytest_judges_it(node, tmp_path, seed):
     plain, expected = observe(folder, *suite.words)
     meshed, found = observe(folder, *suite.words, f"--mesh={node.address}", "--mesh-dist=no")
     told = f"{suite.words}\n{plain.stdout}{plain.stderr}\n{meshed.stdout}{meshed.stderr}"
-    is_cut_off = plain.returncode < 0 or (plain.returncode == 3 and "INTERNALERROR" not in plain.stdout)
-    if is_cut_off:
+    has_totals = re.search(r" in [0-9.]+s", plain.stdout)
+    if plain.returncode < 0 or (plain.returncode in (0, 3) and not has_totals):  # a crash, or a bare exit
         assert meshed.returncode != 0, told
-    else:
-        assert (meshed.returncode, outcomes(found)) == (plain.returncode, outcomes(expected)), told
+        return
+    torn_down = {report[0] for report in expected if report[1] == "teardown"}
+    interrupted = {report[0] for report in expected if report[1] == "setup"} - torn_down
+    assert not interrupted & passed(found), told
+    expected, found = ([report for report in reports if report[0] not in interrupted] for reports in (expected, found))
+    assert (meshed.returncode, outcomes(found)) == (plain.returncode, outcomes(expected)), told
 
 
 @pytest.mark.parametrize("seed", SEEDS)

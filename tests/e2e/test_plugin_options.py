@@ -21,7 +21,8 @@ OPTIONS = {
     "hard.ini": "[pytest]\nfilterwarnings = error::DeprecationWarning\nmarkers = slow\ntestpaths = unit\n",
     "conftest.py": "def pytest_addoption(parser):\n"
                    "    parser.getgroup('reporting').addoption('--level', type=int, default=0)\n",
-    "unit/test_a.py": "import warnings\nimport pytest\n\n\ndef test_old():\n    warnings.warn('old', DeprecationWarning)\n"
+    "unit/test_a.py": "import warnings\nimport pytest\n\n\n"
+                      "def test_old():\n    warnings.warn('old', DeprecationWarning)\n"
                       "\n\n@pytest.mark.slow\ndef test_slow():\n    assert 0\n\n\n"
                       "def test_level(request):\n    assert request.config.getoption('level') < 2\n",
     "unit/calc.py": '"""\n>>> 1 + 1\n3\n"""\n',
@@ -139,8 +140,8 @@ def test_files_come_back_only_where_they_may(node, tmp_path):
 
 def test_a_bare_runner_gets_coverage_from_the_mesh(node, tmp_path):
     folder = write(tmp_path, {**COVERED, "requirements.txt": "pytest-cov\npytest-xdist\n",
-                              "pytest.ini": "[pytest]\naddopts = -n auto --cov=calc --cov-report xml --cov-report=term\n"
-                                            "required_plugins = pytest-xdist\n"})
+                              "pytest.ini": "[pytest]\naddopts = -n auto --cov=calc --cov-report xml"
+                                            " --cov-report=term\nrequired_plugins = pytest-xdist\n"})
     done = run(folder, f"--mesh={node.address}", "--noconftest", "--cov-fail-under=80")
     assert done.returncode == 0 and "2 passed" in done.stdout and "83%" in done.stdout, done.stdout + done.stderr
     assert ElementTree.parse(folder / "coverage.xml").getroot().get("lines-covered") == "5"
@@ -155,7 +156,8 @@ def test_coverage_is_combined_here(node, tmp_path):
     path = os.pathsep.join((str(packages), os.path.join(os.path.dirname(__file__), "..", "..", "python")))
     reports = []
     for words in ([], [f"--mesh={node.address}"]):
-        done = run(folder, "--cov=.", "--cov-branch", "--cov-report=json", "--cov-fail-under=95", *words, PYTHONPATH=path)
+        done = run(folder, "--cov=.", "--cov-branch", "--cov-report=json", "--cov-fail-under=95", *words,
+                   PYTHONPATH=path)
         assert done.returncode == 1 and "2 passed" in done.stdout, done.stdout + done.stderr
         reports.append(json.loads((folder / "coverage.json").read_text())["files"])
         (folder / "coverage.json").unlink()

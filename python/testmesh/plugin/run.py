@@ -44,6 +44,7 @@ class MeshRun:
         self.faults: list[Fault] = []
         self.coverage_report = ""
         self.is_cut_short = False  # files were cancelled
+        self.collects_more = False  # behind the last file that cannot be collected
 
     @pytest.hookimpl(hookwrapper=True, tryfirst=True)
     def pytest_cmdline_main(self) -> Generator[None, Any, None]:
@@ -71,6 +72,8 @@ class MeshRun:
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtestloop(self, session: pytest.Session) -> bool:
+        if session.shouldfail and self.collects_more:
+            raise session.Failed(session.shouldfail)
         if session.testsfailed and not self.config.option.continue_on_collection_errors:
             many = "s" if session.testsfailed != 1 else ""
             raise session.Interrupted(f"{session.testsfailed} error{many} during collection")
@@ -172,6 +175,9 @@ class MeshRun:
         left_out = sum(module.get("deselected") or 0 for module in verdict.modules(document).values())
         tests.sort(key=lambda record: (choice.place(record["test"]), record["module"].split("/")))
         left_out += self._take(tests, choice)
+        broken = [record["module"].split("/") for record in tests
+                  if is_collector(record) and record["outcome"] == "error"]
+        self.collects_more = bool(broken) and any(path.split("/") > max(broken) for path in verdict.modules(document))
         if left_out:
             self.config.hook.pytest_deselected(items=[SimpleNamespace(nodeid="") for _ in range(left_out)])
         self._warn(warned)
@@ -234,7 +240,7 @@ class MeshRun:
             for warning in self.warned.get(record["test"], ()):
                 self._tell_warning(warning, "runtest")
             hook.pytest_runtest_logfinish(nodeid=record["test"], location=location)
-            if session.shouldfail:
+            if session.shouldfail and (record is self.tests[-1] or not request.is_as_pytest(self.config)):
                 raise session.Failed(session.shouldfail)
             if session.shouldstop:
                 raise session.Interrupted(session.shouldstop)
