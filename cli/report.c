@@ -239,7 +239,7 @@ static void put_note(const struct result *result, size_t index, struct buf *out)
         buf_puts(&note, note.len > 0 ? ": " : "");
         put_note_lines(words, &note);
     }
-    if (project->fault_count > 0)
+    if (project->fault_count > 0 && (project->modules > 0 || note.len == 0))
         buf_printf(&note, "%serror outside of the tests", note.len > 0 ? "; " : "");
     if (project->coverage >= 0)
         buf_printf(&note, "%scoverage %.2f %%", note.len > 0 ? "; " : "", project->coverage);

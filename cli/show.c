@@ -45,6 +45,7 @@ static void show(const struct result *result, const struct show_options *options
         if (result->modules[i].state == RESULT_DONE)
             report_module(result, &result->modules[i], terminal.colour, &out);
     }
+    report_faults(result, terminal.colour, &out);
     if (out.len > 0)
         buf_putc(&out, '\n');
     report_table(result, terminal_width(&terminal), terminal.colour, &out);

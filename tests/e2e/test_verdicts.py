@@ -112,6 +112,9 @@ def test_an_error_outside_of_the_tests_fails_the_run_and_keeps_the_mark(node: No
     (fault,) = ran.project["faults"]
     assert words in fault["message"] and fault["exit_code"] != 0
     assert "Errors outside of the tests" in ran.text and words in ran.text
+    shown = subprocess.run([PROGRAM, "show", ran.id, "--node", f"http://{node.address}"], capture_output=True,
+                           text=True, env=environment(), timeout=60, check=False)
+    assert words in shown.stdout, shown
     assert run(node, project, "--fail-under", "50").code == 1
     strict = run(node, project, "--strict")
     assert strict.code == 1 and words in strict.text and strict.project["nota"] < 20, strict.text
