@@ -4,6 +4,7 @@ import os
 import re
 
 import pytest
+import zips
 from described import check, described
 from node import ROOT
 
@@ -36,10 +37,14 @@ def test_every_path_answers(node, examples, search):
     values = {"search": search["id"], "id": examples["id"], "project": "bank-failing", "module": "tests/test_account.py",
               "code": "bad-query"}
     of_one = ("/evaluation/{id}/gradescope.json", "/evaluation/{id}/feedback.txt")
+    writes = {"bank-failing/tests/test_account.py": "def test():\n    open('made.txt', 'w').close()\n"}
+    with_files = node.submit(zips.of_files(writes), fields=[("options", None, None, b'{"fetch": ["*.txt"]}')])
+    node.wait_done(with_files)
     for path, item in described()["paths"].items():
         if "get" not in item:
             continue
-        target = re.sub(r"\{(\w+)\}", lambda name: values[name.group(1)], path)
+        target = path.replace("{id}/files/", f"{with_files}/files/")
+        target = re.sub(r"\{(\w+)\}", lambda name: values[name.group(1)], target)
         answer = node.get(target + ("?project=bank-failing" if path in of_one else ""))
         needs_account = item["get"].get("security") == [{"account": []}]
         assert answer.status == (401 if needs_account else 200), (path, answer)
