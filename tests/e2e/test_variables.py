@@ -8,6 +8,7 @@ import secrets
 import subprocess
 from typing import Any, Iterator
 
+import gitserver
 import pytest
 import zips
 from mesh import Mesh
@@ -176,6 +177,21 @@ def test_with_an_instructors_tests_only_their_section_applies(node: Node, tmp_pa
     assert b"code can read the values" in node.get(f"/evaluation/{id}").body
 
 
+@pytest.mark.skipif(bool(gitserver.missing()), reason="there is no git server here")
+def test_secrets_beside_the_token_of_a_repository(tmp_path: pathlib.Path) -> None:
+    with gitserver.GitServer(tmp_path / "git") as server:
+        for name in ("private/calc", "public/calc"):
+            server.repository(name, {"test_a.py": KNOWS})
+        (tmp_path / "token").write_text(server.token)
+        (tmp_path / "token").chmod(0o600)
+        with Node(tmp_path, *server.node_options(), env=server.node_env(), is_warm=True) as node:
+            for words in ([server.url("private/calc"), "--token-file", str(tmp_path / "token")],
+                          [server.url("public/calc")]):
+                code, said = client(node, "run", *words, "--env", "API_KEY", API_KEY=VALUE)
+                assert code == 0, said
+            assert holders(node) == []
+
+
 # ---- in a mesh ----
 
 def test_secrets_reach_every_node_and_outlive_the_leader(tmp_path: pathlib.Path) -> None:
@@ -186,6 +202,7 @@ def test_secrets_reach_every_node_and_outlive_the_leader(tmp_path: pathlib.Path)
         document = mesh.wait_same(id)
         assert counts(document) == (18, 0, 0), document
         assert len({row["node"] for rows in document["module_results"].values() for row in rows.values()}) > 1
+        assert client(mesh[2], "rerun", str(id), "--project", "p0", "--env", "API_KEY", API_KEY=VALUE)[0] == 0
 
         id = mesh[0].submit(many(8), fields=env)
         mesh.wait(lambda: mesh[0].evaluation(id)["executed"] > 0, "work has begun", 60)
