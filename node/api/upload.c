@@ -303,7 +303,7 @@ int upload_read_layout(struct upload *self, struct err *err)
     return submit_read_layout(buf_str(&self->layout_text), &self->options.layout)
                ? 0
                : err_refuse(err, ERR_UNPROCESSABLE, "bad-option",
-                            "the field \"layout\" must be one, class or auto");
+                            "the field \"layout\" must be one, class, whole or auto");
 }
 
 static void abort_form(void *state) { upload_free(state); }

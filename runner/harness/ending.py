@@ -138,10 +138,10 @@ class Ending:
         deleted = sorted(self.before.keys() - after.keys())
         if deleted:
             files["deleted"] = os.fsencode("\n".join(deleted))
-        for name in [name for name in files if name.startswith("files/")]:
-            if any(secret in files[name] for secret in self.secrets):
+        for name in list(files):
+            if any(secret in files[name] or secret in os.fsencode(name) for secret in self.secrets):
                 del files[name]
-                watcher.say("%s is not returned: it contains the value of a secret variable\n" % name[len("files/"):])
+                watcher.say("%s is not returned: it contains the value of a secret variable\n" % name.split("/", 1)[-1])
 
     def _send(self, files: dict[str, bytes], watcher: Any) -> None:
         if not files:
