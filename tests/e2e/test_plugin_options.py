@@ -20,7 +20,7 @@ OPTIONS = {
     "pytest.ini": "[pytest]\naddopts = -m 'not slow'\nmarkers = slow\ntestpaths = unit\n",
     "hard.ini": "[pytest]\nfilterwarnings = error::DeprecationWarning\nmarkers = slow\ntestpaths = unit\n",
     "conftest.py": "def pytest_addoption(parser):\n"
-                   "    parser.getgroup('reporting').addoption('--level', type=int, default=0)\n",
+                   "    parser.getgroup('reporting').addoption('--level', type=int, default=0, nargs='?', const=2)\n",
     "unit/test_a.py": "import warnings\nimport pytest\n\n\n"
                       "def test_old():\n    warnings.warn('old', DeprecationWarning)\n"
                       "\n\n@pytest.mark.slow\ndef test_slow():\n    assert 0\n\n\n"
@@ -49,6 +49,8 @@ def test_write():
     (["-c", "hard.ini", "-qk", "old"], 1),
     (["-m", ""], 1),
     (["--level", "2"], 1),
+    (["--level", "-q", "unit"], 1),
+    (["unit", "--level"], 1),
     (["--doctest-modules", "-q"], 1),
     (["unit", "far"], 1),
     (["unit/check_other.py"], 1),

@@ -5,7 +5,7 @@ from __future__ import annotations
 import importlib.util
 import os
 import shlex
-from typing import Any, Iterable, Iterator, NamedTuple
+from typing import Any, Callable, Iterable, Iterator, NamedTuple
 
 import pytest
 
@@ -32,6 +32,22 @@ class Word(NamedTuple):
         if self.head:
             return [self.head + self.values[0]]
         return [self.name, *self.values] if self.name else self.values
+
+
+def without(words: Iterable[Word], is_dropped: Callable[[Word], bool]) -> list[Word]:
+    """In `--cov -q tests` without `-q` the path would become a value, so such an option moves to the end."""
+    kept: list[Word] = []
+    moved: list[Word] = []
+    has_gap = False
+    for word in words:
+        if is_dropped(word):
+            has_gap = True
+            continue
+        while has_gap and not word.name and kept and kept[-1].name and not kept[-1].values:
+            moved.insert(0, kept.pop())
+        kept.append(word)
+        has_gap = False
+    return kept + moved
 
 
 def is_importable(warning_filter: str) -> bool:
@@ -62,8 +78,8 @@ class Command:
         """Returns the words for the pytest here: without the options of plugins that it lacks."""
         count = len(self.config.getini("addopts"))
         self.settings, self.typed = list(self._split(self.args[:count])), list(self._split(self.args[count:]))
-        words = [word for word in self.settings + self.typed if word.is_known or word.name.startswith("--mesh")]
-        return [text for word in sorted(words, key=lambda word: not word.name) for text in word.spell()]
+        words = without(self.settings + self.typed, lambda word: not (word.is_known or word.name.startswith("--mesh")))
+        return [text for word in words for text in word.spell()]
 
     def _split(self, args: Iterable[str]) -> Iterator[Word]:
         """As argparse does. The value of an unknown option looks like a path, and keeps its place."""
@@ -112,10 +128,9 @@ class Command:
         """The words for the mesh. Only a run in one process stops by itself at `--maxfail`."""
         option = self.config.option
         plugins = [name.strip() for name in os.environ.get("PYTEST_PLUGINS", "").split(",") if name.strip()]
-        words = [word for word in (*(Word("-p", "", [name]) for name in plugins), *self.typed)
-                 if not self._is_local(word)]
+        words = without((*(Word("-p", "", [name]) for name in plugins), *self.typed), self._is_local)
         if any(word.name.startswith("--mesh") for word in self.settings):
-            kept = [text for word in self.settings if not self._is_local(word) for text in word.spell()]
+            kept = [text for word in without(self.settings, self._is_local) for text in word.spell()]
             words.append(Word("-o", "", ["addopts=" + shlex.join(kept)]))
         if option.maxfail:
             words.append(Word("--maxfail", "--maxfail=", [str(option.maxfail if is_as_pytest else 0)]))
