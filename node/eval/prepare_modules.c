@@ -156,7 +156,7 @@ static void take_modules(struct prepare_work *work, const struct job_result *res
     prepare_set_modules(&work->self, paths, sizes, result->module_count);
     work->self.is_undivided = json_in_bool(report, "undivided", false);
     if (fault)
-        set_fault(work, fault, PYTEST_INTERRUPTED);
+        set_fault(work, fault, json_in_bool(report, "goes_on", false) ? 1 : PYTEST_INTERRUPTED);
     else if (result->verdict.outcome == OUTCOME_PASSED)
         keep_modules(work);
 }

@@ -547,7 +547,7 @@ class Discoverer:
     """Which files pytest would collect from: collection goes as far as the file and imports none.
 
     Its report says whether the suite must run in one process (`undivided`), and what is wrong that no module will
-    tell (`fault`)."""
+    tell (`fault`, and `goes_on` if pytest runs the other tests all the same)."""
 
     helpers = ()
 
@@ -603,6 +603,7 @@ class Discoverer:
             message, text = _explain(report)
             message = call and call.excinfo and self.causes.of_collecting(call.excinfo.value) or message
             self.report.setdefault("fault", r.cut("%s\n\n%s" % (message, text), r.MESSAGE_MAX))
+            self.report["goes_on"] = collector.config.option.continue_on_collection_errors
 
     def pytest_itemcollected(self, item):
         """A plugin's test without a collector for its file."""

@@ -16,7 +16,9 @@ import subprocess
 import pytest
 from test_plugin import run, write
 
-SEEDS = range(*map(int, os.environ.get("TESTMESH_SUITES", "0:30").split(":")))
+RARE = (54, 55, 137, 154, 471)  # --maxfail, ends in a teardown, a broken folder without tests
+CHOSEN = os.environ.get("TESTMESH_SUITES")
+SEEDS = range(*map(int, CHOSEN.split(":"))) if CHOSEN else (*range(30), *RARE)
 SCOPES = ("function", "class", "module", "package", "session")
 FOLDERS = ("", "unit/", "unit/deep/", "api/")
 FAILS = ("assert 1 == 2", "raise OSError('no')", "pytest.fail('no')", "raise SystemExit(0)")
