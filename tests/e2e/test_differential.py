@@ -14,7 +14,7 @@ import re
 import subprocess
 
 import pytest
-from test_plugin import run, write
+from plugin_runs import run, write
 
 RARE = (54, 55, 137, 154, 471)  # --maxfail, ends in a teardown, a broken folder without tests
 CHOSEN = os.environ.get("TESTMESH_SUITES")

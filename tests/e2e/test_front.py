@@ -13,7 +13,7 @@ import pytest
 import zips
 from front import Front, find_nginx
 from mesh import Mesh, free_ports
-from node import FULL, ROOT, form
+from node import FULL, ROOT, form, Process
 
 if find_nginx() is None:
     pytest.skip("nginx is not installed", allow_module_level=True)
@@ -513,8 +513,8 @@ class Watching(Front):
                    FRONT_ADDRESS=host, FRONT_PORT=port, FRONT_WATCH_S="0.1", TESTMESH_UPLOAD_MAX="1M",
                    TESTMESH_TEST_NAMES=self.names, TESTMESH_NODES=" ".join(f"{name}:{port}" for name, port in self.ports))
         with open(os.path.join(self.folder, "out"), "ab") as out:
-            self.process = subprocess.Popen([os.path.join(ROOT, "nginx", "container.sh")], env=env, stdout=out,
-                                            stderr=out, stdin=subprocess.DEVNULL)
+            self.process = Process(self.tail, [os.path.join(ROOT, "nginx", "container.sh")], env=env, stdout=out,
+                                   stderr=out, stdin=subprocess.DEVNULL)
         self.log = out.name
         self.wait_until(self.is_up, "nginx answers", 10)
 

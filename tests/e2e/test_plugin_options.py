@@ -12,7 +12,7 @@ import urllib.request
 import xml.etree.ElementTree as ElementTree
 
 import pytest
-from test_plugin import compare, run, write
+from plugin_runs import compare, run, write
 
 FINE = "def test_fine():\n    pass\n"
 BAD = "def test_bad():\n    assert 1 == 2\n"

@@ -12,7 +12,7 @@ import subprocess
 import time
 
 from mesh import free_ports
-from node import ROOT, Node, NodeFailed
+from node import ROOT, Node, NodeFailed, Process
 
 START_S = 10
 
@@ -51,8 +51,8 @@ class Front(Node):
 
     def start(self, *more):
         with open(os.path.join(self.folder, "nginx.out"), "ab") as out:
-            self.process = subprocess.Popen(self.command("-g", "daemon off;"), stdout=out,
-                                            stderr=out, stdin=subprocess.DEVNULL)
+            self.process = Process(self.tail, self.command("-g", "daemon off;"), stdout=out,
+                                   stderr=out, stdin=subprocess.DEVNULL)
         deadline = time.monotonic() + START_S
         while True:
             try:

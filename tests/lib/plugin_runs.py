@@ -1,0 +1,53 @@
+"""Runs pytest with the plugin, with and without a mesh."""
+
+from __future__ import annotations
+
+import os
+import pathlib
+import re
+import subprocess
+import sys
+import xml.etree.ElementTree as ElementTree
+from typing import Iterable
+
+from node import ROOT, Node, environment
+
+TIMES = re.compile(r" in [0-9.]+s( \([0-9:]+\))?(?=[ =]*$)", re.M)
+OURS = re.compile(r"^(mesh: .*|collect(ed|ing) .*|run-last-failure: .*|plugins: .*)\n", re.M)
+ADDRESS = re.compile(r" at 0x[0-9a-f]+")
+RULER = re.compile(r"^=+ | =+$", re.M)
+
+
+def write(folder: pathlib.Path, files: dict[str, str]) -> pathlib.Path:
+    for name, text in files.items():
+        path = folder / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(text)
+    return folder
+
+
+def run(folder: pathlib.Path, *words: str, **variables: str) -> subprocess.CompletedProcess[str]:
+    env = {**environment(), "PYTHONPATH": os.path.join(ROOT, "python"), "COLUMNS": "100", "CI": "", **variables}
+    env = {name: value for name, value in env.items() if value or name != "CI"}
+    argv = [sys.executable, "-m", "pytest", "-p", "testmesh.plugin", *words]
+    return subprocess.run(argv, cwd=folder, env=env, capture_output=True, text=True, timeout=120, check=False)
+
+
+def said(done: subprocess.CompletedProcess[str]) -> str:
+    text = ADDRESS.sub("", done.stdout + done.stderr)
+    return RULER.sub("", OURS.sub("", TIMES.sub("", text)))
+
+
+def counts(report: pathlib.Path) -> tuple[dict[str, str], list[tuple[str, ...]]]:
+    suite = ElementTree.parse(report).getroot()[0]
+    return ({key: value for key, value in suite.attrib.items() if key not in ("time", "timestamp", "hostname")},
+            sorted((case.get("classname", ""), case.get("name", ""), *(child.tag for child in case)) for case in suite))
+
+
+def compare(node: Node, folder: pathlib.Path, words: Iterable[str], code: int) -> None:
+    plain = run(folder, *words, "--junitxml=report.xml")
+    expected = counts(folder / "report.xml")
+    meshed = run(folder, *words, "--junitxml=report.xml", "--mesh", str(node.address))
+    assert (plain.returncode, meshed.returncode) == (code, code), plain.stdout + meshed.stdout + meshed.stderr
+    assert said(meshed).split("\n") == said(plain).split("\n")
+    assert counts(folder / "report.xml") == expected
