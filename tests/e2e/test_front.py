@@ -13,7 +13,7 @@ import pytest
 import zips
 from front import Front, find_nginx
 from mesh import Mesh, free_ports
-from node import FULL, ROOT, form, Process
+from node import FULL, ROOT, Process, form
 
 if find_nginx() is None:
     pytest.skip("nginx is not installed", allow_module_level=True)

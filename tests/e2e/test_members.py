@@ -157,7 +157,7 @@ def test_a_node_that_leaves_is_left_at_once(mesh, how):
         node.wait_until(lambda node=node: states(node)["node-0"] == "left", "it is seen to have left", 30)
         assert leaver.home not in node.get_json("/network")
         assert leaver.home not in {row["address"] for row in node.get_json("/stats")["nodes"]}
-    assert leaver.process.wait(20) == 0
+    assert leaver.process.expect_end(20) == 0
 
 
 # ---- dying, coming back ------------------------------------------------------------------------
