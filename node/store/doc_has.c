@@ -33,17 +33,21 @@ static bool has_plan(const struct doc *self, const struct doc_plan *plan)
     return order > 0 || (order == 0 && old->hash >= doc_plan_hash(plan));
 }
 
-/* An attempt has one record: what is of the same attempt is the same. */
+/* One attempt can have two records, which only the digest orders: a leader may skip a batch twice. */
 static bool has_rec(const struct doc *self, const struct doc_rec *rec)
 {
     if (!self->slot_room)
         return false;
     const struct doc_rec *old = doc_slot_of(self, rec->p, rec->plan, rec->m)->rec;
-    if (!old || (rec->real && !old->real))
+    if (!old)
         return false;
-    struct doc_rec same = *rec;
-    same.dig = old->dig;
-    return doc_compare_recs(&same, old) <= 0;
+    owned_buf text = BUF_INIT;
+    struct arena *arena = arena_new(DOC_REC_BYTES);
+    struct doc_rec *copy = doc_copy_rec(arena, rec);
+    copy->dig = doc_rec_dig(&text, self->id, copy);
+    bool has = doc_compare_recs(copy, old) <= 0;
+    arena_free(arena);
+    return has;
 }
 
 static bool has_seal(const struct doc *self, const struct doc_seal *seal)

@@ -329,6 +329,19 @@ static void long_lists_are_cut(void **unused)
     assert_int_equal(doc_source(doc, P)->remark_count, DOC_SOURCE_ROWS_MAX);
 }
 
+/* apply() checks that doc_has() foresees whether the join changes the document. */
+static void two_records_of_one_attempt_are_told_apart(void **unused)
+{
+    (void)unused;
+    unsigned replaced = 0;
+    for (uint64_t ms = 1; ms <= 20; ms++) {
+        const struct doc_rec skipped = {
+            .plan = 7, .ballot = {1, 10}, .n = 1, .outcome = OUTCOME_SKIPPED, .start_ms = ms};
+        replaced += apply((struct delta){.res = &skipped, .res_count = 1}) != 0;
+    }
+    assert_true(replaced > 1);
+}
+
 int main(void)
 {
 #define STORY(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
@@ -346,6 +359,7 @@ int main(void)
         STORY(a_zip_has_nothing_to_clone),
         STORY(bundles_are_named_and_the_secret_until_the_end),
         STORY(long_lists_are_cut),
+        STORY(two_records_of_one_attempt_are_told_apart),
     };
     return cmocka_run_group_tests_name("doc_sources", tests, NULL, NULL);
 }
