@@ -185,7 +185,8 @@ void claim_appended(struct own *self, struct eval *eval, struct ballot ballot, e
     }
     eval->stage = STAGE_CLAIMING;
     round_begin(self, eval, WIRE_PUT_CLAIM);
-    eval->round.has_newcomer = eval->is_adding;
+    if (eval->is_adding)
+        eval->round.newcomer_rid = OWN_BREAKS(self, OWN_ONE_RID) ? eval->round.rid : own_rid(self);
     eval_look(self, eval);
 }
 

@@ -14,8 +14,19 @@ void round_begin(struct own *self, struct eval *eval, enum wire_put_kind kind)
 
 void round_end_claim(struct eval *eval)
 {
-    if (!eval->round.has_newcomer)
+    if (!eval->round.newcomer_rid)
         eval->round.rid = 0;
+}
+
+static bool is_newcomer(const struct round *round, const struct doc *doc, size_t index)
+{
+    return round->rid && round->newcomer_rid && index + 1 == doc->fence->rep_count;
+}
+
+/* Returns the number under which the replica at `index` is asked; 0 without a round. */
+static uint32_t round_rid(const struct round *round, const struct doc *doc, size_t index)
+{
+    return is_newcomer(round, doc, index) ? round->newcomer_rid : round->rid;
 }
 
 /* A submission has what it keeps of an earlier run with it, so that no replica runs that again. */
@@ -44,7 +55,7 @@ static size_t send_round(struct own *self, struct eval *eval, const struct doc *
         if (rep == self->self || (eval->round.acked >> i & 1) || !peers_reachable(self, rep))
             continue;
         unsigned theirs = peers_find(self, rep)->version;
-        bool is_new = eval->round.has_newcomer && i + 1 == doc->fence->rep_count;
+        bool is_new = is_newcomer(&eval->round, doc, i);
         enum wire_put_kind kind = is_new ? WIRE_PUT_SUBMIT : eval->round.kind;
         if (!bytes.data || theirs != version || is_new)
             bytes = round_bytes(self, kind, doc, theirs);
@@ -54,7 +65,7 @@ static size_t send_round(struct own *self, struct eval *eval, const struct doc *
             continue;
         }
         struct wire_msg *msg = own_send(self, rep, WIRE_PUT);
-        msg->put = (struct wire_put){.rid = eval->round.rid,
+        msg->put = (struct wire_put){.rid = round_rid(&eval->round, doc, i),
                                      .eid = eval->id,
                                      .kind = (uint8_t)kind,
                                      .delta = bytes};
@@ -132,7 +143,7 @@ void lead_put_ok(struct own *self, uint64_t peer, const struct wire_put_ok *ok)
     struct eval *eval = evals_find(self, ok->eid);
     const struct doc *doc = eval ? own_doc(self, ok->eid) : NULL;
     int index = doc ? fence_index(doc->fence, peer) : -1;
-    if (index < 0 || ok->rid == 0 || ok->rid != eval->round.rid ||
+    if (index < 0 || ok->rid == 0 || ok->rid != round_rid(&eval->round, doc, (size_t)index) ||
         ballot_compare(doc->fence->ballot, eval->mine) != 0)
         return;
     struct ballot theirs = ok->seal;
@@ -160,7 +171,8 @@ void lead_put_low(struct own *self, uint64_t peer, const struct wire_put_low *lo
         return;
     const struct doc *doc = own_doc(self, low->eid);
     struct ballot fence = low->fence;
-    bool is_ours = low->rid != 0 && low->rid == eval->round.rid;
+    bool is_ours = eval->round.rid != 0 && low->rid != 0 &&
+                   (low->rid == eval->round.rid || low->rid == eval->round.newcomer_rid);
     if (low->why == WIRE_LOW_CONFLICT && is_ours && eval->stage == STAGE_ACCEPTING &&
         !eval->is_refused) {
         accept_refuse(self, eval, OWN_TAKEN);

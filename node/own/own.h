@@ -77,6 +77,7 @@ enum own_mutation {
     OWN_SAME_ATTEMPT,        /* not here: takes a result for the record that it is not needed */
     OWN_PROBE_ANYBODY,       /* not here: a probe succeeds whichever node answers */
     OWN_LEAVE_WITH_ROLE,     /* a replica that leaves stays in the list */
+    OWN_ONE_RID,             /* a new replica is asked under the number of the claim */
     OWN_LEAVE_WITH_FILES,    /* not here: leaves before other nodes have its files */
     OWN_NO_REPAIR,           /* not here: restores no copies when members change */
     OWN_EXPIRE_WITH_OTHERS,  /* not here: stores the first tombstone that a peer sends */

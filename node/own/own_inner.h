@@ -68,7 +68,9 @@ struct round {
     uint32_t acked;   /* a bit a replica, by its place in the fence */
     uint32_t missing; /* replicas that said that they cannot */
     uint32_t seen;    /* replicas whose document was read after their promise (must_be_seen()) */
-    bool has_newcomer; /* the last replica is new: it gets the submission with the fence */
+    /* Not 0: the last replica is new, and gets the submission with the fence under this number. A
+     * node that took the address of a dead replica also gets the claim, and answers it at once. */
+    uint32_t newcomer_rid;
     uint64_t begun_ms;
     uint64_t next_ms; /* of sending again */
     uint32_t wait_ms;

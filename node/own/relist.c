@@ -122,14 +122,14 @@ bool relist_must_stay(const struct own *self, const struct doc *doc)
 static bool awaits_newcomer(struct own *self, struct eval *eval, const struct doc *doc)
 {
     size_t last = doc->fence->rep_count - 1;
-    if (!eval->round.has_newcomer)
+    if (!eval->round.newcomer_rid)
         return false;
     if (!(eval->round.acked >> last & 1) && is_there(self, &doc->fence->reps[last]) &&
         peer_can_keep(peers_find(self, id_node_short(&doc->fence->reps[last])), doc_version(doc))) {
         round_go_on(self, eval, doc);
         return true;
     }
-    eval->round.has_newcomer = false;
+    eval->round.newcomer_rid = 0;
     eval->round.rid = 0;
     return false;
 }

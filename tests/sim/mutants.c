@@ -50,6 +50,7 @@ static const struct mutant {
     {"same-attempt", .mutation = OWN_SAME_ATTEMPT, .scenario = "needless"},
     {"old-plan-done", .mutation = OWN_OLD_PLAN_DONE, .scenario = "plans"},
     {"leave-with-role", .mutation = OWN_LEAVE_WITH_ROLE, .scenario = "two-leave"},
+    {"one-rid", .mutation = OWN_ONE_RID, .scenario = "same-address"},
     {"leave-with-files", .mutation = OWN_LEAVE_WITH_FILES, .scenario = "heir"},
     {"no-repair", .mutation = OWN_NO_REPAIR, .scenario = "repair"},
     {"expire-with-others", .mutation = OWN_EXPIRE_WITH_OTHERS, .scenario = "expired"},

@@ -18,6 +18,7 @@ const struct scenario scenarios[] = {
     {"two-leave", 3, play_two_leave},
     {"broken-link", 4, play_broken_link},
     {"heir", 3, play_heir},
+    {"same-address", 3, play_same_address},
     {"expired", 4, play_expired},
     {"reader", 3, play_reader},
     {"stranger", 3, play_stranger},

@@ -66,6 +66,7 @@ void play_repair(struct sim *sim);
 void play_two_leave(struct sim *sim);
 void play_broken_link(struct sim *sim);
 void play_heir(struct sim *sim);
+void play_same_address(struct sim *sim);
 void play_expired(struct sim *sim);
 void play_promise(struct sim *sim);
 void play_adoption(struct sim *sim);

@@ -192,6 +192,20 @@ void play_heir(struct sim *sim)
         leave_two(sim);
 }
 
+/* A new node has the address of a replica whose death is not known yet, and becomes a replica too.
+ * It gets the messages for both. */
+void play_same_address(struct sim *sim)
+{
+    scenario_wait(sim, 3 * SIM_S);
+    if (!submit(sim, 0))
+        return;
+    node_crash(sim, 1, NODE_KILLED);
+    if (!renew(sim, 1) || !leave(sim, 2) || !renew(sim, 2))
+        return;
+    check_whole(sim, 0, true);
+    scenario_end(sim);
+}
+
 static bool is_cut_from_first(struct sim *sim, void *node)
 {
     return mesh_is_cut(sim->nodes[0].mesh, ((const struct sim_node *)node)->id);

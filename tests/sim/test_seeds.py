@@ -19,7 +19,7 @@ def test_what_must_hold_holds(mode):
 
 @pytest.mark.parametrize("workers", (0, 3))
 @pytest.mark.parametrize("scenario", ("rolling", "rolling-5", "repair", "repair-5", "two-leave", "broken-link", "heir",
-                                      "expired"))
+                                      "expired", "same-address"))
 def test_replacing_nodes_loses_nothing(scenario, workers):
     count = 100 if FULL else 1
     assert seeds("--scenario", scenario, "--workers", workers, "--seed", 2, "--count", count)[0] == count
