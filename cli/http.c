@@ -18,6 +18,10 @@
 #define AWAY_PATIENCE_MS   60000 /* with a node that is about to stop, or to be back */
 #define DETAIL_MAX         300 /* of a problem's words; the hint needs room as well */
 
+/* OpenSSL's X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT to X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE */
+#define UNKNOWN_ISSUER_FIRST 18
+#define UNKNOWN_ISSUER_LAST  21
+
 struct http_client {
     CURL *curl;
     char **urls;
@@ -32,6 +36,7 @@ struct http_client {
     const struct http_request *stream; /* the request under way, if it takes its body itself */
     uint64_t moved_ms;                 /* when bytes of it came last */
     bool has_enough, is_stalled;
+    char cause[CURL_ERROR_SIZE]; /* of the last failure, in libcurl's words */
 };
 
 static bool is_loopback(const char *url)
@@ -245,12 +250,36 @@ static struct curl_slist *make_headers(const struct http_request *request)
     return headers;
 }
 
+/* Returns the variable that names the file of trusted certificate authorities, or NULL. */
+static const char *find_authorities(void)
+{
+    static const char *const names[] = {"SSL_CERT_FILE", "CURL_CA_BUNDLE"};
+    for (size_t i = 0; i < countof(names); i++) {
+        const char *path = getenv(names[i]);
+        if (path != NULL && path[0] != '\0')
+            return names[i];
+    }
+    return NULL;
+}
+
+/* The program curl reads these variables; the library does not. */
+static void trust_authorities(CURL *curl)
+{
+    const char *variable = find_authorities(), *folder = getenv("SSL_CERT_DIR");
+    if (variable != NULL)
+        curl_easy_setopt(curl, CURLOPT_CAINFO, getenv(variable));
+    if (folder != NULL && folder[0] != '\0')
+        curl_easy_setopt(curl, CURLOPT_CAPATH, folder);
+}
+
 /* A proxy from the environment is for the network, not for a node on this machine. */
 static void set_options(struct http_client *self, const struct http_request *request)
 {
     CURL *curl = self->curl;
     uint32_t stall_ms = request->timeout_ms != 0 ? request->timeout_ms : STALL_TIMEOUT_MS;
     curl_easy_reset(curl);
+    curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, self->cause);
+    trust_authorities(curl);
     if (self->loopback)
         curl_easy_setopt(curl, CURLOPT_PROXY, "");
     curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
@@ -273,8 +302,34 @@ static void set_options(struct http_client *self, const struct http_request *req
         curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, request->method);
 }
 
+/* Something answers, and a retry would not help: the user has to act. */
+static int explain_certificate(const struct http_client *self, CURLcode code, struct err *err)
+{
+    const char *variable = find_authorities();
+    long verdict = 0;
+    if (code == CURLE_SSL_CACERT_BADFILE && variable != NULL)
+        return err_set(err, ERR_INVALID, "%s=%.200s: not a readable file of PEM certificates",
+                       variable, getenv(variable));
+    curl_easy_getinfo(self->curl, CURLINFO_SSL_VERIFYRESULT, &verdict);
+    bool lacks_authority = code == CURLE_SSL_CACERT_BADFILE ||
+                           (verdict >= UNKNOWN_ISSUER_FIRST && verdict <= UNKNOWN_ISSUER_LAST);
+    return err_set(err, ERR_INVALID, "the certificate of %.150s is not trusted (%.200s)%s",
+                   self->url, self->cause,
+                   lacks_authority
+                       ? "\n  hint: for a private certificate authority, set SSL_CERT_FILE to its "
+                         "PEM file"
+                       : "");
+}
+
 static int explain(const struct http_client *self, CURLcode code, struct err *err)
 {
+    if (code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE)
+        return explain_certificate(self, code, err);
+    if (code == CURLE_SSL_CONNECT_ERROR)
+        return err_set(err, ERR_UNAVAILABLE,
+                       "the TLS handshake with %.150s failed (%.200s)\n  hint: a node without a "
+                       "reverse proxy has an http:// URL",
+                       self->url, self->cause);
     if (self->too_large)
         return err_set(err, ERR_TOO_LARGE, "%s: the answer is larger than %d MiB", self->url,
                        HTTP_ANSWER_MAX >> 20);
@@ -376,6 +431,13 @@ int http_expect(struct http_client *self, const struct http_request *request,
     int rc = http_send(self, request, out, err);
     if (rc != 0)
         return rc;
+    const char *target = NULL;
+    curl_easy_getinfo(self->curl, CURLINFO_REDIRECT_URL, &target);
+    if (target != NULL) /* it is not followed: the token is for the URL that the user named */
+        return err_set(err, ERR_INVALID, "%.200s redirects to another URL%s", self->url,
+                       strncmp(self->url, "http:", 5) == 0 && strncmp(target, "https:", 6) == 0
+                           ? "; write https:// in --node or TESTMESH_NODE"
+                           : "");
     return out->status >= 400 ? refuse(self, out, err) : 0;
 }
 
