@@ -40,6 +40,19 @@ def test_an_upload_takes_as_long_as_it_moves(network, tmp_path, headers):
         assert (answer.status, answer.json().get("replicas")) == (202, 3), answer
 
 
+def test_many_small_projects_are_accepted_over_a_long_distance(network, tmp_path):
+    """One round trip for each project would take 19 s."""
+    files = {}
+    for number in range(120):
+        files.update(zips.project(f"p{number}", test_p=zips.passing(1) + f"# {number}\n"))
+    with network.delayed(0.08), Mesh(tmp_path, 3, network=network) as mesh:
+        answer = mesh[0].post_zip(zips.of_files(files))
+        assert (answer.status, answer.json().get("replicas")) == (202, 3), answer
+        document = mesh[0].wait_done(answer.json()["id"], timeout=600)
+        passed = [row["passed"] for modules in document["module_results"].values() for row in modules.values()]
+        assert (document["status"], passed) == ("done", [1] * 120)
+
+
 def test_broken_links_are_named_and_avoided(network, tmp_path):
     def broken() -> list[str]:
         said = subprocess.run([*network.places[0].prefix, PROGRAM, "mesh", "--json", "--node", mesh[0].address],

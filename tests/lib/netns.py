@@ -9,6 +9,7 @@ Nothing of it is in the machine's own network, and nothing gets out. Names begin
 and something random: all go when the test ends, and what a killed test left goes with the next one.
 """
 
+import contextlib
 import ctypes
 import os
 import re
@@ -16,6 +17,7 @@ import secrets
 import shutil
 import socket
 import subprocess
+import sys
 
 CLONE_NEWNET = 0x40000000
 FOLDER = "/run/netns"
@@ -149,6 +151,18 @@ class Network:
         """Limits what a place sends, for example to "100mbit"."""
         run(program("tc"), "-n", self.places[number].name, "qdisc", "replace", "dev", "eth0", "root", "tbf",
             "rate", rate, "burst", "128k", "latency", "200ms")
+
+    @contextlib.contextmanager
+    def delayed(self, seconds: float):
+        """Replaces the bridge by a switch that holds each frame for so long."""
+        ports = [f"port{number}" for number in range(len(self.places))]
+        for port in ports:
+            run(self.ip, "-n", self.hub, "link", "set", port, "nomaster")
+        switch = [sys.executable, os.path.join(os.path.dirname(__file__), "delay.py"), str(seconds), *ports]
+        with subprocess.Popen([self.ip, "netns", "exec", self.hub, *switch], stdin=subprocess.PIPE,
+                              stdout=subprocess.PIPE) as process:
+            assert process.stdout.readline() == b"ready\n"
+            yield
 
     def cut(self, a, b):
         self.deafen(a, b)
