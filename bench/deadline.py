@@ -1,16 +1,18 @@
 """The last minutes before a deadline: students hand in to three nodes, and wait for their feedback. The tests are one
-visible and one hidden file, both trivial. Then a large class hands in many times, and the instructor opens its page.
+visible and one hidden file, both trivial. Then the instructor opens the page of a large class.
 
 The time to feedback is from the first byte of a hand-in until the student has read the results of the visible tests.
-The time of the class page is that of its request, for a class that has just changed, at the slowest node.
+The time of the class page is that of its request, right after a hand-in; the slowest one counts. Running all
+attempts of that class would take an hour, so they are copies of one real attempt (bench/copy_attempt.c).
 """
 from __future__ import annotations
 
 import argparse
-import functools
 import os
 import secrets
+import shutil
 import statistics
+import subprocess
 import sys
 import tempfile
 import time
@@ -22,13 +24,15 @@ ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 sys.path.insert(0, os.path.join(ROOT, "tests", "lib"))
 
 from course import STAFF, Course, ask, mesh_with_tokens  # noqa: E402
-from node import Node  # noqa: E402
+from mesh import Mesh  # noqa: E402
+from node import PROGRAM, Node  # noqa: E402
 
 ABOUT = "300 students hand in within 120 s: without a receipt, median feedback / 5 s, page of a large class / 1 s"
 GOAL = 1.0
 FEEDBACK_S = 5
 PAGE_S = 1
-AT_ONCE = 8  # hand-ins of the large class
+ROUNDS = 3  # of the class page, at each node
+COPY_ATTEMPT = Path(PROGRAM).with_name("copy-attempt")
 TESTS = {"test_visible.py": "import calc\n\n\ndef test_add():\n    assert calc.add(1, 2) == 3\n",
          "test_hidden.py": "import calc\n\n\ndef test_negative():\n    assert calc.add(-1, -2) == -3\n",
          "testmesh.ini": "[hidden]\ntest_hidden.py = count\n"}
@@ -83,26 +87,41 @@ def rush(nodes: list[Node], options: argparse.Namespace) -> dict[str, tuple[floa
             "feedback": (statistics.median(feedback or [float("inf")]) / FEEDBACK_S, GOAL)}
 
 
-def class_page(nodes: list[Node], options: argparse.Namespace) -> dict[str, tuple[float, float]]:
-    course = create(nodes[0], options.class_size)
-    everything = list(course.links.values()) * options.attempts
-    began = time.monotonic()
-    with ThreadPoolExecutor(AT_ONCE) as pool:
-        list(pool.map(lambda number: hand_in(nodes[number % len(nodes)], everything[number]), range(len(everything))))
-    print(f"{len(everything)} attempts took {time.monotonic() - began:.0f} s", flush=True)
+def copy_attempts(mesh: Mesh, evaluation: str, each: int) -> None:
+    """Stops the nodes, gives each student copies of one attempt in all stores, and starts the nodes again."""
+    first = Path(mesh[0].data)
+    mesh[0].wait_until(lambda: list(first.glob(f"evals/*/{evaluation}.*.json")), "the attempt's file")
+    for node in mesh.nodes:
+        node.stop()
+    subprocess.run([COPY_ATTEMPT, first, *first.glob(f"evals/*/{evaluation}.*.json"), str(each)], check=True)
+    for node in mesh.nodes[1:]:
+        for name in ("log", "snap", "evals", "blobs"):
+            shutil.rmtree(Path(node.data, name))
+            shutil.copytree(first / name, Path(node.data, name))
+    for node in mesh.nodes:
+        began = time.monotonic()
+        node.restart()
+        print(f"{node} started in {time.monotonic() - began:.1f} s", flush=True)
+    mesh.wait_agree()
+
+
+def class_page(mesh: Mesh, options: argparse.Namespace) -> dict[str, tuple[float, float]]:
+    course = create(mesh[0], options.class_size)
+    (name, link), *_ = course.links.items()
+    hand_in(mesh[0], link)
+    copy_attempts(mesh, course.students()[name]["counted"]["evaluation"], options.attempts)
     seconds = []
-
-    def is_complete(node: Node) -> bool:
-        start = time.monotonic()
+    for number, node in enumerate(mesh.nodes * ROUNDS):
+        hand_in(node, link)
+        began = time.monotonic()
         page = read(node, STAFF, course.path)
-        seconds.append(time.monotonic() - start)
-        return bool(page["pending"] == 0 and sum(row["attempts"] for row in page["students"]) == len(everything))
-
-    for node in nodes:
-        node.wait_until(functools.partial(is_complete, node), "the node to know all attempts")
-    start = time.monotonic()
+        seconds.append(time.monotonic() - began)
+        attempts = sum(row["attempts"] for row in page["students"])
+        assert options.class_size * options.attempts < attempts <= options.class_size * options.attempts + number + 2
+        assert page["handed_in"] == options.class_size and not page["warnings"]
+    began = time.monotonic()
     course.get(f"/evaluation/{course.id}/matrix")
-    print(f"class page: {spread(seconds)}; the first matrix {time.monotonic() - start:.2f} s", flush=True)
+    print(f"class page: {spread(seconds)}; the first matrix {time.monotonic() - began:.2f} s", flush=True)
     return {"class page": (max(seconds) / PAGE_S, GOAL)}
 
 
@@ -114,12 +133,14 @@ def run(arguments: list[str]) -> dict[str, tuple[float, float]]:
     parser.add_argument("--attempts", type=int, default=10, help="of each student of the large class")
     parser.add_argument("--nodes", type=int, default=3)
     options = parser.parse_args(arguments)
+    if options.class_size and not COPY_ATTEMPT.exists():
+        sys.exit(f"first: cmake --build {COPY_ATTEMPT.parent} --target copy-attempt")
     with tempfile.TemporaryDirectory(prefix="testmesh-deadline-") as folder:
         shared = ["--machine-nodes", str(options.nodes), "--shared-envs", f"{folder}/envs"]  # as ./boot.sh
         with mesh_with_tokens(Path(folder), options.nodes, *shared) as mesh:
             mesh.start()
             return {**(rush(mesh.nodes, options) if options.students else {}),
-                    **(class_page(mesh.nodes, options) if options.class_size else {})}
+                    **(class_page(mesh, options) if options.class_size else {})}
 
 
 if __name__ == "__main__":

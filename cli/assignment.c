@@ -104,7 +104,8 @@ static const struct opt_table table = {
     .about = "Manages assignments, to which students hand in with personal links. The commands are "
              "`new NAME --tests PATH --roster FILE`, `ls`, `show A`, `links A`, `set A` with the "
              "options that change, `extend A STUDENT TIME|none`, `revoke A STUDENT`, `roster A "
-             "FILE` (adds students), `add A DOWNLOAD`, `tests A PATH`, `publish A`, `unpublish A` "
+             "FILE` (adds students), `add A DOWNLOAD`, `tests A PATH`, `retry A` (after faults of "
+             "the mesh), `publish A`, `unpublish A` "
              "and `rm ID`. A is an assignment's name or id; export, matrix, adjust and the other "
              "commands for evaluations take it, too. The exit codes of new and tests are those of "
              "`check`.",
@@ -384,6 +385,11 @@ static int set_published(struct call *self, bool is_published, struct err *err)
 static int publish(struct call *self, struct err *err) { return set_published(self, true, err); }
 static int unpublish(struct call *self, struct err *err) { return set_published(self, false, err); }
 
+static int retry(struct call *self, struct err *err)
+{
+    return update_and_print(self, (struct http_request){.method = "POST", .path = "/retry"}, err);
+}
+
 static int add_roster(struct call *self, struct err *err)
 {
     const struct http_part parts[] = {{"roster", self->operands[0], .file_name = "roster.csv"},
@@ -519,6 +525,7 @@ static const struct command {
     {"roster", "A FILE", 2, "", add_roster},
     {"add", "A DOWNLOAD", 2, "", add_download},
     {"tests", "A PATH", 2, TESTS_FLAGS, change_tests},
+    {"retry", "A", 1, "", retry},
     {"publish", "A", 1, "", publish},
     {"unpublish", "A", 1, "", unpublish},
     {"rm", "ID", 1, "", delete_all},

@@ -7,8 +7,9 @@
 #include <string.h>
 #include <strings.h>
 
-#define WORDS_SHOWN 500 /* bytes */
-#define NAME_WIDTH  32  /* columns */
+#define WORDS_SHOWN 500  /* bytes */
+#define LINE_SHOWN  4000 /* likewise */
+#define NAME_WIDTH  32   /* columns */
 #define TIME_WIDTH  25
 
 static void put_field(const json_t *object, const char *key, struct buf *out)
@@ -82,9 +83,18 @@ static void put_rules(const json_t *assignment, struct buf *out)
     buf_puts(out, " one counts\n");
 }
 
+static void put_lines(const json_t *texts, const char *lead, struct buf *out)
+{
+    for (size_t i = 0; i < json_array_size(texts); i++) {
+        const char *text = json_string_value(json_array_get(texts, i));
+        buf_puts(out, lead);
+        text_safe(text != NULL ? text : "", LINE_SHOWN, out);
+        buf_putc(out, '\n');
+    }
+}
+
 void assignment_put_head(const json_t *assignment, struct buf *out)
 {
-    const json_t *notes = json_object_get(assignment, "notes");
     int64_t pending = json_in_int(assignment, "pending", 0);
     buf_puts(out, "assignment ");
     put_field(assignment, "id", out);
@@ -99,12 +109,8 @@ void assignment_put_head(const json_t *assignment, struct buf *out)
     if (pending > 0)
         buf_printf(out, "; attempts that wait for a mark: %" PRId64, pending);
     buf_putc(out, '\n');
-    for (size_t i = 0; i < json_array_size(notes); i++) {
-        const char *note = json_string_value(json_array_get(notes, i));
-        buf_puts(out, "note: ");
-        text_safe(note != NULL ? note : "", WORDS_SHOWN, out);
-        buf_putc(out, '\n');
-    }
+    put_lines(json_object_get(assignment, "notes"), "note: ", out);
+    put_lines(json_object_get(assignment, "warnings"), "warning: ", out);
 }
 
 /* Each remark begins with "; ". */
@@ -112,16 +118,21 @@ static void put_remarks(const json_t *assignment, const json_t *student, struct 
 {
     const json_t *counted = json_object_get(student, "counted");
     int64_t late_days = json_in_int(counted, "late_days", 0);
+    bool is_adjusted = json_in_bool(student, "adjusted", false);
     if (strcmp(json_in_str(counted, "status", "marked"), "marked") != 0) {
         buf_puts(out, "; ");
         put_field(counted, "status", out);
     }
     if (late_days > 0)
         buf_printf(out, "; %" PRId64 " day%s late", late_days, late_days == 1 ? "" : "s");
-    if (json_in_bool(student, "adjusted", false)) {
+    if (is_adjusted && json_is_number(json_object_get(counted, "mark"))) {
         buf_puts(out, "; adjusted from ");
         put_mark(counted, "mark", 0, out);
+    } else if (is_adjusted) {
+        buf_puts(out, "; set by hand");
     }
+    if (json_in_bool(json_object_get(student, "adjustment"), "outdated", false))
+        buf_puts(out, "; the automatic mark has changed since");
     if (json_in_str(student, "deadline", NULL) != NULL) {
         buf_puts(out, "; extended to ");
         put_time(assignment, student, "deadline", 0, out);

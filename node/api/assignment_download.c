@@ -24,14 +24,17 @@ static void on_added(void *arg)
     assignment_request_refuse(self, &err);
 }
 
-/* A late attempt does not stand for the download's, which has no deduction. */
-static bool has_files(const struct ledger_row *row, const struct hash *tree)
+/* Returns an attempt with these files that is late or not permitted, or one that is neither. Only
+ * the latter stands for the download's, to which no deadline and no limit applies. */
+static const struct ledger_attempt *find_files(const struct ledger_row *row,
+                                               const struct hash *tree, bool is_in_order)
 {
-    for (size_t a = 0; a < row->attempt_count; a++)
-        if (row->attempts[a].is_permitted && row->attempts[a].late_days == 0 &&
-            memcmp(&row->attempts[a].files->tree, tree, sizeof *tree) == 0)
-            return true;
-    return false;
+    for (const struct ledger_attempt *at = row->attempts; at < row->attempts + row->attempt_count;
+         at++)
+        if ((at->is_permitted && at->late_days == 0) == is_in_order &&
+            memcmp(&at->files->tree, tree, sizeof *tree) == 0)
+            return at;
+    return NULL;
 }
 
 /* A project that fits no student gets a student of its own. */
@@ -103,13 +106,24 @@ static const char *why_not(const struct pairing *pair, const struct doc_project 
         return "it fits no student";
     if (pair->has_other_name && platform && platform_of_key(platform) == PLATFORM_MOODLE)
         return "the roster has its id under another name";
-    return has_files(row, &project->tree) ? "the student has an attempt with these files" : NULL;
+    return find_files(row, &project->tree, true) ? "the student has an attempt with these files"
+                                                 : NULL;
 }
 
 static void note_added(struct edits *edits, const struct pairing *pair,
                        const struct doc_project *project, const struct ledger_row *row,
                        const struct settings *settings)
 {
+    const struct ledger_attempt *same = find_files(row, &project->tree, false);
+    if (same)
+        edits_note(edits, mem_printf("%s has the files of attempt %u of %s, which is %s; as a "
+                                     "download they count in full.",
+                                     project->name, same->number, row->student->name,
+                                     same->late_days > 0 ? "late" : "over the limit"));
+    if (project->student.is_late)
+        edits_note(edits,
+                   mem_printf("%s is late on the platform, but a download gets no deduction.",
+                              project->name));
     if (pair->has_other_name)
         edits_note(edits, mem_printf("%s was added to %s, who has its id under another name.",
                                      project->name, row->student->name));

@@ -1,5 +1,6 @@
 #include "node/api/assignment_json.h"
 
+#include "node/assignments/troubles.h"
 #include "node/marks/review.h"
 #include "node/report/document.h"
 
@@ -25,11 +26,11 @@ static bool hides_marks(const struct ledger *ledger, const struct ledger_row *ro
 static void put_attempt(const struct ledger *ledger, const struct ledger_row *row,
                         const struct ledger_attempt *attempt, bool is_hidden, struct json_out *out)
 {
-    static const char *const states[MARKING_STATES] = {[MARKING_MARKED] = "marked",
-                                                       [MARKING_UNMARKED] = "unmarked",
-                                                       [MARKING_NO_FILES] = "no-files",
-                                                       [MARKING_RUNNING] = "running",
-                                                       [MARKING_FAULT] = "fault"};
+    static const char *const states[MARKING_STATES] = {
+        [MARKING_MARKED] = "marked",     [MARKING_UNMARKED] = "unmarked",
+        [MARKING_NO_FILES] = "no-files", [MARKING_RUNNING] = "running",
+        [MARKING_FAULT] = "fault",       [MARKING_NOT_CLONED] = "not-cloned",
+        [MARKING_STALLED] = "stalled"};
     const struct marking *files = attempt->files;
     bool shows_mark = attempt->run && has_mark(attempt) && !is_hidden;
     char hash[HASH_HEX];
@@ -40,6 +41,7 @@ static void put_attempt(const struct ledger *ledger, const struct ledger_row *ro
                      doc_hash_is_set(&files->tree) ? hash_hex(&files->tree, hash) : NULL);
     json_out_key_bool(out, "by_staff", files->of.by_staff);
     json_out_key_str(out, "status", states[attempt->state]);
+    json_out_key_str(out, "message", troubles_of_attempt(attempt));
     json_out_key_bool(out, "permitted", attempt->is_permitted);
     json_out_key(out, "counts");
     if (is_hidden && attempt->is_permitted && ledger->assignment->settings.counts_best)
@@ -88,13 +90,14 @@ void assignment_json_head(const struct assignment_shown *self, struct json_out *
     json_out_key_uint(out, "student_count", assignment->student_count);
     json_out_key_uint(out, "handed_in", self->ledger->handed_in);
     json_out_key_uint(out, "pending", self->ledger->pending);
+    json_out_key_uint(out, "stalled", self->ledger->stalled);
 }
 
 static bool find_adjustment(const struct assignment_shown *self, const struct ledger_row *row,
                             struct adjustment *out)
 {
-    return row->counted && review_find(self->review, row->student->project,
-                                       self->ledger->assignment->tests.scale, out);
+    return review_find(self->review, row->student->project, self->ledger->assignment->tests.scale,
+                       out);
 }
 
 static void put_members(const struct assignee *student, struct json_out *out)
@@ -114,6 +117,7 @@ static void put_student(const struct assignment_shown *self, const struct ledger
                         struct json_out *out)
 {
     const struct ledger_attempt *counted = row->counted;
+    uint32_t mark_e5 = counted ? counted->mark_e5 : 0;
     owned_adjustment adjustment = {0};
     bool is_adjusted = find_adjustment(self, row, &adjustment);
     put_id(out, "id", row->student->id);
@@ -130,11 +134,11 @@ static void put_student(const struct assignment_shown *self, const struct ledger
     json_out_key_bool(out, "adjusted", is_adjusted);
     if (is_adjusted)
         adjustment_put(&adjustment,
-                       counted->state < MARKING_RUNNING &&
-                           adjustment_is_outdated(&adjustment, has_mark(counted), counted->mark_e5),
+                       (!counted || counted->state < MARKING_RUNNING) &&
+                           adjustment_is_outdated(&adjustment, has_mark(counted), mark_e5),
                        false, out);
     else
-        document_put_mark(out, "mark", has_mark(counted), counted ? counted->mark_e5 : 0);
+        document_put_mark(out, "mark", has_mark(counted), mark_e5);
     document_put_mark(out, "previous_mark", row->has_previous, row->previous_e5);
 }
 
@@ -142,6 +146,14 @@ void assignment_json_students(const struct assignment_shown *self, const struct 
                               struct json_out *out)
 {
     const struct ledger *ledger = self->ledger;
+    struct opt_list warnings = {0};
+    troubles_of_class(ledger, &warnings);
+    json_out_key(out, "warnings");
+    json_out_open_array(out);
+    for (size_t i = 0; i < warnings.count; i++)
+        json_out_str(out, warnings.items[i]);
+    json_out_close_array(out);
+    opt_list_fini(&warnings);
     json_out_key(out, "students");
     json_out_open_array(out);
     for (size_t i = 0; i < ledger->assignment->student_count; i++) {

@@ -15,7 +15,7 @@ struct assignment_shown {
 /* All but the students. */
 void assignment_json_head(const struct assignment_shown *self, struct json_out *out);
 
-/* "students": all of them, or one with all attempts. */
+/* "warnings", and "students": all of them, or one with all attempts. */
 void assignment_json_students(const struct assignment_shown *self, const struct ledger_row *only,
                               struct json_out *out);
 

@@ -191,6 +191,23 @@ void assignments_change(struct http_exchange *x, void *arg)
     assignment_request_store(self, show_changed);
 }
 
+void assignments_retry(struct http_exchange *x, void *arg)
+{
+    struct request request = request_of(arg, x);
+    struct err err = ERR_INIT;
+    const struct ledger *ledger = assignment_in_path(&request, &err);
+    if (!ledger) {
+        http_reply_problem(x, &err);
+        return;
+    }
+    struct assignment_request *self = assignment_request_new(&request, ledger->assignment->id);
+    edits_retry(&self->edits, assignment_request_doc(self));
+    if (ledger->pending + ledger->stalled == 0)
+        edits_note(&self->edits, mem_strdup("No attempt waits for a mark, so nothing runs again."));
+    log_info("assignment_changed", "id=%" PRIu64 " retry=1 user=%s", self->id, request.viewer.name);
+    assignment_request_store(self, show_changed);
+}
+
 static void show_student(struct assignment_request *self)
 {
     const struct backend *backend = self->pending.request.backend;

@@ -28,7 +28,7 @@ void rooms_put(const struct doc *doc, const char *name, struct json_out *out);
 extern const struct http_form assignments_new_form, assignments_tests_form, assignments_roster_form;
 extern const struct http_form assignments_download_form, student_page_form;
 http_handler_fn assignments_list, assignments_show, assignments_links, assignments_change;
-http_handler_fn assignments_change_student, assignments_delete;
+http_handler_fn assignments_change_student, assignments_retry, assignments_delete;
 http_handler_fn assignments_new, assignments_set_tests, assignments_enrol, assignments_add_download;
 http_handler_fn student_page_show, student_page_hand_in;
 

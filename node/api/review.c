@@ -6,6 +6,7 @@
 #include "node/marks/names.h"
 #include "node/report/document.h"
 #include "node/report/reviews.h"
+#include "node/request/classes.h"
 #include "node/request/pending.h"
 #include "proto/base/clock.h"
 #include "proto/base/log.h"
@@ -70,6 +71,32 @@ static json_t *read_body(const struct request *request, struct err *err)
 
 /* ---- marks ----------------------------------------------------------------------------------- */
 
+/* A class lacks the students without an attempt, so its roster decides who is meant. Returns a
+ * project of `summary`, or `absent`, or NULL with the errors of names_find(). */
+static const struct summary_project *find_project(const struct request *request,
+                                                  const struct summary *summary,
+                                                  struct summary_project *absent, struct err *err)
+{
+    const char *wanted = http_param(request->x, "project");
+    const struct ledger *ledger = classes_find(request->backend, summary->id);
+    if (!ledger)
+        return names_project(summary, wanted, err);
+    const struct assignee *students = ledger->assignment->students;
+    owned_names names = {.kind = NAMES_PROJECTS};
+    size_t at = 0;
+    for (size_t i = 0; i < ledger->assignment->student_count; i++)
+        names_add(&names, students[i].project, students[i].name);
+    if (names_find(&names, wanted, &at, err))
+        return NULL;
+    for (size_t p = 0; p < summary->project_count; p++)
+        if (strcmp(summary->projects[p].name, students[at].project) == 0)
+            return &summary->projects[p];
+    *absent = (struct summary_project){.p = (uint32_t)summary->project_count,
+                                       .name = students[at].project,
+                                       .marks.scale = summary->scale};
+    return absent;
+}
+
 /* A NULL `adjustment` removes the project's. */
 static void adjust(const struct request *request, const struct doc *doc,
                    const struct summary_project *project, struct adjustment *adjustment)
@@ -102,8 +129,8 @@ void review_put_mark(const struct request *request, const struct doc *doc)
     owned_summary summary;
     summary_init(&summary, doc, NULL);
     const char *by = request->viewer.name[0] ? request->viewer.name : NULL;
-    const struct summary_project *project =
-        names_project(&summary, http_param(request->x, "project"), &err);
+    struct summary_project absent;
+    const struct summary_project *project = find_project(request, &summary, &absent, &err);
     owned_json *body = project ? read_body(request, &err) : NULL;
     if (!body || adjustment_read(&adjustment, body, project, by, &err) ||
         check_releases(request, "adjusted marks", &err))
@@ -117,8 +144,8 @@ void review_delete_mark(const struct request *request, const struct doc *doc)
     struct err err = ERR_INIT;
     owned_summary summary;
     summary_init(&summary, doc, NULL);
-    const struct summary_project *project =
-        names_project(&summary, http_param(request->x, "project"), &err);
+    struct summary_project absent;
+    const struct summary_project *project = find_project(request, &summary, &absent, &err);
     if (project)
         adjust(request, doc, project, NULL);
     else

@@ -71,6 +71,7 @@ const struct route api_routes[] = {
           FILES(assignments_enrol, assignments_roster_form)),
     ROUTE("POST",   "/assignments/:assignment/download",  ACCESS_TEACH,
           FILES(assignments_add_download, assignments_download_form)),
+    ROUTE("POST",   "/assignments/:assignment/retry",     ACCESS_TEACH,   CALL(assignments_retry)),
     ROUTE("PUT",    "/assignments/:assignment/students/:student", ACCESS_TEACH,
           CALL(assignments_change_student), BODY(SMALL)),
     ROUTE("GET",    "/attempts",                          ACCESS_HAND_IN, CALL(student_page_show)),

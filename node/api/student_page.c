@@ -73,7 +73,8 @@ static void put_receipt(const struct backend *backend, const struct assignment *
     owned_ledger ledger;
     struct json_out out;
     for (size_t i = 0; i < count; i++)
-        if (runs[i].of.student == run->of.student && runs[i].id != run->id)
+        if (runs[i].id == assignment->tests.id ||
+            (runs[i].of.student == run->of.student && runs[i].id != run->id))
             runs[kept++] = runs[i];
     runs[kept++] = *run; /* the array has one more item */
     ledger_init(&ledger, assignment, runs, kept);

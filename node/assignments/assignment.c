@@ -26,12 +26,16 @@ bool assignment_is_published(const struct doc *doc)
     return fact && strcmp(fact->value, "true") == 0;
 }
 
+static uint64_t revision_of(const struct doc *doc, const char *key)
+{
+    const struct doc_fact *fact = doc ? doc_fact(doc, key) : NULL;
+    return fact ? fact->rev : 0;
+}
+
 uint64_t assignment_epoch(const struct doc *doc, uint64_t student)
 {
     char key[ASSIGNMENT_KEY_BYTES];
-    const struct doc_fact *fact =
-        doc ? doc_fact(doc, assignment_key(ASSIGNMENT_LINK, student, key)) : NULL;
-    return fact ? fact->rev : 0;
+    return revision_of(doc, assignment_key(ASSIGNMENT_LINK, student, key));
 }
 
 /* ---- reading --------------------------------------------------------------------------------- */
@@ -64,9 +68,9 @@ static void read_settings(struct assignment *self, const struct doc *doc)
     struct err ignored = ERR_INIT;
     for (const struct doc_fact *at = NULL; (at = next_fact(doc, ASSIGNMENT_SETTING, at));) {
         const json_t *value = parse(self, at);
-        if (value)
-            (void)!settings_set(&self->settings, at->key + strlen(ASSIGNMENT_SETTING), value,
-                                &ignored);
+        if (!value ||
+            settings_set(&self->settings, at->key + strlen(ASSIGNMENT_SETTING), value, &ignored))
+            opt_list_add(&self->unread, at->key);
     }
 }
 
@@ -105,9 +109,11 @@ static bool read_student(struct assignment *self, const struct doc *doc,
                                     .email = json_in_str(member, "email", ""),
                                     .id = json_in_str(member, "id", "")};
     }
-    value = parse(self, doc_fact(doc, assignment_key(ASSIGNMENT_EXTENSION, out->id, key)));
-    if (value)
-        (void)!deadline_read(&out->extension, value, &ignored);
+    const struct doc_fact *extension =
+        doc_fact(doc, assignment_key(ASSIGNMENT_EXTENSION, out->id, key));
+    value = parse(self, extension);
+    if (extension && (!value || deadline_read(&out->extension, value, &ignored)))
+        opt_list_add(&self->unread, key);
     out->epoch = assignment_epoch(doc, out->id);
     return true;
 }
@@ -146,18 +152,24 @@ bool assignment_read(struct assignment *out, const struct doc *doc)
     const json_t *origin = parse(out, doc_fact(doc, ASSIGNMENT_FACT));
     out->created_ms = number_of(origin, "created_ms", ID_EVAL_MAX);
     out->owner = json_in_str(origin, "owner", NULL);
+    out->retry_ms = revision_of(doc, ASSIGNMENT_RETRY);
     read_settings(out, doc);
     read_tests(out, doc_fact(doc, ASSIGNMENT_TESTS));
     out->students = arena_take_array(out->arena, doc->fact_count, sizeof *out->students);
-    for (const struct doc_fact *at = NULL; (at = next_fact(doc, ASSIGNMENT_STUDENT, at)) &&
-                                           out->student_count < DOC_PROJECTS_MAX - DOC_CONTROLS;)
-        out->student_count += read_student(out, doc, at, &out->students[out->student_count]);
+    for (const struct doc_fact *at = NULL; (at = next_fact(doc, ASSIGNMENT_STUDENT, at));) {
+        if (out->student_count < DOC_PROJECTS_MAX - DOC_CONTROLS &&
+            read_student(out, doc, at, &out->students[out->student_count]))
+            out->student_count++;
+        else
+            opt_list_add(&out->unread, at->key);
+    }
     separate_namesakes(out);
     return out->tests.id != 0 && out->tests.scale != 0;
 }
 
 void assignment_fini(struct assignment *self)
 {
+    opt_list_fini(&self->unread);
     json_decref(self->values);
     arena_free(self->arena);
     *self = (struct assignment){0};

@@ -7,6 +7,7 @@
  *   extension/ID   that student's deadline, or null
  *   link/ID        nothing: links of an epoch below its revision are void
  *   tests          the check evaluation that has the tests
+ *   retry          nothing: faults of runs from before its revision are forgotten (ledger.h)
  *   deleted        nothing
  *
  * Revisions are times in ms. No fact is about attempts: each is an evaluation (ledger.h). */
@@ -15,6 +16,7 @@
 
 #include "node/assignments/settings.h"
 #include "node/store/doc.h"
+#include "proto/base/opt.h"
 
 #define ASSIGNMENT_FACT      "assignment"
 #define ASSIGNMENT_SETTING   "setting/"
@@ -22,6 +24,7 @@
 #define ASSIGNMENT_EXTENSION "extension/"
 #define ASSIGNMENT_LINK      "link/"
 #define ASSIGNMENT_TESTS     "tests"
+#define ASSIGNMENT_RETRY     "retry"
 #define ASSIGNMENT_DELETED   "deleted"
 
 #define ASSIGNMENT_STUDENTS_MAX 4000
@@ -65,6 +68,8 @@ struct assignment {
     struct assignment_tests tests;
     struct assignee *students; /* in byte order of `project` */
     size_t student_count;
+    uint64_t retry_ms;
+    struct opt_list unread; /* the keys of the facts that are invalid, and so ignored */
 
     /* private */
     json_t *values;
@@ -78,8 +83,7 @@ bool assignment_is_published(const struct doc *doc);
 uint64_t assignment_epoch(const struct doc *doc, uint64_t student);
 
 /* Fills `out`, which borrows nothing and needs assignment_fini() in any case. Returns false if the
- * document is no assignment, is deleted, or has not arrived completely. Invalid facts are skipped.
- */
+ * document is no assignment, is deleted, or has not arrived completely. */
 bool assignment_read(struct assignment *out, const struct doc *doc);
 void assignment_fini(struct assignment *self);
 #define owned_assignment __attribute__((cleanup(assignment_fini))) struct assignment

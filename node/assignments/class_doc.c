@@ -1,20 +1,27 @@
 #include "node/assignments/class_doc.h"
 
 #include "node/assignments/graft.h"
+#include "node/marks/review.h"
 #include "node/store/arena.h"
 #include "proto/base/mem.h"
 
 #include <assert.h>
+#include <string.h>
 
 static struct doc_project project_of(struct arena *arena, const struct ledger_row *row)
 {
     const struct ledger_attempt *attempt = row->counted;
-    bool is_marked = attempt->state == MARKING_MARKED;
     struct doc_project project = assignee_project(row->student);
     const char **texts[] = {&project.name, &project.student.platform, &project.student.id,
                             &project.student.name, &project.student.group};
     for (size_t i = 0; i < countof(texts); i++)
         *texts[i] = arena_text(arena, *texts[i], DOC_NAME_MAX);
+    if (!attempt) {
+        project.failure = "no attempt counts";
+        project.standing.is_set = true;
+        return project;
+    }
+    bool is_marked = attempt->state == MARKING_MARKED;
     project.student.is_late = attempt->late_days > 0;
     project.standing = (struct doc_standing){
         .is_set = true,
@@ -30,11 +37,12 @@ static uint64_t mix(uint64_t signature, uint64_t a, uint64_t b)
     return hash_u64((const uint64_t[]){signature, a, b}, 3 * sizeof(uint64_t));
 }
 
-void class_draft_init(struct class_draft *out, const struct ledger *ledger, uint64_t check_digest)
+void class_draft_init(struct class_draft *out, const struct ledger *ledger,
+                      const struct doc *review, uint64_t check_digest)
 {
     const struct assignment *assignment = ledger->assignment;
     struct arena *arena = arena_new(4096);
-    size_t room = ledger->handed_in + DOC_CONTROLS;
+    size_t room = assignment->student_count + DOC_CONTROLS;
     *out = (struct class_draft){
         .signature = mix(0, assignment->digest, check_digest),
         .sources = arena_take_array(arena, room, sizeof *out->sources),
@@ -49,11 +57,16 @@ void class_draft_init(struct class_draft *out, const struct ledger *ledger, uint
         .has_results = arena_take_array(arena, room, sizeof *out->has_results)};
     for (size_t i = 0; i < assignment->student_count; i++) {
         const struct ledger_attempt *attempt = ledger->rows[i].counted;
-        if (!attempt)
+        owned_adjustment adjustment = {0};
+        if (!attempt && !review_find(review, assignment->students[i].project,
+                                     assignment->tests.scale, &adjustment))
             continue;
         size_t p = out->source_count++;
-        out->sources[p] = attempt->run ? attempt->run->id : attempt->files->id;
         out->projects[p] = project_of(arena, &ledger->rows[i]);
+        out->signature = mix(out->signature, i, p);
+        if (!attempt)
+            continue;
+        out->sources[p] = attempt->run ? attempt->run->id : attempt->files->id;
         out->has_results[p] = attempt->state != MARKING_RUNNING;
         out->signature = mix(out->signature, out->sources[p], attempt->state);
     }
@@ -96,8 +109,9 @@ static void add_attempt(struct class_draft *self, const struct doc *doc, size_t 
     struct doc_project *project = &self->projects[p], files;
     doc_project(doc, 0, &files);
     *project = graft_files(project, &files);
-    /* Exports read a platform's id from the name of a file, so a student must not choose it. */
-    project->source = doc->req->hand_in.by_staff
+    /* Exports read a platform's id from the name of a file, so a student must not choose it. They
+     * read none from a URL. */
+    project->source = doc->req->hand_in.by_staff || strstr(files.source, "://")
                           ? arena_text(self->arena, files.source, DOC_TEXT_MAX)
                           : "hand-in";
     if (!self->has_results[p])
@@ -131,12 +145,12 @@ bool class_draft_add(struct class_draft *self, const struct doc *doc)
 {
     assert(self->added < self->source_count);
     bool is_check = self->added == self->source_count - 1;
-    if (is_check ? !graft_is_check(doc, self->doc->id) : !doc || doc_student_count(doc->req) != 1)
-        return false;
-    if (is_check)
+    if (is_check && graft_is_check(doc, self->doc->id))
         add_check(self, doc);
-    else
+    else if (!is_check && doc && doc_student_count(doc->req) == 1)
         add_attempt(self, doc, self->added);
+    else if (self->sources[self->added])
+        return false;
     self->added++;
     return true;
 }

@@ -1,5 +1,6 @@
 /* class_doc: the counted attempts of an assignment as one evaluation, so that every report of an
- * evaluation works for a class. The document has the assignment's id, and is never stored. Pure.
+ * evaluation works for a class. A student without one is there only with an adjusted mark. The
+ * document has the assignment's id, and is never stored. Pure.
  *
  * A draft is made from the ledger, and borrows nothing. The documents that it names are then added
  * one at a time, which may happen in another thread. */
@@ -10,7 +11,7 @@
 
 struct class_draft {
     uint64_t signature; /* equal drafts give equal documents */
-    uint64_t *sources;  /* the evaluations to add, in order; the last one is the check */
+    uint64_t *sources;  /* the evaluations to add, in order, or 0; the last one is the check */
     size_t source_count;
     size_t added;
 
@@ -23,12 +24,13 @@ struct class_draft {
     bool has_controls;
 };
 
-/* `check_digest` is that of the document of the assignment's check. */
-void class_draft_init(struct class_draft *out, const struct ledger *ledger, uint64_t check_digest);
+/* `check_digest` is that of the document of the assignment's check. `review` may be NULL. */
+void class_draft_init(struct class_draft *out, const struct ledger *ledger,
+                      const struct doc *review, uint64_t check_digest);
 void class_draft_fini(struct class_draft *self);
 
-/* Adds the document `sources[added]`. Returns false if `doc` is NULL, or not what the ledger said.
- */
+/* Adds the document `sources[added]`. Returns false if `doc` is not what the ledger said; it is
+ * NULL for 0. */
 bool class_draft_add(struct class_draft *self, const struct doc *doc);
 
 /* After the last source: returns the document, owned. It is final if no attempt in it waits. */

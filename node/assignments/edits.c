@@ -114,6 +114,11 @@ void edits_set_tests(struct edits *self, const struct doc *doc, uint64_t id,
                                     doc_scale(grading)));
 }
 
+void edits_retry(struct edits *self, const struct doc *doc)
+{
+    change(self, doc, ASSIGNMENT_RETRY, "");
+}
+
 /* ---- the roster ------------------------------------------------------------------------------ */
 
 /* The rows of one assignee, as a list through `next`. */

@@ -39,6 +39,9 @@ int edits_enrol(struct edits *self, const struct doc *doc, const struct enrolmen
 int edits_change_student(struct edits *self, const struct doc *doc, uint64_t student,
                          const json_t *changes, struct err *err) ERR_CHECKED;
 
+/* Lets the attempts that faults of the mesh have left without a mark run again now. */
+void edits_retry(struct edits *self, const struct doc *doc);
+
 /* Marks the assignment as deleted, and overwrites every value so that no change restores it. */
 void edits_delete(struct edits *self, const struct doc *doc);
 

@@ -57,13 +57,12 @@ void graft_draft(const struct assignment *assignment, const struct assignee *stu
     bool by_staff = earlier ? earlier->hand_in.by_staff : files != NULL;
     if (files)
         project = graft_files(&project, files);
-    const struct doc_req req = {.kind =
-                                    files && !doc_hash_is_set(&files->bundle) ? DOC_GIT : DOC_ZIP,
-                                .name = assignment->settings.name,
+    const struct doc_req req = {.name = assignment->settings.name,
                                 .hand_in = {.assignment = assignment->id,
                                             .student = student->id,
                                             .at_ms = at_ms,
                                             .tests = assignment->tests.id,
+                                            .max_bytes = files ? 0 : assignment->settings.max_bytes,
                                             .by_staff = by_staff},
                                 .user = {.id = assignment_user(assignment->id, student->id),
                                          .name = user,

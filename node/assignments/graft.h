@@ -11,8 +11,8 @@ void graft_work(const struct doc *from, uint32_t first, uint32_t count, uint32_t
                 struct delta *out);
 
 /* Fills `out` (delta_fini) with the draft of a run under the present tests: a request that says
- * whose attempt it is. `files` is NULL if they are yet to be unpacked; without a bundle it names a
- * repository. `earlier` is the request of an earlier run of the attempt, or NULL. A first run with
+ * whose attempt it is. `files` is NULL if they are yet to be unpacked or cloned.
+ * `earlier` is the request of an earlier run of the attempt, or NULL. A first run with
  * `files` is from a download, and so the staff's. */
 void graft_draft(const struct assignment *assignment, const struct assignee *student,
                  uint64_t at_ms, const struct doc_project *files, const struct doc_req *earlier,

@@ -5,8 +5,6 @@
 #include <string.h>
 
 #define DAY_MS       86400000
-#define CLONES_MAX   3 /* a much later clone could have commits from after the deadline */
-#define FAULTS_MAX   30
 #define FIRST_GAP_MS 5000
 #define LAST_GAP_MS  3600000
 
@@ -37,9 +35,10 @@ static uint32_t deduct(const struct settings *settings, const struct marking *ru
 /* ---- one attempt ----------------------------------------------------------------------------- */
 
 /* Of equal runs the first one counts, but the last fault says when to run again. */
-static void choose_runs(struct ledger_attempt *self, const struct assignment_tests *tests,
+static void choose_runs(struct ledger_attempt *self, const struct assignment *assignment,
                         const struct marking *runs, size_t count)
 {
+    const struct assignment_tests *tests = &assignment->tests;
     for (const struct marking *run = runs; run < runs + count; run++) {
         if (!self->files || !doc_hash_is_set(&self->files->tree))
             self->files = run;
@@ -47,7 +46,7 @@ static void choose_runs(struct ledger_attempt *self, const struct assignment_tes
             self->previous = run;
         if (run->of.tests != tests->id)
             continue;
-        self->faults += run->state == MARKING_FAULT;
+        self->faults += run->state == MARKING_FAULT && run->created_ms >= assignment->retry_ms;
         if (!self->run || run->state < self->run->state || self->run->state == MARKING_FAULT)
             self->run = run;
     }
@@ -55,23 +54,16 @@ static void choose_runs(struct ledger_attempt *self, const struct assignment_tes
         self->files = self->run;
 }
 
-static bool stays_without_files(const struct marking *last, size_t run_count)
-{
-    return last->state == MARKING_NO_FILES ||
-           (last->state == MARKING_FAULT && !doc_hash_is_set(&last->tree) &&
-            run_count >= CLONES_MAX);
-}
-
 static void judge(struct ledger_attempt *self, const struct assignment *assignment,
-                  struct ledger_row *row, size_t run_count)
+                  struct ledger_row *row)
 {
     const struct settings *settings = &assignment->settings;
     bool by_staff = self->files->of.by_staff;
     if (!by_staff)
         self->late_days =
             late_days(assignment_deadline(assignment, row->student), self->files->of.at_ms);
-    if (stays_without_files(self->files, run_count)) {
-        self->state = MARKING_NO_FILES;
+    if (self->files->state == MARKING_NO_FILES || self->files->state == MARKING_NOT_CLONED) {
+        self->state = self->files->state;
         return;
     }
     self->is_permitted = by_staff || ((settings->accepts_late || self->late_days == 0) &&
@@ -82,6 +74,8 @@ static void judge(struct ledger_attempt *self, const struct assignment *assignme
         self->state = self->run->state;
     else
         self->state = self->is_permitted ? MARKING_RUNNING : MARKING_UNMARKED;
+    if (self->state == MARKING_FAULT && self->faults >= LEDGER_FAULTS_MAX)
+        self->state = MARKING_STALLED;
     if (self->run && self->state == MARKING_MARKED)
         self->mark_e5 = deduct(settings, self->run, self->late_days);
 }
@@ -98,7 +92,7 @@ static int64_t worth_of(const struct ledger_attempt *attempt)
 {
     if (attempt->state == MARKING_MARKED)
         return attempt->mark_e5;
-    return is_pending(attempt) ? INT64_MAX : -1;
+    return is_pending(attempt) || attempt->state == MARKING_STALLED ? INT64_MAX : -1;
 }
 
 static void count_attempt(struct ledger_row *row, const struct settings *settings,
@@ -135,17 +129,19 @@ static void fill_row(struct ledger *self, struct ledger_row *row, size_t run_cou
     size_t at = first_run(runs, run_count, student), end = first_run(runs, run_count, student + 1);
     struct ledger_attempt *attempts = self->attempts + at;
     row->attempts = attempts;
+    self->strays -= end - at;
     for (size_t next = at; at < end; at = next) {
         for (; next < end && runs[next].of.at_ms == runs[at].of.at_ms; next++)
             row->has_hidden = row->has_hidden || runs[next].has_hidden;
         struct ledger_attempt *attempt = &attempts[row->attempt_count++];
         attempt->number = (uint32_t)row->attempt_count;
-        choose_runs(attempt, &self->assignment->tests, runs + at, next - at);
-        judge(attempt, self->assignment, row, next - at);
+        choose_runs(attempt, self->assignment, runs + at, next - at);
+        judge(attempt, self->assignment, row);
         if (!attempt->is_permitted)
             continue;
         count_attempt(row, &self->assignment->settings, attempt);
         self->pending += is_pending(attempt);
+        self->stalled += attempt->state == MARKING_STALLED;
     }
     self->handed_in += row->counted != NULL;
 }
@@ -156,16 +152,22 @@ void ledger_init(struct ledger *out, const struct assignment *assignment,
                  const struct marking *runs, size_t count)
 {
     size_t kept = 0;
+    bool has_hidden = false;
     *out = (struct ledger){.assignment = assignment,
                            .rows = mem_new_array(assignment->student_count + 1, sizeof *out->rows),
                            .runs = mem_new_array(count + 1, sizeof *out->runs),
                            .attempts = mem_new_array(count + 1, sizeof *out->attempts)};
-    for (size_t i = 0; i < count; i++)
-        if (runs[i].of.assignment == assignment->id && runs[i].state != MARKING_WITHDRAWN)
-            out->runs[kept++] = runs[i];
+    for (const struct marking *run = runs; run < runs + count; run++) {
+        has_hidden = has_hidden || (run->id == assignment->tests.id && run->has_hidden);
+        if (run->of.assignment == assignment->id && run->of.student &&
+            run->state != MARKING_WITHDRAWN)
+            out->runs[kept++] = *run;
+    }
+    out->strays = kept; /* until the rows take theirs */
     qsort(out->runs, kept, sizeof *out->runs, by_attempt);
     for (size_t i = 0; i < assignment->student_count; i++) {
-        out->rows[i].student = &assignment->students[i];
+        out->rows[i] =
+            (struct ledger_row){.student = &assignment->students[i], .has_hidden = has_hidden};
         fill_row(out, &out->rows[i], kept);
     }
 }
@@ -204,9 +206,8 @@ bool ledger_is_due(const struct ledger_attempt *attempt, uint64_t now_ms)
     if (!attempt->is_permitted)
         return false;
     if (!attempt->run) /* a clone that still runs decides the commit */
-        return doc_hash_is_set(&attempt->files->tree) || attempt->files->state == MARKING_FAULT;
+        return doc_hash_is_set(&attempt->files->tree);
     for (uint32_t i = 1; i < attempt->faults && gap_ms < LAST_GAP_MS; i++)
         gap_ms = gap_ms * 4 < LAST_GAP_MS ? gap_ms * 4 : LAST_GAP_MS;
-    return attempt->state == MARKING_FAULT && attempt->faults < FAULTS_MAX &&
-           now_ms >= attempt->run->created_ms + gap_ms;
+    return attempt->state == MARKING_FAULT && now_ms >= attempt->run->created_ms + gap_ms;
 }

@@ -3,20 +3,23 @@
  *
  * An attempt is the group of runs with one student and one time of arrival. It is permitted if the
  * staff added it, or if it is within the limit and was not refused for being late. An attempt
- * without files is not permitted, and does not count against the limit. */
+ * without files is not permitted, and does not count against the limit. Its repository is never
+ * cloned again, whoever is at fault: a later clone could have commits that were not handed in. */
 #ifndef NODE_ASSIGNMENTS_LEDGER_H
 #define NODE_ASSIGNMENTS_LEDGER_H
 
 #include "node/assignments/assignment.h"
 #include "node/store/marking.h"
 
+#define LEDGER_FAULTS_MAX 30 /* then an attempt is MARKING_STALLED; they take about a day */
+
 struct ledger_attempt {
     uint32_t number;                /* from 1 */
-    const struct marking *files;    /* the first run that has the files, else the last run */
+    const struct marking *files;    /* a run that has the files, if any has */
     const struct marking *run;      /* that counts under the present tests; or NULL */
     const struct marking *previous; /* that was marked under the tests before; or NULL */
     enum marking_state state;       /* MARKING_RUNNING also while it waits for a run */
-    uint32_t faults;                /* runs under the present tests that the mesh spoiled */
+    uint32_t faults;                /* of the mesh, since the tests changed or the last retry */
     bool is_permitted;
     uint32_t late_days;
     uint32_t mark_e5; /* if MARKING_MARKED: after the deduction */
@@ -39,13 +42,15 @@ struct ledger {
     struct ledger_row *rows;             /* one for each of its students, in their order */
     size_t handed_in;                    /* students with an attempt that counts */
     size_t pending;                      /* permitted attempts that wait for a mark */
+    size_t stalled;                      /* those that wait for edits_retry() instead */
+    size_t strays; /* runs of students whom the roster lacks; they are ignored */
 
     /* private */
     struct marking *runs;
     struct ledger_attempt *attempts;
 };
 
-/* Copies `runs`, which may be in any order. Runs of unknown students are ignored. */
+/* Copies `runs`, which may be in any order. The check among them says whether tests are hidden. */
 void ledger_init(struct ledger *out, const struct assignment *assignment,
                  const struct marking *runs, size_t count);
 void ledger_fini(struct ledger *self);

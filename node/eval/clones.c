@@ -1,12 +1,15 @@
 #include "node/eval/clones.h"
 
 #include "node/eval/clones_source.h"
+#include "proto/base/clock.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
 
 #include <event2/event.h>
 #include <inttypes.h>
 #include <string.h>
+
+#define HAND_IN_TIMEOUTS 5 /* so many times the limit of one clone may a hand-in wait for it */
 
 enum clone_state { CLONE_WAITING, CLONE_FETCHING, CLONE_ADOPTING, CLONE_OVER };
 
@@ -18,6 +21,7 @@ struct clone {
     struct work work;
     enum clone_state state;
     struct git_url url;
+    uint64_t max_bytes; /* of its files; 0: the policy's limit */
     char *folder; /* of the child; gone at the end */
     struct fetch *fetch;
     struct found found; /* from the end of the fetch */
@@ -139,6 +143,14 @@ static void on_fetched(void *arg, struct intake_result *result, const struct fet
     log_info("repository_fetched", "source=%s bytes=%" PRIu64 " tries=%u", buf_str(&source),
              facts->received_bytes, facts->tries);
     owner->stats.bytes += facts->received_bytes;
+    if (self->max_bytes > 0 && result->projects[0].source_bytes > self->max_bytes) {
+        struct err why = ERR_INIT;
+        (void)err_refuse(&why, ERR_UNPROCESSABLE, "repo-too-large",
+                         "its files have %" PRIu64 " bytes, and a hand-in may have %" PRIu64,
+                         result->projects[0].source_bytes, self->max_bytes);
+        found_fail(&self->found, buf_str(&source), &why);
+        return;
+    }
     found_take(&self->found, buf_str(&source), result);
     if (!self->found.path)
         return;
@@ -163,6 +175,12 @@ static int start_child(struct clone *self, const struct doc_req *req, struct err
     struct clones *owner = self->owner;
     struct secret secret = {0};
     int rc = 0;
+    uint64_t wait_ms = HAND_IN_TIMEOUTS * owner->config.timeout_ms;
+    if (req->hand_in.student && clock_wall_ms() > req->hand_in.at_ms + wait_ms)
+        return err_refuse(err, ERR_UNAVAILABLE, "repo-timeout",
+                          "the mesh did not begin to clone it within %" PRIu64 " s of the hand-in, "
+                          "and it may have changed since", wait_ms / 1000);
+    self->max_bytes = req->hand_in.max_bytes;
     if (doc_hash_is_set(&req->secret))
         rc = secret_open(&owner->config.secrets, req, &secret, err);
     if (rc) {

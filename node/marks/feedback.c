@@ -28,6 +28,11 @@ static void put_words(struct buf *to, const char *at, size_t len)
         buf_puts(to, "…");
 }
 
+static bool is_masked(const struct feedback *self)
+{
+    return self->audience == AUDIENCE_EARLY && self->hides_any;
+}
+
 /* `lost` is negative for extra points. */
 static void put_cost(const struct feedback *self, int64_t lost, struct buf *to)
 {
@@ -35,16 +40,11 @@ static void put_cost(const struct feedback *self, int64_t lost, struct buf *to)
     uint64_t size = (uint64_t)imaxabs(lost);
     uint64_t cost = grade_convert(size < UINT32_MAX ? (uint32_t)size : UINT32_MAX, summary->scale,
                                   self->out_of);
-    if (cost == 0 || summary->withheld)
+    if (cost == 0 || summary->withheld || is_masked(self))
         return;
     buf_puts(to, lost > 0 ? "   (-" : "   (+");
     grade_put(cost, '.', to);
     buf_putc(to, ')');
-}
-
-static bool is_masked(const struct feedback *self)
-{
-    return self->audience == AUDIENCE_EARLY && self->hides_any;
 }
 
 static void put_head(const struct feedback *self, const struct summary_project *project,

@@ -27,15 +27,22 @@ struct list {
     size_t count;
 };
 
+static bool is_listed(const struct tar_item *item)
+{
+    return item->kind == ARCHIVE_FILE || *item->target;
+}
+
 static int list_item(void *arg, const struct tar_item *item, struct err *err)
 {
     struct list *self = arg;
     (void)err;
-    if (item->kind != ARCHIVE_FILE || self->count++ >= FILES_MAX)
+    if (!is_listed(item) || self->count++ >= FILES_MAX)
         return 0;
     json_out_open_object(&self->out);
     json_out_key_str(&self->out, "path", item->path);
     json_out_key_uint(&self->out, "bytes", item->size_bytes);
+    if (*item->target)
+        json_out_key_str(&self->out, "link", item->target);
     json_out_close_object(&self->out);
     return 0;
 }
@@ -63,6 +70,7 @@ struct file {
     const char *path;
     bool is_found;
     uint64_t bytes;
+    char *link;       /* says where it leads; NULL for a file */
     struct buf start; /* at most TEXT_MAX_BYTES */
 };
 
@@ -71,8 +79,10 @@ static int begin_file(void *arg, const struct tar_item *item, struct err *err)
     struct file *self = arg;
     if (self->is_found)
         return err_set(err, ERR_CANCELLED, "the rest of the bundle is not needed");
-    self->is_found = item->kind == ARCHIVE_FILE && strcmp(item->path, self->path) == 0;
+    self->is_found = is_listed(item) && strcmp(item->path, self->path) == 0;
     self->bytes = item->size_bytes;
+    if (self->is_found && *item->target)
+        self->link = mem_printf("This is a symbolic link to %s.", item->target);
     return 0;
 }
 
@@ -107,12 +117,17 @@ static void put_text(const struct file *self, struct buf *to)
 {
     struct json_out out;
     owned_buf text = BUF_INIT;
-    (void)saved_decode(buf_str(&self->start), whole_length(self), &text);
+    bool is_text = !self->link && !is_binary(&self->start);
+    const char *note = self->link;
+    if (is_text && !saved_decode(buf_str(&self->start), whole_length(self), &text))
+        note =
+            "This file is not UTF-8. It is shown as Windows-1252, so some characters may be wrong.";
     json_out_init(&out, to);
     json_out_open_object(&out);
     json_out_key_str(&out, "path", self->path);
     json_out_key_uint(&out, "bytes", self->bytes);
-    json_out_key_str(&out, "text", is_binary(&self->start) ? NULL : buf_str(&text));
+    json_out_key_str(&out, "text", is_text ? buf_str(&text) : NULL);
+    json_out_key_str(&out, "note", note);
     json_out_key_bool(&out, "truncated", self->bytes > self->start.len);
     json_out_close_object(&out);
 }
@@ -129,6 +144,7 @@ static int put_file(int fd, const char *path, struct buf *to, struct err *err)
     if (!rc)
         put_text(&file, to);
     buf_fini(&file.start);
+    free(file.link);
     return rc;
 }
 

@@ -234,7 +234,7 @@ struct view_test view_test(struct view *self, const struct summary_module *modul
     if (test.has_score && self->full.projects[full->p].whole > 0)
         test.score = scores_of(scores(self), full, name, &told, letter);
     if ((cell_is_bad(letter) || test.counts_as_failed || told.earned > told.points) &&
-        mark_has_nota(&self->full.projects[full->p])) {
+        mark_has_nota(&self->summary.projects[full->p])) {
         struct score score = scores_of(scores(self), full, name, &told, letter);
         test.cost_e5 = scores_to_mark(scores(self), full, score.points - score.earned);
     }

@@ -6,7 +6,7 @@
  * errors outside of the tests, the log of the preparation, and notes that name them.
  *
  * AUDIENCE_EARLY also lacks the hidden tests themselves, all results of modules that may have any,
- * and the mark. */
+ * and the mark with the costs of failures: the sum of all points can depend on hidden results. */
 #ifndef NODE_REPORT_VIEW_H
 #define NODE_REPORT_VIEW_H
 

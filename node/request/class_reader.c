@@ -1,6 +1,7 @@
 #include "node/request/class_reader.h"
 
 #include "node/assignments/class_doc.h"
+#include "node/marks/review.h"
 #include "node/request/classes.h"
 #include "node/request/pending.h"
 #include "node/store/doc_view.h"
@@ -118,7 +119,8 @@ void class_read(const struct request *request, uint64_t assignment, request_doc_
         refuse_for_now(request);
         return;
     }
-    class_draft_init(&draft, ledger, check.digest);
+    class_draft_init(&draft, ledger, store_find(backend->config.store, review_id(assignment), NULL),
+                     check.digest);
     if (cache->doc && cache->signature == draft.signature) {
         class_draft_fini(&draft);
         then(request, cache->doc);

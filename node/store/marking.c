@@ -10,10 +10,10 @@ static enum marking_state state_of(const struct doc *doc, const struct summary *
         return doc->cancel ? MARKING_WITHDRAWN : MARKING_RUNNING;
     if (summary->status == SUMMARY_CANCELLED)
         return MARKING_WITHDRAWN;
+    if (!has_files)
+        return summary->projects[0].blame == BLAME_CLUSTER ? MARKING_NOT_CLONED : MARKING_NO_FILES;
     if (summary->incomplete)
         return MARKING_FAULT;
-    if (!has_files)
-        return MARKING_NO_FILES;
     return summary->projects[0].has_nota ? MARKING_MARKED : MARKING_UNMARKED;
 }
 
@@ -33,8 +33,10 @@ struct marking marking_of(const struct doc *doc, const struct summary *summary)
     struct doc_project project;
     if (!doc->req || !doc->req->hand_in.assignment)
         return (struct marking){0};
-    struct marking self = {
-        .id = doc->id, .created_ms = doc->req->created_ms, .of = doc->req->hand_in};
+    struct marking self = {.id = doc->id,
+                           .created_ms = doc->req->created_ms,
+                           .of = doc->req->hand_in,
+                           .has_hidden = has_hidden(summary)};
     if (!self.of.student || summary->project_count != 1) {
         self.of.student = 0;
         return self;
@@ -43,7 +45,6 @@ struct marking marking_of(const struct doc *doc, const struct summary *summary)
     self.state = state_of(doc, summary, doc_hash_is_set(&project.bundle));
     self.nota_e5 = self.state == MARKING_MARKED ? summary->projects[0].marks.nota_e5 : 0;
     self.scale = summary->scale;
-    self.has_hidden = has_hidden(summary);
     self.tree = project.tree;
     return self;
 }
@@ -51,7 +52,7 @@ struct marking marking_of(const struct doc *doc, const struct summary *summary)
 void marking_encode(const struct marking *self, struct json_out *json)
 {
     put_hand_in(json, &self->of);
-    if (!self->of.student)
+    if (!self->of.assignment)
         return;
     json_out_key(json, "marking");
     json_out_open_object(json);

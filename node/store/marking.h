@@ -10,10 +10,12 @@
 enum marking_state {
     MARKING_MARKED,
     MARKING_UNMARKED, /* the instructor's tests could not give a mark */
-    MARKING_NO_FILES, /* the repository could not be cloned */
+    MARKING_NO_FILES, /* the repository cannot be cloned, and the student can correct that */
     MARKING_RUNNING,
-    MARKING_FAULT,     /* of the mesh */
-    MARKING_WITHDRAWN, /* the mesh refused the hand-in, and the student was told so */
+    MARKING_FAULT,      /* of the mesh */
+    MARKING_WITHDRAWN,  /* the mesh refused the hand-in, and the student was told so */
+    MARKING_NOT_CLONED, /* by a fault of the mesh */
+    MARKING_STALLED,    /* only of an attempt (ledger.h): too many of its runs were faults */
     MARKING_STATES
 };
 
@@ -22,10 +24,10 @@ struct marking {
     uint64_t id; /* of the evaluation */
     uint64_t created_ms;
     struct doc_hand_in of;
+    bool has_hidden;          /* tests, which a mark would reveal */
     enum marking_state state; /* this and the next fields need `of.student` */
     uint32_t nota_e5;         /* if MARKING_MARKED; without a deduction */
     uint32_t scale;
-    bool has_hidden;  /* tests, which the mark would reveal */
     struct hash tree; /* of the student's files; none while they are not cloned */
 };
 

@@ -35,10 +35,12 @@ static int join_tests(struct submit *self, const struct submit_event *event,
                           "this node has not received the assignment's tests yet");
     if (self->unpacked[SUBMIT_PROJECTS].project_count > 0) {
         submit_request_build(self, facts, &sent);
-        if (sent.req->projects[0].failure)
-            return err_refuse(err, ERR_UNPROCESSABLE, "unprocessable", "%s",
-                              sent.req->projects[0].failure);
-        project = graft_files(&project, &sent.req->projects[0]);
+        const struct doc_project *files = &sent.req->projects[0];
+        if (files->failure)
+            return files->is_clusters
+                       ? err_refuse(err, ERR_UNAVAILABLE, "unavailable", "%s", files->failure)
+                       : err_refuse(err, ERR_UNPROCESSABLE, "unprocessable", "%s", files->failure);
+        project = graft_files(&project, files);
         project.student.is_late = false; /* a student's file name says nothing about that */
         req.kind = input->git.url_count > 0 ? DOC_GIT : DOC_ZIP;
         req.ignored = sent.req->ignored;

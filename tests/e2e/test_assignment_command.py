@@ -114,6 +114,17 @@ def test_a_deadline_is_in_its_time_zone(desk: Desk, text: str, zone: str, moment
     assert desk.shown("rules")["deadline"] == moment
 
 
+def test_an_extension_into_summer_time_and_a_mark_without_an_attempt(desk: Desk) -> None:
+    desk.must("assignment", "set", "rules", "--time-zone", "Europe/Lisbon", "--deadline", "2027-03-27 23:59")
+    desk.must("assignment", "extend", "rules", "Ana Silva", "2027-03-28 23:59")
+    assert "2027-03-28T23:59:00+01:00" in [student["deadline"] for student in desk.shown("rules")["students"]]
+    assert "12.00 of 20; automatic mark: none" in desk.must("adjust", "rules", "Ana Silva", "12", "-m", "oral exam")
+    said = desk.must("assignment", "show", "rules")
+    assert "2027-03-27 23:59:00 WET" in said and "12.00  set by hand; extended to 2027-03-28 23:59:00 WEST" in said
+    assert "Ana Silva" in desk.must("export", "rules")
+    assert "nothing runs again" in desk.must("assignment", "retry", "rules")
+
+
 @pytest.mark.parametrize("words, message", [
     (["set", "rules", "--time-zone", "Europe/Lisbon", "--deadline", "2027-03-28 01:30"], "does not occur"),
     (["set", "rules", "--time-zone", "Europe/Lisbon", "--deadline", "2027-10-31 01:30"], "occurs twice"),

@@ -6,6 +6,8 @@ import datetime
 import io
 import json
 import subprocess
+import tarfile
+import time
 from pathlib import Path
 from typing import Any, Iterator
 
@@ -98,6 +100,8 @@ def test_hidden_results_appear_when_the_marks_are_published(course: Course) -> N
     assert (page["marks_hidden"], page["mark"], page["attempts_left"]) == (True, None, 0)
     assert [(attempt["mark"], attempt["counts"]) for attempt in page["history"]] == [(None, False), (None, True)]
     conforms("Evaluation", failing)
+    assert course.get("/attempts", "Eva Dias")["marks_hidden"], "also before the first attempt"
+    assert "cost" not in str(seen("Rui Costa")[2]) and "(-" not in seen("Rui Costa")[3]
 
     adjustment = f"/evaluation/{course.id}/marks/{page['project'].replace(' ', '%20')}"
     assert course.ask("PUT", adjustment, {"mark": 12, "comment": "close"}).status == 200
@@ -106,11 +110,33 @@ def test_hidden_results_appear_when_the_marks_are_published(course: Course) -> N
     page, failing, tests, feedback = seen("Ana Silva")
     assert (page["mark"], page["comment"], [attempt["mark"] for attempt in page["history"]]) == (12, "close", [20, 10])
     assert len(tests) == 5 and "1 hidden test failed" in feedback
+    assert "cost" in str(seen("Rui Costa")[2]) and "(-" in seen("Rui Costa")[3]
     sheet = [("worksheet", "w.csv", worksheets.moodle(NAMES))]
     filled = course.ask("POST", f"/evaluation/{course.id}/worksheet", sheet)
     assert [row["Grade"] for row in csv.DictReader(io.StringIO(filled.body.decode()))] == ["12.00", "16.00", "7.50", ""]
     assert course.ask("DELETE", adjustment).status == 200
     course.change(published=False)
+
+
+def test_a_student_without_an_attempt_can_be_given_a_mark(course: Course) -> None:
+    whole, mean = f"/evaluation/{course.id}", course.get(f"/evaluation/{course.id}")["_run_info"]["mean_nota"]
+    given = course.ask("PUT", whole + "/marks/eva%20dias", {"mark": 14, "comment": "oral exam"}).json()
+    assert (given["project"], given["nota"], given["mark"]) == ("Eva Dias", None, 14)
+    eva, document = course.students()["Eva Dias"], course.get(whole)
+    assert (eva["mark"], eva["counted"], eva["adjustment"]["outdated"]) == (14, None, False)
+    assert [document["projects"]["Eva Dias"][key] for key in ("nota", "mark")] == [None, 14]
+    assert (document["status"], document["_run_info"]["mean_nota"]) == ("done", mean) and "incomplete" not in document
+    filled = course.ask("POST", whole + "/worksheet", [("worksheet", "w.csv", worksheets.moodle(NAMES))])
+    assert list(csv.DictReader(io.StringIO(filled.body.decode())))[-1]["Grade"] == "14.00"
+    for route in ("matrix", "tests", "results.csv", "moodle.csv", "junit.xml", "feedback.zip", "code/Eva%20Dias"):
+        assert course.ask("GET", f"{whole}/{route}").status == 200, route
+    assert course.get("/attempts", "Eva Dias")["mark"] is None
+    course.change(published=True)
+    assert [course.get("/attempts", "Eva Dias")[key] for key in ("mark", "comment")] == [14, "oral exam"]
+    course.change(published=False)
+    assert course.ask("DELETE", whole + "/marks/Eva%20Dias").status == 200
+    assert "Eva Dias" not in course.get(whole)["projects"]
+    assert course.ask("DELETE", whole + "/marks/Nobody").json()["code"] == "project-not-found"
 
 
 def test_an_attempt_cannot_be_changed_and_repeats_no_control(course: Course) -> None:
@@ -197,7 +223,26 @@ def test_a_download_says_what_it_replaces_and_a_file_name_gives_no_identity(scho
     assert "1" not in [row.get("ID") for row in rows]
     same = downloads.zipped(downloads.canvas({"Ana Silva": {"calc.py": RIGHT["calc.py"].encode()}}))
     notes = course.ask("POST", course.path + "/download", [("file", "all.zip", same)]).json()["notes"]
+    assert "files of attempt 1 of Ana Silva, which is late" in str(notes)
     assert "now counts instead of attempt 1" in str(notes) and course.wait_marked() == {"Ana Silva": 20}
+
+
+def test_links_and_guessed_encodings_are_named_to_the_reader(school: Node) -> None:
+    course = Course.create(school, STAFF, TESTS, "Ana\n")
+    code, link, data = tarfile.TarInfo("calc.py"), tarfile.TarInfo("main.py"), io.BytesIO()
+    code.size, link.type, link.linkname = 5, tarfile.SYMTYPE, "calc.py"
+    with tarfile.open(fileobj=data, mode="w") as archive:
+        archive.addfile(code, io.BytesIO("# Olá".encode("cp1252")))
+        archive.addfile(tarfile.TarInfo("empty.py"))
+        archive.addfile(link)
+    id = course.ask("POST", "/attempts", [("file", "work.tar", data.getvalue())], "Ana").json()["evaluation"]
+    listed = course.get(f"/evaluation/{id}/code/Ana", "Ana")
+    conforms("Files", listed)
+    assert [file.get("link") for file in listed["files"]] == [None, None, "calc.py"]
+    guessed, plain, linked = (course.get(f"/evaluation/{id}/code/Ana/{file['path']}") for file in listed["files"])
+    conforms("File", linked)
+    assert guessed["text"] == "# Olá" and "Windows-1252" in guessed["note"] and plain["note"] is None
+    assert (linked["text"], linked["note"]) == (None, "This is a symbolic link to calc.py.")
 
 
 def test_a_moodle_group_is_not_the_student_with_its_number(school: Node) -> None:
@@ -247,13 +292,56 @@ def test_a_repository_is_cloned_once(tmp_path: Path) -> None:
         assert course.ask("POST", "/attempts", [("url", "file:///calc")], "Ana").status == 422
         assert course.ask("POST", "/attempts", [("url", server.url("o/typo"))], "Ana").status == 202
         assert course.wait_marked() == {"Ana": None}
-        sent = course.ask("POST", "/attempts", [("url", server.url("private/calc")), ("token", server.token)], "Ana")
-        assert sent.status == 202 and course.wait_marked() == {"Ana": 20}
+        private = [("url", server.url("private/calc")), ("token", server.token)]
+        course.change(max_bytes=30)
+        large = course.ask("POST", "/attempts", private, "Ana").json()["evaluation"]
+        assert course.wait_marked() == {"Ana": None}
+        assert "a hand-in may have 30" in course.get(f"/evaluation/{large}", "Ana")["projects"]["Ana"]["message"]
+        course.change(max_bytes=1000)
+        assert course.ask("POST", "/attempts", private, "Ana").status == 202 and course.wait_marked() == {"Ana": 20}
         server.stop()
         assert course.ask("POST", course.path + "/tests", [("tests", "t.zip", zips.of_files(TESTS))]).status == 200
         assert course.wait_marked() == {"Ana": 20}
         history = course.get("/attempts", "Ana")["history"]
-        assert [(item["status"], bool(item["hash"])) for item in history] == [("no-files", False), ("marked", True)]
+        assert [(item["status"], bool(item["hash"])) for item in history] == [
+            ("no-files", False), ("no-files", False), ("marked", True)]
+        assert course.get(f"/evaluation/{course.id}")["projects"]["Ana"]["source"].startswith(private[0][1])
+
+
+@full
+def test_a_clone_that_fails_or_comes_late_is_not_the_students_fault(tmp_path: Path) -> None:
+    if gitserver.missing():
+        pytest.skip(gitserver.missing())
+    with gitserver.GitServer(tmp_path / "git") as server, Node(
+            tmp_path, *token_options(tmp_path), *server.node_options(), env=server.node_env(), is_warm=True) as node:
+        server.repository("private/calc", RIGHT)
+        private = [("url", server.url("private/calc")), ("token", server.token)]
+        course = Course.create(node, STAFF, TESTS, "Ana\n", attempts=1)
+
+        def expect_fault(reason: str) -> None:
+            assert course.wait_marked() == {"Ana": None}
+            page = course.get("/attempts", "Ana")
+            conforms("StudentPage", page)
+            attempt = page["history"][-1]
+            assert (attempt["status"], attempt["permitted"], page["attempts_left"]) == ("not-cloned", False, 1)
+            assert "not your fault" in attempt["message"] and "extension: Ana (" in course.read()["warnings"][0]
+            project = course.get(f"/evaluation/{attempt['evaluation']}")["projects"]["Ana"]
+            assert (project["nota"], project["blame"]) == (None, "cluster") and reason in project["message"]
+
+        with server.paused():
+            assert course.ask("POST", "/attempts", private, "Ana").status == 202
+            node.kill()
+        time.sleep(5.1)  # the rule is about time: five times --git-timeout
+        node.start("--git-timeout", "1s")
+        expect_fault("may have changed since")
+        node.stop()
+        node.start()
+        server.stop()
+        assert course.ask("POST", "/attempts", private, "Ana").status == 202
+        expect_fault("repo-unreachable")
+        server.start()
+        assert course.ask("POST", "/attempts", private, "Ana").status == 202
+        assert course.wait_marked() == {"Ana": 20} and course.read()["warnings"] == []
 
 
 @full

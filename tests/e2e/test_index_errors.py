@@ -11,6 +11,7 @@ from typing import Dict, Tuple
 
 import pytest
 import zips
+from course import STAFF, Course, token_options
 from node import FULL, Node
 from packages import Index
 
@@ -109,3 +110,23 @@ def test_a_silent_index_does_not_use_up_the_time_of_a_project(tmp_path: pathlib.
             files = zips.project("a", test_it="def test_it():\n    pass\n")
             row = node.wait_done(node.submit(zips.of_files(files)))["projects"]["a"]
             assert (row["outcome"], row["blame"]) == ("setup_failed", "cluster"), row
+
+
+@pytest.mark.skipif(not FULL, reason="waits for the pauses between the tries")
+def test_a_hand_in_runs_again_after_a_fault_and_keeps_its_time(tmp_path: pathlib.Path, wheels: pathlib.Path) -> None:
+    with Index() as main:
+        main.add_wheel("helper")
+        main.faults[page("helper")] = itertools.repeat(403)
+        env = {"PATH": PATHS.get("uv", PATHS["pip"]), "PIP_INDEX_URL": main.url, "PIP_FIND_LINKS": str(wheels)}
+        with Node(tmp_path, *token_options(tmp_path), env=env) as node:
+            course = Course.create(node, STAFF, {"test_it.py": "def test_it(): import calc\n"}, "Ana\n", attempts=1)
+            receipt = course.hand_in("Ana", {"calc.py": "import helper\n", "requirements.txt": "helper\n"})
+            first = course.get(f"/evaluation/{receipt['evaluation']}?wait=180")["projects"]["Ana"]
+            assert (first["nota"], first["blame"]) == (None, "cluster"), first
+            assert (course.read()["pending"], course.students()["Ana"]["mark"]) == (1, None)
+            course.change(deadline=receipt["received_at"])  # whatever arrives later is refused
+            main.faults.clear()
+            assert course.wait_marked() == {"Ana": 20}
+            (attempt,) = course.get("/attempts", "Ana")["history"]
+            assert attempt["evaluation"] != receipt["evaluation"] and attempt["late_days"] == 0
+            assert (attempt["received_at"], attempt["hash"]) == (receipt["received_at"], receipt["hash"])

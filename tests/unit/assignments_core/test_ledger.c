@@ -1,6 +1,7 @@
 #include "tests/unit/assignments_core/course.h"
 
 #include "node/assignments/ledger.h"
+#include "node/assignments/troubles.h"
 #include "proto/base/rand.h"
 
 #define DEADLINE    "\"deadline\": \"2027-03-01T12:00+01:00\""
@@ -14,16 +15,17 @@ static struct marking run(const struct course *course, uint64_t at_ms, enum mark
 {
     static uint64_t last_id;
     last_id++;
-    return (struct marking){.id = last_id,
-                            .created_ms = at_ms + last_id,
-                            .of = {.assignment = COURSE,
-                                   .student = course->assignment.students[0].id,
-                                   .at_ms = at_ms,
-                                   .tests = course->assignment.tests.id},
-                            .state = state,
-                            .nota_e5 = points * POINT,
-                            .scale = 20,
-                            .tree.bytes = {state != MARKING_NO_FILES}};
+    return (struct marking){
+        .id = last_id,
+        .created_ms = at_ms + last_id,
+        .of = {.assignment = COURSE,
+               .student = course->assignment.students[0].id,
+               .at_ms = at_ms,
+               .tests = course->assignment.tests.id},
+        .state = state,
+        .nota_e5 = points * POINT,
+        .scale = 20,
+        .tree.bytes = {state != MARKING_NO_FILES && state != MARKING_NOT_CLONED}};
 }
 
 #define LEDGER(name, course, ...)                                                                  \
@@ -147,12 +149,86 @@ static void a_fault_runs_again_ever_later_and_keeps_its_time(void **unused)
     LEDGER(well, course, first, second, third);
     assert_int_equal(well.rows[0].attempt_count, 1);
     assert_int_equal(well.rows[0].counted->mark_e5, 17 * POINT);
+}
 
-    third.state = MARKING_FAULT;
-    first.tree = second.tree = third.tree = (struct hash){0};
-    LEDGER(uncloned, course, first, second, third);
-    assert_int_equal(uncloned.rows[0].attempts[0].state, MARKING_NO_FILES);
-    assert_int_equal(uncloned.rows[0].used, 0);
+/* NULL: there is no warning. */
+static void expect_warning(const struct ledger *ledger, const char *part)
+{
+    struct opt_list warnings = {0};
+    troubles_of_class(ledger, &warnings);
+    assert_int_equal(warnings.count, part != NULL);
+    assert_true(!part || strstr(warnings.items[0], part));
+    opt_list_fini(&warnings);
+}
+
+static void a_clone_that_the_mesh_spoils_costs_no_attempt_and_is_not_repeated(void **unused)
+{
+    (void)unused;
+    owned_course course;
+    course_init(&course, "{\"attempts\": 1, \"late\": 10, " DEADLINE "}", "Ana\n", false);
+    const struct marking lost = run(&course, DEADLINE_MS - 1, MARKING_NOT_CLONED, 0);
+    LEDGER(alone, course, lost);
+    assert_int_equal(alone.rows[0].attempts[0].state, MARKING_NOT_CLONED);
+    assert_null(alone.rows[0].counted);
+    assert_int_equal(alone.rows[0].used + alone.pending, 0);
+    assert_false(ledger_is_due(&alone.rows[0].attempts[0], UINT64_MAX));
+    expect_warning(&alone, "extension: Ana (2027-03-01T10:59:59");
+    LEDGER(late, course, lost, run(&course, DEADLINE_MS + 1, MARKING_MARKED, 20));
+    expect_warning(&late, "extension: Ana");
+    LEDGER(in_time, course, lost, run(&course, DEADLINE_MS, MARKING_MARKED, 20));
+    assert_int_equal(in_time.rows[0].counted->number, 2);
+    expect_warning(&in_time, NULL);
+}
+
+static void after_many_faults_an_attempt_waits_for_the_staff(void **unused)
+{
+    (void)unused;
+    owned_course course;
+    owned_ledger before, stalled, again;
+    struct marking runs[LEDGER_FAULTS_MAX + 1];
+    course_init(&course, "{\"counts\": \"best\"}", "Ana\n", false);
+    runs[0] = run(&course, 20, MARKING_MARKED, 12);
+    for (size_t i = 1; i < countof(runs); i++)
+        runs[i] = run(&course, 10, MARKING_FAULT, 0);
+    ledger_init(&before, &course.assignment, runs, countof(runs) - 1);
+    assert_true(before.pending == 1 && ledger_is_due(before.rows[0].counted, DAY_MS));
+    expect_warning(&before, NULL);
+    ledger_init(&stalled, &course.assignment, runs, countof(runs));
+    assert_int_equal(stalled.rows[0].counted->state, MARKING_STALLED);
+    assert_true(stalled.pending == 0 && stalled.stalled == 1);
+    assert_false(ledger_is_due(stalled.rows[0].counted, UINT64_MAX));
+    expect_warning(&stalled, "retry`: Ana");
+
+    course.edits.now_ms = DAY_MS;
+    edits_retry(&course.edits, course.doc);
+    course_store(&course);
+    ledger_init(&again, &course.assignment, runs, countof(runs));
+    assert_true(again.pending == 1 && ledger_is_due(again.rows[0].counted, DAY_MS));
+    expect_warning(&again, NULL);
+}
+
+static void what_cannot_be_placed_or_read_is_named(void **unused)
+{
+    (void)unused;
+    owned_course course;
+    char key[ASSIGNMENT_KEY_BYTES];
+    course_init(&course, "{}", "Ana\n", false);
+    const struct marking check = {.id = TESTS, .of.assignment = COURSE, .has_hidden = true};
+    struct marking stray = run(&course, 10, MARKING_MARKED, 20);
+    stray.of.student++;
+    LEDGER(ledger, course, check, stray);
+    assert_true(ledger.rows[0].has_hidden && !ledger.rows[0].counted);
+    expect_warning(&ledger, "lacks their student: 1.");
+
+    assignment_key(ASSIGNMENT_EXTENSION, course.assignment.students[0].id, key);
+    struct doc_fact facts[] = {{.key = "setting/late", .rev = 5, .value = "\"halve\""},
+                               {.key = key, .rev = 5, .value = "\"soon\""},
+                               {.key = "student/5", .rev = 5, .value = "{"}};
+    join(course.doc, &(struct edits){.facts = facts, .count = countof(facts)});
+    assert_true(course_store(&course));
+    assert_int_equal(course.assignment.unread.count, 3);
+    LEDGER(unread, course, check);
+    expect_warning(&unread, "ignores them: setting/late, ");
 }
 
 int main(void)
@@ -163,6 +239,9 @@ int main(void)
         cmocka_unit_test(an_extension_and_the_staff_are_not_refused),
         cmocka_unit_test(new_tests_take_the_marks_away_until_the_attempts_have_run_again),
         cmocka_unit_test(a_fault_runs_again_ever_later_and_keeps_its_time),
+        cmocka_unit_test(a_clone_that_the_mesh_spoils_costs_no_attempt_and_is_not_repeated),
+        cmocka_unit_test(after_many_faults_an_attempt_waits_for_the_staff),
+        cmocka_unit_test(what_cannot_be_placed_or_read_is_named),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,88 @@
+#include "node/assignments/troubles.h"
+
+#include "proto/base/clock.h"
+#include "proto/base/mem.h"
+
+#define NAMES_MAX 20 /* in one warning */
+
+const char *troubles_of_attempt(const struct ledger_attempt *attempt)
+{
+    static const char *const texts[MARKING_STATES] = {
+        [MARKING_NO_FILES] = "The repository could not be used, and no attempt was used up. "
+                             "Correct the cause and hand in again.",
+        [MARKING_NOT_CLONED] =
+            "The mesh could not clone the repository. This is not your fault, and no attempt was "
+            "used up. Hand in again, as a repository or as files. If the deadline has passed, ask "
+            "your instructor for an extension.",
+        [MARKING_FAULT] = "The mesh failed while it ran the tests. This is not your fault. The "
+                          "attempt will run again, and keeps its time.",
+        [MARKING_STALLED] =
+            "The mesh failed each time it ran the tests, and has stopped trying. This is not your "
+            "fault, and the attempt keeps its time. Ask your instructor to run it again."};
+    return texts[attempt->state];
+}
+
+/* Warns with `lead` and the first of `names`, if there are any. */
+static void add_list(const char *lead, const struct opt_list *names, struct opt_list *out)
+{
+    owned_buf text = BUF_INIT;
+    buf_puts(&text, lead);
+    for (size_t i = 0; i < names->count && i < NAMES_MAX; i++)
+        buf_printf(&text, "%s%s", i > 0 ? ", " : ": ", names->items[i]);
+    if (names->count > NAMES_MAX)
+        buf_printf(&text, " and %zu more", names->count - NAMES_MAX);
+    if (names->count > 0)
+        opt_list_add(out, buf_str(&text));
+}
+
+/* A lost hand-in matters until a later one arrives on time. */
+static const struct ledger_attempt *find_trouble(const struct ledger_row *row,
+                                                 enum marking_state state)
+{
+    for (size_t a = row->attempt_count; a-- > 0;) {
+        const struct ledger_attempt *attempt = &row->attempts[a];
+        if (attempt->state == state && (state == MARKING_NOT_CLONED || attempt->is_permitted))
+            return attempt;
+        if (state == MARKING_NOT_CLONED && attempt->is_permitted && attempt->late_days == 0)
+            break;
+    }
+    return NULL;
+}
+
+static void add_students(const struct ledger *ledger, enum marking_state state, const char *lead,
+                         struct opt_list *out)
+{
+    struct opt_list names = {0};
+    for (size_t i = 0; i < ledger->assignment->student_count; i++) {
+        char when[CLOCK_TEXT];
+        const struct ledger_attempt *attempt = find_trouble(&ledger->rows[i], state);
+        if (!attempt)
+            continue;
+        owned_mem char *name = mem_printf("%s (%s)", ledger->rows[i].student->name,
+                                          clock_format(attempt->files->of.at_ms, when));
+        opt_list_add(&names, name);
+    }
+    add_list(lead, &names, out);
+    opt_list_fini(&names);
+}
+
+void troubles_of_class(const struct ledger *ledger, struct opt_list *out)
+{
+    add_students(ledger, MARKING_NOT_CLONED,
+                 "The mesh could not clone the repositories of these students, and they have not "
+                 "handed in on time since; they may need an extension",
+                 out);
+    add_students(ledger, MARKING_STALLED,
+                 "Attempts of these students have no mark after repeated faults of the mesh; "
+                 "remove the cause, then run them again with `testmesh assignment retry`",
+                 out);
+    add_list("This node cannot read these stored parts of the assignment, and ignores them",
+             &ledger->assignment->unread, out);
+    if (ledger->strays > 0) {
+        owned_mem char *text =
+            mem_printf("Evaluations that are left out, because this node's roster lacks their "
+                       "student: %zu. If that lasts, add the roster again",
+                       ledger->strays);
+        opt_list_add(out, text);
+    }
+}

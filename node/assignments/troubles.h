@@ -1,0 +1,14 @@
+/* troubles: what keeps an attempt from its mark, in words for the student and for the staff. Pure.
+ */
+#ifndef NODE_ASSIGNMENTS_TROUBLES_H
+#define NODE_ASSIGNMENTS_TROUBLES_H
+
+#include "node/assignments/ledger.h"
+
+/* Says whose fault it is, and what the student can do. Static; NULL if nothing is wrong. */
+const char *troubles_of_attempt(const struct ledger_attempt *attempt);
+
+/* Adds a warning to `out` for each kind of trouble that the staff must know of. */
+void troubles_of_class(const struct ledger *ledger, struct opt_list *out);
+
+#endif
