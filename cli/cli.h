@@ -25,6 +25,9 @@ struct cli_parts {
                          bool needs_pip, struct buf *found, struct buf *skipped);
     /* A line for each service that is installed, and for each other one; for `doctor`. */
     void (*list_services)(struct buf *found, struct buf *missing);
+    /* jail_try() and jail_put_apparmor() for this program; for `doctor`. */
+    int (*try_sandbox)(const char *folder, const char *bwrap, struct buf *advice, struct err *err);
+    void (*put_apparmor)(struct buf *out);
     const struct opt_table *node; /* the options of `testmesh node`; for help and completion */
 };
 

@@ -104,9 +104,8 @@ static int session(struct nodes *self, const struct dev_options *options,
     struct err err = ERR_INIT;
     self->wanted = (size_t)options->nodes;
     if (nodes_start(self, operands, &err) != 0) {
-        int code = verb_fail(&err);
         nodes_show_log(self);
-        return code;
+        return verb_fail(&err);
     }
     int code = run_samples(self, options, parts);
     if (!options->once && !follow_interrupted()) {

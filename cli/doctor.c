@@ -2,6 +2,7 @@
  * table asks one thing; a new thing to ask is a new row. */
 #include "cli/http.h"
 #include "cli/local.h"
+#include "cli/nodes.h"
 #include "cli/terminal.h"
 #include "cli/text.h"
 #include "cli/verb.h"
@@ -29,6 +30,7 @@ struct doctor_options {
     char *data;
     char *key_file;
     char *token_file;
+    bool apparmor;
     const struct cli_parts *parts; /* no option */
 };
 
@@ -72,6 +74,10 @@ static const struct opt_row rows[] = {
      .metavar = "PATH",
      .help = "The token file of the node",
      .offset = offsetof(struct doctor_options, token_file)},
+    {.flag = "apparmor",
+     .type = OPT_BOOL,
+     .help = "Only print the AppArmor profile that this program needs on Ubuntu 24.04 and later",
+     .offset = offsetof(struct doctor_options, apparmor)},
 };
 
 static const struct opt_table table = {
@@ -87,14 +93,14 @@ enum verdict { GOOD, POOR, BAD };
 
 struct finding {
     enum verdict verdict;
-    struct buf found;   /* what is there */
-    const char *repair; /* how to get it, NULL where nothing is wrong; static */
+    struct buf found;  /* what is there */
+    struct buf repair; /* how to get it, in lines; empty where nothing is wrong */
 };
 
 static void find(struct finding *out, enum verdict verdict, const char *repair)
 {
     out->verdict = verdict;
-    out->repair = repair;
+    buf_puts(&out->repair, repair != NULL ? repair : "");
 }
 
 /* The first line that a program prints. */
@@ -180,7 +186,7 @@ static void check_services(const struct doctor_options *self, struct finding *ou
         text_safe(strsep(&left, "\n"), 200, &out->found);
     }
     if (missing.len > 0)
-        find(out, POOR, "optional; docs/services.md says how to install one without starting it");
+        find(out, POOR, "optional: only projects that ask for a service need its package");
 }
 
 static void check_bwrap(const struct doctor_options *self, struct finding *out)
@@ -192,31 +198,22 @@ static void check_bwrap(const struct doctor_options *self, struct finding *out)
         find(out, BAD, "apt install bubblewrap");
 }
 
+/* The test that a node makes when it starts. */
 static void check_sandbox(const struct doctor_options *self, struct finding *out)
 {
-    const char *const argv[] = {self->bwrap,
-                                "--unshare-all",
-                                "--die-with-parent",
-                                "--ro-bind",
-                                "/",
-                                "/",
-                                "--tmpfs",
-                                "/tmp",
-                                "--",
-                                "/bin/sh",
-                                "-c",
-                                "echo made",
-                                NULL};
-    if (ask(argv, &out->found)) {
-        buf_clear(&out->found);
-        buf_puts(&out->found, "bubblewrap can create one");
-        find(out, GOOD, NULL);
+    struct err err = ERR_INIT;
+    owned_mem char *bwrap = file_find_program(self->bwrap, NULL);
+    if (bwrap == NULL || self->parts->try_sandbox == NULL) {
+        buf_puts(&out->found, "needs bubblewrap");
+        find(out, BAD, NULL);
         return;
     }
-    find(
-        out, BAD,
-        "allow user namespaces (see below). In a container, use --security-opt seccomp=unconfined; "
-        "for code that you trust, --allow-unsandboxed works without a sandbox");
+    owned_mem char *folder = nodes_new_folder(&err);
+    bool works = folder != NULL && self->parts->try_sandbox(folder, bwrap, &out->repair, &err) == 0;
+    text_safe(works ? "bubblewrap can create one" : err.text, 250, &out->found);
+    find(out, works ? GOOD : BAD, NULL);
+    if (folder != NULL && file_remove_tree(folder, &err) != 0)
+        fprintf(stderr, "testmesh: %s\n", err.text);
 }
 
 static void check_namespaces(const struct doctor_options *self, struct finding *out)
@@ -235,9 +232,7 @@ static void check_namespaces(const struct doctor_options *self, struct finding *
     }
     buf_printf(&out->found, "refused (%s)",
                WIFEXITED(status) ? strerror(WEXITSTATUS(status)) : "no answer");
-    find(out, BAD,
-         "sysctl kernel.unprivileged_userns_clone=1 user.max_user_namespaces=10000; on "
-         "Ubuntu also kernel.apparmor_restrict_unprivileged_userns=0");
+    find(out, BAD, "sysctl user.max_user_namespaces=10000 kernel.unprivileged_userns_clone=1");
 }
 
 static void check_cgroups(const struct doctor_options *self, struct finding *out)
@@ -318,8 +313,9 @@ static void put_finding(const char *name, const struct finding *finding, bool co
     text_cell(words[finding->verdict], 9, true, &word);
     text_styled(styles[finding->verdict], buf_str(&word), colour, out);
     buf_printf(out, "%-11s %s\n", name, buf_str(&finding->found));
-    if (finding->repair != NULL)
-        buf_printf(out, "%21s%s\n", "", finding->repair);
+    owned_mem char *lines = finding->repair.len > 0 ? mem_strdup(finding->repair.data) : NULL;
+    for (char *left = lines; left != NULL;)
+        buf_printf(out, "%21s%s\n", "", strsep(&left, "\n"));
 }
 
 static int run(const void *options, const struct opt_list *operands, const struct cli_parts *parts)
@@ -327,6 +323,12 @@ static int run(const void *options, const struct opt_list *operands, const struc
     (void)operands;
     struct doctor_options self = *(const struct doctor_options *)options;
     self.parts = parts;
+    if (self.apparmor && parts->put_apparmor != NULL) {
+        owned_buf profile = BUF_INIT;
+        parts->put_apparmor(&profile);
+        verb_print(&profile);
+        return CLI_PASSED;
+    }
     struct terminal terminal;
     enum verdict worst = GOOD;
     terminal_init(&terminal, stdout);
@@ -337,6 +339,7 @@ static int run(const void *options, const struct opt_list *operands, const struc
         put_finding(checks[i].name, &finding, terminal.colour, &out);
         verb_print(&out);
         buf_fini(&finding.found);
+        buf_fini(&finding.repair);
         worst = finding.verdict > worst ? finding.verdict : worst;
     }
     return worst == BAD ? CLI_SETUP : CLI_PASSED;

@@ -87,6 +87,7 @@ static int start_node(struct nodes *self, const struct opt_list *more, struct er
     struct opt_list words = {0};
     const char *const first[] = {"testmesh", "node", "--listen", "127.0.0.1:0", "--data", data};
     node->log = mem_printf("%s/node-%zu.log", self->folder, number + 1);
+    (void)unlink(node->log); /* of an earlier attempt */
     for (size_t i = 0; i < countof(first); i++)
         opt_list_add(&words, first[i]);
     if (self->wanted > 1)
@@ -145,11 +146,11 @@ static int await_node(struct nodes_one *self, struct err *err)
     uint64_t deadline_ms = clock_mono_ms() + START_MS;
     while (!read_address(self)) {
         if (node_is_gone(self))
-            return err_set(err, ERR_INTERNAL, "the node did not start. Its output:");
+            return err_set(err, ERR_INTERNAL, "the node did not start");
         if (follow_interrupted())
             return err_set(err, ERR_CANCELLED, "interrupted");
         if (clock_mono_ms() > deadline_ms)
-            return err_set(err, ERR_TIMEOUT, "the node did not start in time. Its output:");
+            return err_set(err, ERR_TIMEOUT, "the node did not start in time");
         sleep_ms(20);
     }
     return 0;
@@ -171,8 +172,7 @@ static int await_mesh(struct nodes *self, struct err *err)
         if (follow_interrupted())
             return err_set(err, ERR_CANCELLED, "interrupted");
         if (clock_mono_ms() > deadline_ms)
-            return err_set(err, ERR_TIMEOUT,
-                           "the nodes did not find each other. Output of the last one:");
+            return err_set(err, ERR_TIMEOUT, "the nodes did not find each other");
         sleep_ms(50);
     }
     return 0;

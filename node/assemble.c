@@ -41,12 +41,10 @@ static int check_isolation(struct node *self, struct err *err)
         self->options.require_isolation == OPTIONS_ISOLATION_NONE) {
         log_warn("unsandboxed", "tests run without a sandbox, as processes of this user: %s",
                  self->jail.problem);
+        self->jail.advice[0] = '\0';
         return 0;
     }
-    return err_set(err, ERR_UNAVAILABLE,
-                   "the sandbox cannot be created: %s. %s. (--allow-unsandboxed runs tests without "
-                   "it, at your own risk)",
-                   self->jail.problem, self->jail.advice);
+    return err_set(err, ERR_UNAVAILABLE, "the sandbox cannot be created: %s", self->jail.problem);
 }
 
 /* Returns an address at which strangers would be served without the operator's consent, or NULL. */

@@ -6,6 +6,7 @@
 #include "node/node.h"
 #include "node/options.h"
 #include "node/store/backup.h"
+#include "proto/base/mem.h"
 #include "runner/child/forkserver.h"
 #include "runner/env/describe.h"
 #include "runner/env/env.h"
@@ -14,6 +15,7 @@
 #include "runner/git/status.h"
 #include "runner/intake/intake.h"
 #include "runner/jail/jail.h"
+#include "runner/jail/jail_advice.h"
 #include "runner/services/installed.h"
 
 #include <stdbool.h>
@@ -56,6 +58,18 @@ static int run_helper(int argc, char **argv)
     return EXIT_USAGE;
 }
 
+static int try_sandbox(const char *folder, const char *bwrap, struct buf *advice, struct err *err)
+{
+    owned_mem char *program = machine_program();
+    return jail_try(folder, program, bwrap, advice, err);
+}
+
+static void put_apparmor(struct buf *out)
+{
+    owned_mem char *program = machine_program();
+    jail_put_apparmor(program, out);
+}
+
 int main(int argc, char **argv)
 {
     if (argc == 3 && strcmp(argv[2], FORKSERVER_NAME) == 0)
@@ -77,6 +91,8 @@ int main(int argc, char **argv)
         .restore = backup_restore,
         .list_pythons = python_list_installed,
         .list_services = service_list_installed,
+        .try_sandbox = try_sandbox,
+        .put_apparmor = put_apparmor,
         .node = &node_option_table,
     };
     int code = cli_main(argc, argv, &parts);

@@ -187,11 +187,24 @@ static void print_banner(const struct node *self)
     fflush(stdout);
 }
 
+/* `run`, `check` and `dev` show this text too, so it names no option without its command. */
+static void print_sandbox_advice(const struct node *self)
+{
+    if (self->jail.advice[0] == '\0')
+        return;
+    fprintf(stderr, "%s\n", self->jail.advice);
+    if (self->options.require_isolation == OPTIONS_ISOLATION_NONE)
+        fputs("Code that you trust can run without a sandbox: set TESTMESH_ALLOW_UNSANDBOXED=1,\n"
+              "or start `testmesh node --allow-unsandboxed`.\n",
+              stderr);
+}
+
 static int run(struct node *self)
 {
     struct err err = ERR_INIT;
     if (node_assemble(self, &err)) {
         fprintf(stderr, "testmesh node: %s\n", err.text);
+        print_sandbox_advice(self);
         return err.code == ERR_INVALID ? EXIT_USAGE : 1;
     }
     add_events(self);

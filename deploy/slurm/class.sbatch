@@ -48,7 +48,7 @@ testmesh node --no-tests --allow-single --listen "$address:0" --data "$scratch/d
     --key-file "$results/cluster.key" --token-file "$scratch/tokens" >"$results/node.log" 2>&1 &
 node=$!
 until url=$(grep -s '"node_ready"' "$results/node.log" | grep -oE -m 1 'http://[0-9.]+:[0-9]+'); do
-    kill -0 "$node" 2>/dev/null || die "the node did not start: $(tail -n 1 "$results/node.log")"
+    kill -0 "$node" 2>/dev/null || die "the node did not start: $(tail -n 10 "$results/node.log")"
     sleep 0.2
 done
 

@@ -138,10 +138,16 @@ int file_remove_tree(const char *path, struct err *err) { return remove_at(AT_FD
 
 bool file_exists(const char *path) { return access(path, F_OK) == 0; }
 
+/* Callers change their folder, and bind the file into sandboxes. */
+static char *plain_path(const char *path)
+{
+    return path[0] == '/' && !strstr(path, "/../") ? mem_strdup(path) : realpath(path, NULL);
+}
+
 char *file_find_program(const char *name, const char *path)
 {
     if (strchr(name, '/'))
-        return access(name, X_OK) == 0 ? mem_strdup(name) : NULL;
+        return access(name, X_OK) == 0 ? plain_path(name) : NULL;
     if (!path)
         path = getenv("PATH");
     if (!path)
@@ -152,7 +158,7 @@ char *file_find_program(const char *name, const char *path)
         struct stat st;
         if (len > 0 && access(candidate, X_OK) == 0 && stat(candidate, &st) == 0 &&
             S_ISREG(st.st_mode))
-            return steal_ptr(&candidate);
+            return plain_path(candidate);
         path += len + (path[len] == ':');
     }
     return NULL;

@@ -170,6 +170,8 @@ static int complete_pythons(struct env_store *self, const struct env_config *con
 {
     for (size_t i = 0; config->python_count > 0 && i < self->python_count; i++) {
         owned_buf why = BUF_INIT;
+        if (config->runtime_dir != NULL && python_is_covered(&self->pythons[i], &why))
+            return err_set(err, ERR_INVALID, "--python %s; install it elsewhere", buf_str(&why));
         if (python_exposes(&self->pythons[i], config->private_paths, &why))
             log_warn("python_exposes", "%s", buf_str(&why));
     }

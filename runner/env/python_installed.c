@@ -61,6 +61,28 @@ bool python_exposes(const struct python *self, const struct python_private *path
     return false;
 }
 
+bool python_is_covered(const struct python *self, struct buf *why)
+{
+    static const char *const covered[] = {"/tmp", "/var/tmp", "/dev/shm", "/work"};
+    for (size_t i = 0; i < countof(covered); i++) {
+        for (size_t k = 0; k < self->bind_count; k++) {
+            if (python_is_below(self->binds[k], covered[i])) {
+                buf_printf(why,
+                           "%s: tests cannot use a Python below %s, because each sandbox has "
+                           "its own %s",
+                           self->executable, covered[i], covered[i]);
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+static bool is_unfit(const struct python *self, const struct python_private *paths, struct buf *why)
+{
+    return python_exposes(self, paths, why) || python_is_covered(self, why);
+}
+
 /* ---- candidates ------------------------------------------------------------------------------ */
 
 static size_t minor_of(const char *name)
@@ -127,7 +149,7 @@ static bool try_program(struct minor *self, const char *program)
     struct err err = ERR_INIT;
     if (python_probe(&self->found, &query, &err) != 0)
         buf_puts(&self->skipped, err.text);
-    else if (python_exposes(&self->found, self->paths, &self->skipped))
+    else if (is_unfit(&self->found, self->paths, &self->skipped))
         python_fini(&self->found);
     else
         return true;
@@ -187,7 +209,7 @@ void python_add_installed(struct python **all, size_t *count, const struct pytho
     assert(*count == 1);
     const struct minor blank = {.paths = paths, .needs_pip = needs_pip};
     *all = mem_resize(*all, MINOR_END + 1, sizeof **all);
-    if (python_exposes(*all, paths, skipped)) {
+    if (is_unfit(*all, paths, skipped)) {
         struct minor system = blank;
         buf_putc(skipped, '\n');
         python_fini(*all);

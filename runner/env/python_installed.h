@@ -21,10 +21,14 @@ struct python_private {
  * reason to `why`, without a line end. */
 bool python_exposes(const struct python *self, const struct python_private *paths, struct buf *why);
 
+/* Returns whether the interpreter is in a folder that each sandbox covers with one of its own, such
+ * as /tmp. If so, appends the reason to `why`, without a line end. */
+bool python_is_covered(const struct python *self, struct buf *why);
+
 /* Extends `*all` (owned, `*count` entries), which holds the default interpreter alone, by the other
- * minor versions, newest first. The default stays first unless it exposes a private path; `*count`
- * may then become 0. `needs_pip`: environments are built without uv. Appends one line to `skipped`
- * for each interpreter that is left out, with the reason. */
+ * minor versions, newest first. The default stays first unless it exposes a private path or is
+ * covered; `*count` may then become 0. `needs_pip`: environments are built without uv. Appends one
+ * line to `skipped` for each interpreter that is left out, with the reason. */
 void python_add_installed(struct python **all, size_t *count, const struct python_private *paths,
                           bool needs_pip, struct buf *skipped);
 

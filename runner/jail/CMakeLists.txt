@@ -20,7 +20,7 @@ target_compile_options(testmesh_gate PRIVATE -O2 -fPIE -Wall -Wextra -Wshadow -W
 target_link_options(testmesh_gate PRIVATE -pie -Wl,-z,relro,-z,now)
 
 testmesh_room(jail
-    SOURCES jail.c jail_start.c jail_helper.c jail_probe.c jail_runtime.c gate.c gate_network.c
+    SOURCES jail.c jail_advice.c jail_start.c jail_helper.c jail_probe.c jail_runtime.c gate.c gate_network.c
             filter.c confine_spec.c confine.c confine_copy.c confine_limits.c confine_net.c confine_payload.c
     USES child PkgConfig::SECCOMP)
 testmesh_embed(jail jail_confine_bytes ${CMAKE_CURRENT_BINARY_DIR}/testmesh-confine.so)

@@ -51,15 +51,20 @@ static void add(struct line *line, const char *const *words)
 
 #define ADD(line, ...) add(line, (const char *const[]){__VA_ARGS__, NULL})
 
-static void add_bind(struct line *line, const char *how, const char *source, const char *target)
+static void add_source(struct line *line, const char *source, bool is_staged)
 {
-    list_add(&line->args, mem_strdup(how));
-    if (line->is_staged) {
+    if (is_staged) {
         list_add(&line->args, mem_printf(JAIL_STAGE "/%zu", line->sources.count));
         list_add(&line->sources, mem_strdup(source));
     } else {
         list_add(&line->args, mem_strdup(source));
     }
+}
+
+static void add_bind(struct line *line, const char *how, const char *source, const char *target)
+{
+    list_add(&line->args, mem_strdup(how));
+    add_source(line, source, line->is_staged);
     list_add(&line->args, mem_strdup(target));
 }
 
@@ -232,10 +237,12 @@ int jail_command_make(const struct jail_spec *spec, const struct jail_targets *t
     if (check_env(envp, err) != 0)
         return (int)err->code;
     struct line line = {.is_staged = geteuid() == 0};
-    char *bwrap = spec->bwrap ? mem_strdup(spec->bwrap) : file_find_program("bwrap", NULL);
+    owned_mem char *bwrap =
+        spec->bwrap ? mem_strdup(spec->bwrap) : file_find_program("bwrap", NULL);
     if (!bwrap)
         return err_set(err, ERR_UNAVAILABLE, "bubblewrap (bwrap) is not installed");
-    list_add(&line.args, bwrap);
+    bool is_covered = strncmp(bwrap, JAIL_STAGE "/", strlen(JAIL_STAGE "/")) == 0;
+    add_source(&line, bwrap, line.is_staged && is_covered);
     int failed = fill_line(&line, spec, targets, err);
     struct list argv = {0};
     if (!failed)

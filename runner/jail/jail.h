@@ -105,12 +105,17 @@ struct jail_report {
     bool proc_works;    /* /proc can be mounted inside; else it is empty */
     char text[256];     /* for the banner: "A: namespaces, seccomp, cgroup v1 memory" */
     char problem[256];  /* why not, "" when all is well: "bwrap is not installed" */
-    char advice[256];   /* what to do about it: "apt install bubblewrap" */
+    char advice[4608];  /* what to do about it, from jail_advise(); may contain a path */
 };
 
-/* Tries for at most a few seconds. Blocks; for start-up and `doctor`. Borrows `runtime_dir`, which
+/* Tries for at most a few seconds. Blocks; for start-up. Borrows `runtime_dir`, which
  * jail_write_runtime() has filled, and `helper`, the path of this binary. */
 void jail_probe(const char *runtime_dir, const char *helper, uid_t uid, struct jail_report *out);
+
+/* The same for `doctor`, in an empty folder that the caller deletes. `bwrap`: its path, or NULL.
+ * Errors: ERR_IO; ERR_UNAVAILABLE with the problem as its text and the remedy appended to `advice`. */
+int jail_try(const char *folder, const char *helper, const char *bwrap, struct buf *advice,
+             struct err *err) ERR_CHECKED;
 
 /* `testmesh --helper jail …`: stages the sources, drops to the uid, executes bubblewrap. Runs as
  * root. Returns an exit code only on failure (125), with a sentence on standard error. */

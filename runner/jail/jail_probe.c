@@ -1,6 +1,7 @@
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
 #include "runner/jail/confine_spec.h"
+#include "runner/jail/jail_advice.h"
 #include "runner/jail/jail_inner.h"
 
 #include <event2/event.h>
@@ -114,35 +115,6 @@ static void attempt_run(const struct jail_spec *spec, struct attempt *attempt)
         event_base_free(base);
 }
 
-/* What people can do about the words that bubblewrap and the kernel use. */
-static const char *advice_for(const char *text)
-{
-    static const struct {
-        const char *words;
-        const char *advice;
-    } table[] = {
-        {"not installed", "apt install bubblewrap"},
-        {"No permissions to create",
-         "allow user namespaces: sysctl kernel.unprivileged_userns_clone=1 "
-         "(or kernel.apparmor_restrict_unprivileged_userns=0); "
-         "a container needs the shipped seccomp profile"},
-        {"Creating new namespace failed", "allow user namespaces: sysctl user.max_user_namespaces, "
-                                          "or run the container with the shipped seccomp profile"},
-        {"uid map", "allow user namespaces: sysctl kernel.apparmor_restrict_unprivileged_userns=0"},
-        {"make / slave", "run the container with the shipped compose file (apparmor=unconfined)"},
-        {"mount namespace", "run the container with the shipped compose file"},
-    };
-    /* The kubelet sets this variable in every container. */
-    if (getenv("KUBERNETES_SERVICE_HOST") && !strstr(text, "not installed"))
-        return "in Kubernetes the pod needs seccompProfile Unconfined or Localhost (RuntimeDefault "
-               "forbids namespaces), appArmorProfile Unconfined, and a host that allows user "
-               "namespaces; see docs/kubernetes.md";
-    for (size_t i = 0; i < countof(table); i++)
-        if (strstr(text, table[i].words))
-            return table[i].advice;
-    return "see docs/operations.md, Sandbox";
-}
-
 /* A program that came in a wheel has its libraries there, and looks for them from its own place.
  * Returns owned, or NULL. */
 static char *find_libraries(const char *program)
@@ -153,7 +125,8 @@ static char *find_libraries(const char *program)
     return realpath(path, NULL);
 }
 
-void jail_probe(const char *runtime_dir, const char *helper, uid_t uid, struct jail_report *out)
+static void probe(const char *runtime_dir, const char *helper, const char *bwrap, uid_t uid,
+                  struct jail_report *out)
 {
     static const char *const argv[] = {PROBE_PATH, "--helper", "jail-probe", NULL};
     owned_mem char *libraries = find_libraries(helper);
@@ -161,6 +134,7 @@ void jail_probe(const char *runtime_dir, const char *helper, uid_t uid, struct j
                                       {.source = libraries, .target = PROBE_LIBRARIES}};
     struct jail_spec spec = {.runtime_dir = runtime_dir,
                              .helper = helper,
+                             .bwrap = bwrap,
                              .binds = binds,
                              .bind_count = libraries ? 2 : 1,
                              .is_template = true,
@@ -185,5 +159,24 @@ void jail_probe(const char *runtime_dir, const char *helper, uid_t uid, struct j
     }
     snprintf(out->text, sizeof out->text, "none: %.200s", attempt.text);
     snprintf(out->problem, sizeof out->problem, "%.250s", attempt.text);
-    snprintf(out->advice, sizeof out->advice, "%s", advice_for(attempt.text));
+    owned_buf advice = BUF_INIT;
+    /* The kubelet sets this variable in every container. */
+    jail_advise(attempt.text, helper, getenv("KUBERNETES_SERVICE_HOST") != NULL, &advice);
+    snprintf(out->advice, sizeof out->advice, "%s", buf_str(&advice));
+}
+
+void jail_probe(const char *runtime_dir, const char *helper, uid_t uid, struct jail_report *out)
+{
+    probe(runtime_dir, helper, NULL, uid, out);
+}
+
+int jail_try(const char *folder, const char *helper, const char *bwrap, struct buf *advice,
+             struct err *err)
+{
+    struct jail_report report;
+    if (jail_write_runtime(folder, err) != 0)
+        return (int)err->code;
+    probe(folder, helper, bwrap, 0, &report);
+    buf_puts(advice, report.advice);
+    return report.tier == 'A' ? 0 : err_set(err, ERR_UNAVAILABLE, "%s", report.problem);
 }

@@ -154,7 +154,9 @@ def test_a_node_finds_the_installed_pythons(tmp_path):
         assert versions_of(node) == found
         assert all(reason in node.tail() for reason in reasons), node.tail()
         check_passed(node.wait_done(node.submit(zips.of_files(saying("uv", of_uv, f"=={of_uv}")))), "uv")
-    with Node(tmp_path / "told", "--key-file", str(key), "--python", str(copy / "bin/python3"), env=env) as node:
+    (command / "bwrap").symlink_to("/bin/false")  # a sandbox cannot use a Python in a temporary folder
+    with Node(tmp_path / "told", "--key-file", str(key), "--python", str(copy / "bin/python3"), "--allow-unsandboxed",
+              env=env) as node:
         assert versions_of(node) == [private] and reasons[0] in node.tail()
         doctor = subprocess.run([PROGRAM, "doctor", "--key-file", key, "--node", f"http://{node.address}"], text=True,
                                 env={name: value for name, value in {**environment(), **env}.items() if value},

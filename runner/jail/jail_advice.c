@@ -1,0 +1,78 @@
+#include "runner/jail/jail_advice.h"
+
+#include "proto/base/hash.h"
+#include "proto/base/mem.h"
+#include "proto/base/shell.h"
+
+#include <assert.h>
+#include <ctype.h>
+#include <string.h>
+
+#define CONTAINER                                                                                  \
+    "In a container, give `docker run` these options, where FILE is\n"                             \
+    "deploy/seccomp/testmesh.json of the source tree:\n"                                           \
+    "  --security-opt seccomp=FILE --security-opt apparmor=unconfined"
+#define NAMESPACES                                                                                 \
+    "The sandbox needs user namespaces. If they are disabled, run as root:\n"                      \
+    "  sysctl user.max_user_namespaces=10000 kernel.unprivileged_userns_clone=1\n" CONTAINER
+
+static void put_profile_name(const char *program, struct buf *out)
+{
+    buf_printf(out, "testmesh-%08x", (unsigned)hash_crc32c(0, program, strlen(program)));
+}
+
+void jail_put_apparmor(const char *program, struct buf *out)
+{
+    assert(program[0] == '/');
+    buf_puts(out, "# Lets testmesh create user namespaces for its sandboxes. It confines nothing.\n"
+                  "abi <abi/4.0>,\n\nprofile ");
+    put_profile_name(program, out);
+    buf_puts(out, " \"");
+    for (const unsigned char *at = (const unsigned char *)program; *at != '\0'; at++) {
+        if (isalnum(*at) || strchr("/._- ", *at) != NULL)
+            buf_putc(out, (char)*at);
+        else /* the path is a pattern, with variables */
+            buf_printf(out, "\\x%02x", *at);
+    }
+    buf_puts(out, "\" flags=(unconfined) {\n  userns,\n}\n");
+}
+
+static void advise_apparmor(const char *program, struct buf *out)
+{
+    owned_buf name = BUF_INIT;
+    put_profile_name(program, &name);
+    buf_puts(out, "AppArmor restricts user namespaces, as it does on Ubuntu 24.04 and later.\n"
+                  "Install a profile that allows them for this program:\n  ");
+    shell_put_word(program, out);
+    buf_printf(out,
+               " doctor --apparmor | sudo tee /etc/apparmor.d/%s\n"
+               "  sudo apparmor_parser -r /etc/apparmor.d/%s",
+               buf_str(&name), buf_str(&name));
+}
+
+void jail_advise(const char *problem, const char *program, bool is_in_kubernetes, struct buf *out)
+{
+    static const struct {
+        const char *words;
+        const char *advice;
+    } of_bwrap[] = {
+        {"not installed", "Install it, as root: apt install bubblewrap"},
+        {"Unknown option", "Install bubblewrap 0.7 or later."},
+    };
+    for (size_t i = 0; i < countof(of_bwrap); i++) {
+        if (strstr(problem, of_bwrap[i].words)) {
+            buf_puts(out, of_bwrap[i].advice);
+            return;
+        }
+    }
+    if (is_in_kubernetes)
+        buf_puts(out, "In Kubernetes the pod needs seccompProfile Unconfined or Localhost\n"
+                      "(RuntimeDefault forbids namespaces), appArmorProfile Unconfined, and a\n"
+                      "host that allows user namespaces.");
+    else if (strstr(problem, "RTM_NEWADDR") || strstr(problem, "uid map"))
+        advise_apparmor(program, out);
+    else if (strstr(problem, "make / slave") || strstr(problem, "mount namespace"))
+        buf_puts(out, CONTAINER);
+    else
+        buf_puts(out, NAMESPACES);
+}
