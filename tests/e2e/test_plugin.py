@@ -151,6 +151,7 @@ def test_a_node_with_tokens(tmp_path):
     with Node(tmp_path / "node", "--token-file", str(token), is_warm=True) as guarded:
         wrong = run(folder, "--mesh", guarded.address, TESTMESH_TOKEN="no-such-token-anywhere")
         assert wrong.returncode == 4 and "ERROR: --mesh: " in wrong.stderr and "anywhere" not in said(wrong)
+        assert "does not accept the token in TESTMESH_TOKEN" in wrong.stderr
         assert run(folder, "--mesh", guarded.address, TESTMESH_TOKEN=token.read_text()).returncode == 0
 
 

@@ -73,7 +73,7 @@ def test_a_failure_that_does_not_count_is_taken_back(node, tmp_path):
                                            "def test_slow():\n    import time\n    time.sleep(2 * len(state.seen))\n"})
     done = run(folder, "-x", f"--mesh={node.address}", "--mesh-dist=no", "--mesh-lenient")
     assert done.returncode == 0 and "2 passed" in done.stdout, done
-    taken_back = "the failure of test_b.py::test_b above does not count: its file ran again, with the outcome passed"
+    taken_back = "the failure of test_b.py::test_b above does not count: its module ran again, with the outcome passed"
     assert ("mesh: FAILED test_b.py::test_b" in done.stdout) == (taken_back in done.stdout), done
 
 
@@ -87,7 +87,7 @@ def test_failures_come_from_other_nodes(tmp_path):
         mesh.start()
         done = run(folder, "--maxfail=2", f"--mesh={mesh[0].address}")
     assert done.returncode == 1 and " 2 failed in " in done.stdout, done
-    assert "mesh: test_b.py::test_bad failed without the files before it" in done.stdout
+    assert "mesh: test_b.py::test_bad failed without the modules before it" in done.stdout
     assert "mesh: test_a.py::test_bad failed without" not in done.stdout
 
 

@@ -100,7 +100,7 @@ def test_only_the_lenient_mode_gives_a_second_chance(node, tmp_path):
                               "test_b.py": "import state\n\n\ndef test_b():\n    assert not state.seen\n"})
     assert run(folder, f"--mesh={node.address}", "--mesh-dist=no").returncode == 1
     done = run(folder, f"--mesh={node.address}", "--mesh-dist=no", "--mesh-lenient")
-    assert done.returncode == 0 and "mesh: test_b.py::test_b failed with other files and passed alone" in done.stdout
+    assert done.returncode == 0 and "mesh: test_b.py::test_b failed with other modules and passed alone" in done.stdout
 
 
 def test_last_failures_that_are_gone_run_all(node, tmp_path):

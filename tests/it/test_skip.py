@@ -2,9 +2,11 @@
 import pathlib
 import re
 import runpy
+import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 SANDBOX = runpy.run_path(str(ROOT / "runner/env/describe_skip.py"))
+sys.path.append(str(ROOT / "python"))
 PLUGIN = runpy.run_path(str(ROOT / "python/testmesh/plugin/tree.py"))
 
 

@@ -12,6 +12,7 @@ from typing import Any, Generator
 
 import pytest
 
+OLDEST_PYTEST = 7  # for --mesh; beside older ones this module must still load
 HOST_AND_PORT = re.compile(r"[A-Za-z0-9.-]+:[0-9]+|\[[0-9A-Fa-f:]+\]:[0-9]+")
 
 
@@ -24,8 +25,8 @@ def pytest_addoption(parser: pytest.Parser, pluginmanager: pytest.PytestPluginMa
     group.addoption("--mesh-lenient", action="store_true",
                     help="judge as for marks: a test that fails with others and passes alone has passed")
     group.addoption("--mesh-dist", choices=("loadfile", "load", "no"),
-                    help="loadfile: divide the suite by files (the default, unless testmesh.ini says otherwise); "
-                         "load: divide long files, too; no: run the whole suite in one process, as pytest does")
+                    help="loadfile: divide the suite by modules (the default, unless testmesh.ini says otherwise); "
+                         "load: divide long modules, too; no: run the whole suite in one process, as pytest does")
     group.addoption("--mesh-env", action="append", default=[], metavar="NAME[=VALUE]",
                     help="give the tests this environment variable; its value is treated as a secret")
     group.addoption("--mesh-python", metavar="3.N", help="insist on this version of Python")
@@ -99,6 +100,8 @@ def pytest_load_initial_conftests(early_config: pytest.Config, parser: pytest.Pa
             warn_of_local_run(early_config, args, [])
         yield
         return
+    if int(pytest.__version__.partition(".")[0]) < OLDEST_PYTEST:
+        raise pytest.UsageError(f"--mesh needs pytest {OLDEST_PYTEST} or later; this is pytest {pytest.__version__}")
     from testmesh.plugin import client, command, run
 
     try:

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-import os
 from typing import Iterable
 
 import pytest
+
+from testmesh.plugin.paths import join, relative
 
 PATHS_MAX = 32  # that the mesh takes; more are chosen here
 
@@ -13,8 +14,7 @@ PATHS_MAX = 32  # that the mesh takes; more are chosen here
 def _below(config: pytest.Config, word: str) -> str:
     """The node id below the rootdir for a word of the command line."""
     path, separator, rest = word.partition("::")
-    whole = os.path.normpath(os.path.join(str(config.invocation_params.dir), path))
-    return os.path.relpath(whole, str(config.rootpath)).replace(os.sep, "/") + separator + rest
+    return relative(join(config.invocation_params.dir, path), config.rootpath) + separator + rest
 
 
 def contains(asked: str, nodeid: str) -> bool:

@@ -5,11 +5,13 @@ from __future__ import annotations
 import base64
 import contextlib
 import email.utils
+import functools
 import gzip
 import http.client
 import ipaddress
 import json
 import os
+import ssl
 import time
 import urllib.error
 import urllib.parse
@@ -25,6 +27,9 @@ AWAY_S = 60     # that nodes may be away while tests run
 TOKEN_SPACE = " \t\r\n"
 PIECE = 1 << 16
 GATEWAY = (502, 503, 504)  # statuses of a proxy whose node is away
+REDIRECTS = range(300, 400)
+UNAUTHORIZED = 401
+UNKNOWN_ISSUER = range(18, 22)  # codes of OpenSSL's verification
 PACKED_JSON = {"Accept": "application/json", "Accept-Encoding": "gzip"}
 
 
@@ -85,6 +90,20 @@ def proxies() -> dict[str, str]:
     return {scheme: address for scheme, address in found.items() if address}
 
 
+@functools.lru_cache(maxsize=None)
+def tls_context() -> ssl.SSLContext:
+    """Trusts what the program's client trusts. Not every build of Python reads these variables by itself."""
+    variable = next((name for name in ("SSL_CERT_FILE", "CURL_CA_BUNDLE") if os.environ.get(name)), "")
+    try:
+        context = ssl.create_default_context(cafile=os.environ.get(variable) if variable else None)
+    except OSError:
+        raise Refused(0, "", f"{variable}={os.environ[variable]}: not a readable file of PEM certificates") from None
+    if os.environ.get("SSL_CERT_DIR"):
+        context.load_verify_locations(capath=os.environ["SSL_CERT_DIR"])
+    context.verify_flags &= ~ssl.VERIFY_X509_STRICT  # Python 3.13 rejects private authorities that curl accepts
+    return context
+
+
 def patience(retry_after: str) -> int | None:
     """Seconds; the header has those or a date."""
     if retry_after.isascii() and retry_after.isdigit():
@@ -94,12 +113,20 @@ def patience(retry_after: str) -> int | None:
 
 
 def _problem(error: urllib.error.HTTPError) -> Refused:
+    host = urllib.parse.urlsplit(error.url).netloc
+    if error.code in REDIRECTS:
+        wants_tls = error.url.startswith("http:") and error.headers.get("Location", "").startswith("https:")
+        return Refused(error.code, "", f"{host} redirects to another URL" + ("; write https://" if wants_tls else ""))
     try:
         said = json.loads(error.read())
+        if error.code == UNAUTHORIZED:
+            is_set = os.environ.get("TESTMESH_TOKEN", "").strip(TOKEN_SPACE)
+            said = {"title": f"{host} does not accept the token in TESTMESH_TOKEN" if is_set else
+                    f"{host} requires a token: set TESTMESH_TOKEN", "code": said.get("code", "")}
         text = "; ".join(said[key] for key in ("detail", "hint") if said.get(key)) or said["title"]
         return Refused(error.code, str(said.get("code", "")), text)
     except (OSError, http.client.HTTPException, ValueError, KeyError, TypeError, AttributeError):
-        return Refused(error.code, "", f"{urllib.parse.urlsplit(error.url).netloc} answered with {error.code}")
+        return Refused(error.code, "", f"{host} responded with status {error.code}")
 
 
 class Node:
@@ -143,8 +170,9 @@ class Node:
         proxy = urllib.request.ProxyHandler({} if is_loopback(parts.hostname or "") else proxies())
         url = urllib.parse.urlunsplit((parts.scheme, address, parts.path + path, "", ""))
         request = urllib.request.Request(url, data=body, headers=headers, method=method)
+        tls = [urllib.request.HTTPSHandler(context=tls_context())] if parts.scheme == "https" else []
         try:
-            return urllib.request.build_opener(proxy, _NoRedirects).open(request, timeout=timeout)
+            return urllib.request.build_opener(proxy, _NoRedirects, *tls).open(request, timeout=timeout)
         except urllib.error.HTTPError as error:
             wait = error.headers.get("Retry-After", "")
             refused = _problem(error)
@@ -155,6 +183,10 @@ class Node:
                 raise NoNode(str(refused)) from None
             raise refused from None
         except urllib.error.URLError as error:
+            if isinstance(error.reason, ssl.SSLCertVerificationError):
+                hint = "; for a private certificate authority, set SSL_CERT_FILE to its PEM file"
+                raise Refused(0, "", f"the certificate of {self.name} is not trusted ({error.reason.verify_message})"
+                              + (hint if error.reason.verify_code in UNKNOWN_ISSUER else "")) from None
             raise NoNode(f"no node answers at {self.name} ({error.reason})") from None
         except (OSError, http.client.HTTPException) as error:
             raise NoNode(f"no node answers at {self.name} ({error or type(error).__name__})") from None

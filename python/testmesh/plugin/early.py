@@ -87,7 +87,7 @@ class Early:
 
     def doubts(self, used: list[Record]) -> list[str]:
         """Notes on the early failures that the report has in place of results."""
-        return [f"{self.layout.local_id(record['test'])} failed without the files before it; a run with "
+        return [f"{self.layout.local_id(record['test'])} failed without the modules before it; "
                 "--mesh-dist=no shows whether it needs them"
                 for record in used if is_failure(record) and record["test"] not in self.in_order]
 
@@ -102,6 +102,6 @@ class Early:
             elif is_failure(record):
                 why = "pytest stops before it"
             else:
-                why = f"its file ran again, with the outcome {record['outcome']}"
+                why = f"its module ran again, with the outcome {record['outcome']}"
             notes.append(f"the failure of {name} above does not count: {why}")
         return notes

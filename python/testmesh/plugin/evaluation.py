@@ -76,7 +76,7 @@ def describe(document: dict[str, Any]) -> str:
     if not done + left:
         return "the environment is prepared"
     bad = failures(document["projects"])
-    return f"{done} of {done + left} files, {passed} tests passed" + (f", {bad} failed" if bad else "")
+    return f"{done} of {done + left} modules, {passed} tests passed" + (f", {bad} failed" if bad else "")
 
 
 def failures(projects: dict[str, Any]) -> int:

@@ -13,6 +13,7 @@ import pytest
 
 from testmesh.plugin import tree
 from testmesh.plugin.command import Word
+from testmesh.plugin.paths import join, relative
 
 if sys.version_info >= (3, 11):
     import tomllib
@@ -72,7 +73,7 @@ def path_dependencies(folder: Path) -> Iterator[Path]:
     for file in (*folder.glob("*requirements*.txt"), *folder.glob("requirements/*.txt")):
         if file.is_file():
             paths += PATH_LINE.findall(file.read_text(encoding="utf-8-sig", errors="replace"))
-    yield from (Path(os.path.normpath(folder / path)) for path in paths if isinstance(path, str) and path[:1] != "/")
+    yield from (join(folder, path) for path in paths if isinstance(path, str) and not Path(path).anchor)
     yield from sorted(members(folder))
 
 
@@ -102,14 +103,14 @@ class Layout:
 
     def name(self, path: Path) -> str:
         """Relative to the top."""
-        return Path(os.path.relpath(path, self.top)).as_posix()
+        return relative(join(self.here, str(path)), self.top)
 
     def local_id(self, nodeid: str) -> str:
         """Node ids are relative to the top on the mesh, and to the rootdir here."""
         if self.top == self.root:
             return nodeid
         path, separator, rest = nodeid.partition("::")
-        return Path(os.path.relpath(self.top / path, self.root)).as_posix() + separator + rest
+        return relative(join(self.top, path), self.root) + separator + rest
 
     def arguments(self, words: list[Word]) -> list[str]:
         """With paths as they are right on the mesh."""
@@ -128,11 +129,14 @@ class Layout:
 
     def _translate(self, value: str, is_collected: bool) -> str:
         path, separator, rest = value.partition("::")
-        whole = Path(os.path.normpath(self.here / path))
+        whole = join(self.here, path)
         name = self.name(whole)
         if is_collected and os.path.exists(whole) and name != "." and name not in self.files and \
                 not any(file.startswith(name + "/") for file in self.files):
             raise pytest.UsageError(f"--mesh: {path} is not among the files of {self.top} that are sent")
-        if path and whole.is_relative_to(self.top) and (os.path.isabs(path) or self.start != self.here):
-            return Path(os.path.relpath(whole, self.start)).as_posix() + separator + rest
+        is_local = os.path.isabs(path) or self.start != self.here
+        if os.sep != "/" and os.sep in path:  # a separator, unless the value is something else, such as a pattern
+            is_local = is_local or os.path.isdir(whole.parent)
+        if path and whole.is_relative_to(self.top) and is_local:
+            return relative(whole, self.start) + separator + rest
         return value

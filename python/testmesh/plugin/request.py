@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import os
 import sys
-from pathlib import Path
 from typing import Any
 
 import pytest
 
 from testmesh.plugin.command import Command
 from testmesh.plugin.layout import Layout
+from testmesh.plugin.paths import join
 
 PUBLIC = ("CI", "PYTEST_DISABLE_PLUGIN_AUTOLOAD")  # variables that change what pytest does
 REPORTS = {"xml": "coverage.xml", "html": "htmlcov", "json": "coverage.json", "lcov": "coverage.lcov",
@@ -62,7 +62,7 @@ def fetch_patterns(config: pytest.Config, command: Command, layout: Layout) -> l
         words += [path or REPORTS[kind] for kind, _, path in reports if kind in REPORTS]
     patterns = []
     for word in words:
-        whole = Path(os.path.normpath(layout.here / word))
+        whole = join(layout.here, word)
         if not whole.is_relative_to(layout.root):
             raise pytest.UsageError(f"--mesh: {word} cannot be fetched: it is not below {layout.root}")
         patterns.append("*" if whole == layout.top else layout.name(whole))

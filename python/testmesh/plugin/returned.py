@@ -15,6 +15,7 @@ from typing import Any, Iterable, Sequence
 
 import pytest
 
+from testmesh.plugin import paths
 from testmesh.plugin.layout import OUTSIDE, PROJECT, Layout
 
 UNPACKED_MAX = 1 << 30  # bytes of one zip's files
@@ -45,6 +46,7 @@ class Returned:
         self.notes: list[str] = []
         self.faults: list[str] = []
         self.versions: dict[str, set[bytes]] = {}  # of each entry
+        self.written: dict[str, str] = {}  # names, by their lower case
         for data in zips:
             with zipfile.ZipFile(io.BytesIO(data)) as archive:
                 if sum(entry.file_size for entry in archive.infolist()) > UNPACKED_MAX:
@@ -54,14 +56,15 @@ class Returned:
                     self.versions.setdefault(name, set()).add(archive.read(name))
 
     def _objection(self, name: str) -> str | None:
-        parts = name.split("/")
-        path = self.layout.top.joinpath(*parts)
-        if any(part in ("", ".", "..") or "\\" in part for part in parts) or not path.is_relative_to(self.layout.root):
-            return "it is not below the rootdir"
-        if any(part.lower().rstrip(". ") == ".git" for part in parts):
-            return "it is in .git"
-        if any(self.layout.top.joinpath(*parts[:at + 1]).is_symlink() for at in range(len(parts))):
+        objection = paths.objection(name, self.layout.top, self.layout.root)
+        if objection:
+            return objection
+        path = Path(os.path.realpath(self.layout.top), name)
+        if path.is_symlink() or Path(os.path.realpath(path)) != path:  # also a junction, or a short name like GIT~1
             return "its path leads through a link"
+        twin = self.written.get(name.lower())
+        if twin and path.exists() and path.samefile(self.layout.top / twin):
+            return f"on this file system it would replace {twin}"
         if len(self.versions["files/" + name]) > 1:
             return "several processes wrote it differently; use --mesh-dist=no"
         return None
@@ -73,13 +76,14 @@ class Returned:
                  for pattern in patterns}
         self.notes += [f"the tests wrote no file of the pattern {pattern}" for pattern in found if not found[pattern]]
         for name in sorted(set().union(*found.values())):
-            objection = self._objection(name)
             content = next(iter(self.versions["files/" + name]))
             if is_report and name.endswith(".xml"):
                 content = content.replace(f"<source>{PROJECT}".encode(), b"<source>" + os.fsencode(self.layout.top))
             try:
+                objection = self._objection(name)
                 if not objection:
                     self._write(self.layout.top / name, content)
+                    self.written[name.lower()] = name
             except OSError as error:
                 objection = error.strerror
             if objection:
@@ -96,7 +100,7 @@ class Returned:
         fresh = path.with_name(f".{uuid.uuid4().hex}.tmp")
         try:
             fresh.write_bytes(content)
-            if path.is_file():
+            if path.is_file() and os.name != "nt":  # Windows cannot delete a read-only file
                 fresh.chmod(path.stat().st_mode & 0o777)
             fresh.replace(path)
         finally:

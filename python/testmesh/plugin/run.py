@@ -136,7 +136,7 @@ class MeshRun:
         self.notes += [] if "dist" in options else verdict.suggestions(results.document, layout.local_id)
         self._take_returned(returned.Returned(layout, evaluation.zips(results.document)), options, data_file)
         if config.getoption("capture", None) in ("no", "tee-sys") or config.getoption("log_cli_level", None):
-            self.notes.append(f"the tests printed on the mesh; see: testmesh logs {evaluation.id} project FILE")
+            self.notes.append(f"the tests printed on the mesh; see: testmesh logs {evaluation.id} project MODULE")
         kilobytes = (self.node.sent + self.node.heard) / 1000
         evaluation.progress.end(
             f"evaluation {evaluation.id} took {time.monotonic() - begin:.1f} s and {kilobytes:.1f} kB")

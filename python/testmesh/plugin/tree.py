@@ -7,15 +7,19 @@ import stat
 import subprocess
 import tempfile
 import zipfile
+from pathlib import PurePath
 from typing import IO, Iterator
 
 import pytest
+
+from testmesh.plugin.paths import leaves
 
 # As in proto/base/folders.c and cli/skip.c; tests/it/test_skip.py compares them.
 FOLDERS = frozenset((".git", ".hg", ".svn", ".bzr", "__pycache__", ".tox", ".nox", ".pytest_cache", ".mypy_cache",
                      ".ruff_cache", ".hypothesis", ".ipynb_checkpoints", ".eggs", "node_modules", "__MACOSX"))
 FILES = frozenset((".DS_Store", "Thumbs.db", ".git"))
 BEGIN = (1980, 1, 1, 0, 0, 0)  # the first date that a zip can have: the same files give the same archive
+UNIX = 3  # the only system whose modes and links the node reads in a zip
 
 
 def walk(root: str, folder: str = "") -> Iterator[str]:
@@ -72,8 +76,7 @@ def gather(root: str, notes: list[str]) -> dict[str, str]:
     files = {}
     for name in list_files(root):
         path = os.path.join(root, name)
-        target = os.path.join(os.path.dirname(name), os.readlink(path)) if os.path.islink(path) else name
-        if os.path.isabs(target) or os.path.normpath(target).split(os.sep)[0] == "..":
+        if os.path.islink(path) and leaves(PurePath(name), os.readlink(path)):
             if os.path.isdir(path) and not os.path.exists(os.path.join(path, "pyvenv.cfg")):
                 raise pytest.UsageError(f"--mesh: the link {path} leads to a folder outside of {root} or by an "
                                         "absolute path; replace it, or have git ignore it")
@@ -87,17 +90,26 @@ def gather(root: str, notes: list[str]) -> dict[str, str]:
     return files
 
 
+def mode_on_mesh(path: str) -> int:
+    """Windows has no bit for executable files; there, scripts get it."""
+    mode = os.lstat(path).st_mode
+    if os.name != "nt" or not stat.S_ISREG(mode):
+        return mode
+    with open(path, "rb") as file:
+        return stat.S_IFREG | (0o755 if file.read(2) == b"#!" else 0o644)
+
+
 def pack(files: dict[str, str]) -> IO[bytes]:
     """A zip with these files: a temporary file without a name."""
     file = tempfile.TemporaryFile()
     with zipfile.ZipFile(file, "w", zipfile.ZIP_DEFLATED, compresslevel=1) as archive:
         for name, whole in files.items():
-            mode = os.lstat(whole).st_mode
+            mode = mode_on_mesh(whole)
             entry = zipfile.ZipInfo(name, BEGIN)
-            entry.external_attr = mode << 16
+            entry.create_system, entry.external_attr = UNIX, mode << 16
             entry.compress_type = zipfile.ZIP_DEFLATED
             if stat.S_ISLNK(mode):
-                archive.writestr(entry, os.fsencode(os.readlink(whole)))
+                archive.writestr(entry, os.fsencode(os.readlink(whole).replace(os.sep, "/")))
                 continue
             entry.file_size = os.path.getsize(whole)
             with open(whole, "rb") as source, archive.open(entry, "w") as target:

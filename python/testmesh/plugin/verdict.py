@@ -13,8 +13,8 @@ Record = dict[str, Any]
 
 FINE = ("passed", "skipped", "no_tests", "cancelled")  # outcomes of a module
 LONG_S = 10  # as in cli/slowest.c
-LISTED = {"alone": "failed with other files and passed alone",
-          "together": "failed without the files before it and passed after them"}
+LISTED = {"alone": "failed with other modules and passed alone",
+          "together": "failed without the modules before it and passed after them"}
 
 
 class Fault(NamedTuple):

@@ -1,0 +1,5 @@
+"""`python -m testmesh` is the command `testmesh`."""
+
+from testmesh import main
+
+main()

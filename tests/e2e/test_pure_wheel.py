@@ -1,0 +1,109 @@
+"""The wheel without the program: what users of macOS and Windows install."""
+
+import http.server
+import pathlib
+import shutil
+import ssl
+import subprocess
+import sys
+import threading
+
+import plugin_runs
+import pytest
+from authority import Authority
+from node import FULL, ROOT, Node, environment
+
+FINE = {"tests/test_fine.py": "def test_fine():\n    pass\n"}
+# Modules and functions that Python lacks on Windows, after pytest itself has been imported.
+WITHOUT_POSIX = """
+import os, signal, sys, pytest
+sys.modules.update(dict.fromkeys(("fcntl", "grp", "posix", "pty", "pwd", "resource", "termios")))
+for name in ("fchmod", "fork", "geteuid", "getuid", "killpg", "setsid", "O_CLOEXEC", "O_NOFOLLOW"):
+    delattr(os, name)
+for name in ("SIGALRM", "SIGHUP", "SIGKILL", "SIGPIPE", "alarm"):
+    delattr(signal, name)
+sys.exit(pytest.main())
+"""
+
+
+def pip(*words: object, **variables: str) -> None:
+    subprocess.run([sys.executable, "-m", "pip", "--quiet", "--disable-pip-version-check", *map(str, words)],
+                   env={**environment(), "PIP_COMPILE": "0", **variables}, check=True)
+
+
+def python(site: pathlib.Path, folder: pathlib.Path, *words: str) -> subprocess.CompletedProcess[str]:
+    return subprocess.run([sys.executable, *words], cwd=folder, env={**environment(), "PYTHONPATH": str(site)},
+                          capture_output=True, text=True, timeout=300, check=False)
+
+
+def install(wheel: pathlib.Path, platform: str, site: pathlib.Path) -> pathlib.Path:
+    pip("install", "--no-deps", "--no-index", "--platform", platform, "--target", site, wheel)
+    return site
+
+
+@pytest.fixture(scope="module")
+def wheel(tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
+    folder = tmp_path_factory.mktemp("dist")
+    pip("wheel", "--no-deps", "--wheel-dir", folder, "-Cwheel.cmake=false", f"-Cbuild-dir={folder}/build", ROOT)
+    (found,) = folder.glob("testmesh-*-py3-none-any.whl")
+    return found
+
+
+@pytest.fixture(scope="module")
+def site(wheel: pathlib.Path, tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
+    return install(wheel, "win_amd64", tmp_path_factory.mktemp("site"))
+
+
+def test_it_installs_for_macos_and_says_what_it_can_do(wheel: pathlib.Path, tmp_path: pathlib.Path) -> None:
+    site = install(wheel, "macosx_14_0_arm64", tmp_path)
+    for words in (("-m", "testmesh", "run", "."), (str(site / "bin/testmesh"),)):
+        done = python(site, tmp_path, *words)
+        assert done.returncode == 4 and "pytest --mesh URL" in done.stderr and "Traceback" not in done.stderr
+
+
+def test_it_runs_tests_on_a_mesh(site: pathlib.Path, node: Node, tmp_path: pathlib.Path) -> None:
+    assert not (site / "testmesh/bin").exists()
+    done = python(site, plugin_runs.write(tmp_path, FINE), "-c", WITHOUT_POSIX, "--mesh", str(node.address))
+    assert done.returncode == 0 and "1 passed" in done.stdout and "mesh: evaluation" in done.stdout, done
+
+
+def test_beside_pytest_6(site: pathlib.Path, tmp_path: pathlib.Path) -> None:
+    old = pathlib.Path(shutil.copytree(site, tmp_path / "site"))
+    pip("install", "--target", old, "pytest==6.2.5", "pluggy==0.13.1")
+    folder = plugin_runs.write(tmp_path / "project", FINE)
+    words = ("-m", "pytest", "--assert=plain")  # its rewriting needs a Python before 3.12
+    done = python(old, folder, *words)
+    assert done.returncode == 0 and "pytest-6.2.5" in done.stdout and "testmesh-" in done.stdout, done
+    done = python(old, folder, *words, "--mesh")
+    assert done.returncode == 4 and "needs pytest 7 or later" in done.stderr, done
+
+
+@pytest.mark.skipif(not FULL, reason="only with --full")
+def test_a_build_without_a_compiler_falls_back_to_it(tmp_path: pathlib.Path) -> None:
+    pip("wheel", "--no-deps", "--wheel-dir", tmp_path, f"-Cbuild-dir={tmp_path}/build", ROOT, CC="/bin/false")
+    assert list(tmp_path.glob("testmesh-*-py3-none-any.whl"))
+
+
+class Redirect(http.server.BaseHTTPRequestHandler):
+    def do_GET(self) -> None:
+        self.send_response(301)
+        self.send_header("Location", "/elsewhere")
+        self.end_headers()
+
+
+def test_a_private_certificate_authority(tmp_path: pathlib.Path) -> None:
+    """The server's redirect shows that a request has reached it."""
+    authority = Authority(tmp_path / "authority")
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(*authority.issue("localhost"))
+    with http.server.HTTPServer(("127.0.0.1", 0), Redirect) as server:
+        server.socket = context.wrap_socket(server.socket, server_side=True)
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        try:
+            for file, message in (("", "set SSL_CERT_FILE to its PEM file"), (authority.file, "redirects to another"),
+                                  (tmp_path / "absent", "absent: not a readable file of PEM certificates")):
+                done = plugin_runs.run(tmp_path, f"--mesh=https://localhost:{server.server_port}", "--mesh-or-local",
+                                       SSL_CERT_FILE=str(file))
+                assert done.returncode == 4 and message in done.stderr, done
+        finally:
+            server.shutdown()
