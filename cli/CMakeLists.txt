@@ -1,6 +1,7 @@
 # cli: the client. It links base only; what else it needs of a node comes through struct cli_parts.
 testmesh_room(cli_core
     SOURCES
+        address.c
         compare.c
         controls.c
         events.c
@@ -18,6 +19,7 @@ testmesh_room(cli_core
         skip.c
         slowest.c
         solution_key.c
+        tabular.c
         text.c
         warnings.c
     USES base)

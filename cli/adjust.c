@@ -106,8 +106,8 @@ static int run(const void *options, const struct opt_list *operands, const struc
     owned_buf path = BUF_INIT;
     if (read_wish(self, opt_list_at(operands, 2), &body, &err) != 0)
         return verb_fail(&err);
-    owned_http *http = http_open(self->shared.node, &err);
-    owned_mem char *id = http != NULL ? which_evaluation(http, operands->items[0], &err) : NULL;
+    owned_http *http = verb_connect(&self->shared, &err);
+    owned_mem char *id = which_evaluation(http, &self->shared, operands->items[0], &err);
     if (id == NULL)
         return verb_fail(&err);
     buf_printf(&path, "/evaluation/%s/marks/", id);
@@ -128,4 +128,5 @@ const struct cli_verb adjust_verb = {.name = "adjust",
                                      .target_size = sizeof(struct adjust_options),
                                      .operands_min = 2,
                                      .operands_max = 3,
+                                     .without_node = OWN_READS,
                                      .run = run};

@@ -21,10 +21,12 @@ static const struct opt_table table = {
 };
 
 /* A number is a whole id: a search has one, too, and no name. */
-static char *find(struct http_client *http, const char *text, struct err *err)
+static char *find(struct http_client *http, const struct verb_shared *shared, const char *text,
+                  struct err *err)
 {
     uint64_t number;
-    return id_eval_parse(text, &number) ? mem_strdup(text) : which_evaluation(http, text, err);
+    return id_eval_parse(text, &number) ? mem_strdup(text)
+                                        : which_evaluation(http, shared, text, err);
 }
 
 static int run(const void *options, const struct opt_list *operands, const struct cli_parts *parts)
@@ -32,8 +34,8 @@ static int run(const void *options, const struct opt_list *operands, const struc
     (void)parts;
     const struct cancel_options *self = options;
     struct err err = ERR_INIT;
-    owned_http *http = http_open(self->shared.node, &err);
-    owned_mem char *id = http != NULL ? find(http, operands->items[0], &err) : NULL;
+    owned_http *http = verb_connect(&self->shared, &err);
+    owned_mem char *id = http != NULL ? find(http, &self->shared, operands->items[0], &err) : NULL;
     if (id == NULL)
         return verb_fail(&err);
     const char *kind = client_delete(http, id, false, &err);
@@ -49,4 +51,5 @@ const struct cli_verb cancel_verb = {.name = "cancel",
                                      .target_size = sizeof(struct cancel_options),
                                      .operands_min = 1,
                                      .operands_max = 1,
+                                     .without_node = OWN_READS,
                                      .run = run};

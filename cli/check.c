@@ -6,7 +6,6 @@
 #include "cli/follow.h"
 #include "cli/instructor.h"
 #include "cli/notes.h"
-#include "cli/own.h"
 #include "cli/secrets.h"
 #include "cli/terminal.h"
 #include "cli/verb.h"
@@ -81,9 +80,9 @@ static int show(struct http_client *http, const struct result *result, bool is_j
         verb_print(&answer.body);
     } else {
         terminal_init(&terminal, stdout);
-        controls_put(report, terminal.colour, &out);
+        controls_put(report, terminal_width(&terminal), terminal.colour, &out);
         notes_put(result, true, &out);
-        verb_print(&out);
+        verb_say(&out);
     }
     return controls_exit_code(report);
 }
@@ -116,17 +115,17 @@ static int check(struct http_client *http, const struct client_upload *upload,
 
 static int run(const void *options, const struct opt_list *operands, const struct cli_parts *parts)
 {
+    (void)parts;
     const struct check_options *self = options;
     struct err err = ERR_INIT;
     struct client_upload upload = {.is_check = true, .patience_ms = self->shared.timeout_ms};
     owned_instructor instructor = {0};
-    __attribute__((cleanup(own_close))) struct own own = {.keeps_no_results = true};
     owned_buf env = BUF_INIT;
     owned_buf more = BUF_INIT;
     if (instructor_pack(&instructor, operands->items[0], &self->solution, &(struct opt_list){0},
                         &upload, &err) != 0)
         return verb_fail(&err);
-    owned_http *http = own_open(&own, self->shared.node, parts, &err);
+    owned_http *http = verb_connect(&self->shared, &err);
     if (http == NULL || secrets_put(&self->env, http, &env, &err) != 0)
         return verb_fail(&err);
     check_put_options(self->test_timeout_ms, self->scale, self->python, &more);
@@ -143,4 +142,5 @@ const struct cli_verb check_verb = {.name = "check",
                                     .target_size = sizeof(struct check_options),
                                     .operands_min = 1,
                                     .operands_max = 1,
+                                    .without_node = OWN_CHECKS,
                                     .run = run};

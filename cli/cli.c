@@ -1,5 +1,7 @@
 #include "cli/cli.h"
 
+#include "cli/address.h"
+#include "cli/terminal.h"
 #include "cli/verb.h"
 #include "cli/warnings.h"
 #include "proto/base/file.h"
@@ -8,8 +10,6 @@
 #include <curl/curl.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/ioctl.h>
-#include <unistd.h>
 
 #define HELP_WIDTH_MAX 100
 
@@ -29,18 +29,32 @@ const struct cli_verb *verb_at(size_t index)
     return index < countof(verbs) ? verbs[index] : NULL;
 }
 
+size_t verb_width(void)
+{
+    struct terminal terminal;
+    terminal_init(&terminal, stdout);
+    return terminal_width(&terminal);
+}
+
 unsigned verb_help_width(void)
 {
-    struct winsize size;
-    if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0 || size.ws_col == 0)
-        return 80;
-    return size.ws_col < HELP_WIDTH_MAX ? size.ws_col : HELP_WIDTH_MAX;
+    size_t width = verb_width();
+    return width == 0 ? 80 : width < HELP_WIDTH_MAX ? (unsigned)width : HELP_WIDTH_MAX;
 }
 
 void verb_print(const struct buf *text)
 {
     if (fwrite(buf_str(text), 1, text->len, stdout) != text->len || fflush(stdout) != 0)
         exit(CLI_CLUSTER);
+}
+
+void verb_say(const struct buf *text)
+{
+    struct terminal terminal;
+    owned_buf folded = BUF_INIT;
+    terminal_init(&terminal, stdout);
+    terminal_fold(&terminal, text, &folded);
+    verb_print(&folded);
 }
 
 void verb_print_json(const json_t *value)
@@ -152,6 +166,38 @@ static void print_help(const struct opt_table *table)
     verb_print(&text);
 }
 
+/* Returns the `shared` of a verb's options; NULL if the verb asks no node. */
+static struct verb_shared *shared_of(const struct opt_table *table, void *options)
+{
+    for (size_t i = 0; i < table->row_count; i++)
+        if (strcmp(table->rows[i].flag, "node") == 0)
+            return (void *)((char *)options + table->rows[i].offset -
+                            offsetof(struct verb_shared, node));
+    return NULL;
+}
+
+static int run_with_node(const struct cli_verb *verb, void *options,
+                         const struct opt_list *operands, const struct cli_parts *parts)
+{
+    struct verb_shared *shared = shared_of(verb->table, options);
+    struct err err = ERR_INIT;
+    owned_buf nodes = BUF_INIT;
+    owned_buf linked = BUF_INIT;
+    if (shared == NULL)
+        return verb->run(options, operands, parts);
+    struct own own = {
+        .use = verb->without_node, .data_dir = parts->data_dir, .is_named = shared->node != NULL};
+    if (address_read(own.is_named ? shared->node : OWN_DEFAULT_URL, &nodes, &linked, &err) != 0)
+        return verb_fail(&err);
+    free(shared->node);
+    shared->node = mem_strdup(buf_str(&nodes));
+    shared->linked = linked.len > 0 ? buf_str(&linked) : NULL;
+    shared->own = &own;
+    int code = verb->run(options, operands, parts);
+    own_close(&own, code);
+    return code;
+}
+
 static int run_verb_of(const struct cli_verb *verb, int argc, char **argv,
                        const struct cli_parts *parts)
 {
@@ -168,7 +214,7 @@ static int run_verb_of(const struct cli_verb *verb, int argc, char **argv,
     } else {
         code = check_operands(verb, &parsed.operands);
         if (code == 0)
-            code = verb->run(options, &parsed.operands, parts);
+            code = run_with_node(verb, options, &parsed.operands, parts);
     }
     opt_fini(verb->table, options);
     opt_parsed_fini(&parsed);

@@ -33,11 +33,12 @@ struct side {
     struct grid grid;
 };
 
-static int ask(struct http_client *http, const char *wanted, struct side *out, struct err *err)
+static int ask(struct http_client *http, const struct verb_shared *shared, const char *wanted,
+               struct side *out, struct err *err)
 {
     owned_answer answer = {0};
     owned_buf body = BUF_INIT;
-    owned_mem char *id = which_evaluation(http, wanted, err);
+    owned_mem char *id = which_evaluation(http, shared, wanted, err);
     if (id == NULL)
         return err->code;
     owned_mem char *path = mem_printf("/evaluation/%s", id);
@@ -54,11 +55,13 @@ static int show(const struct side *first, const struct side *second, bool is_jso
     owned_buf out = BUF_INIT;
     terminal_init(&terminal, stdout);
     compare_init(&compare, &first->grid, &first->result, &second->grid, &second->result);
-    if (is_json)
+    if (is_json) {
         compare_put_json(&compare, &out);
-    else
+        verb_print(&out);
+    } else {
         compare_put_table(&compare, terminal.colour, &out);
-    verb_print(&out);
+        verb_say(&out);
+    }
     if (first->grid.waiting + second->grid.waiting > 0)
         fprintf(stderr, "testmesh: some tests are missing: no reachable node has them\n");
     return compare.failing > 0 ? CLI_FAILED : CLI_PASSED;
@@ -70,10 +73,10 @@ static int run(const void *options, const struct opt_list *operands, const struc
     const struct diff_options *self = options;
     struct err err = ERR_INIT;
     struct side sides[2] = {0};
-    owned_http *http = http_open(self->shared.node, &err);
+    owned_http *http = verb_connect(&self->shared, &err);
     int rc = http == NULL ? err.code : 0;
     for (size_t i = 0; i < countof(sides) && rc == 0; i++)
-        rc = ask(http, opt_list_at(operands, i), &sides[i], &err);
+        rc = ask(http, &self->shared, opt_list_at(operands, i), &sides[i], &err);
     int code = rc != 0 ? verb_fail(&err) : show(&sides[0], &sides[1], self->shared.json);
     for (size_t i = 0; i < countof(sides); i++) {
         result_fini(&sides[i].result);
@@ -88,4 +91,5 @@ const struct cli_verb diff_verb = {.name = "diff",
                                    .target_size = sizeof(struct diff_options),
                                    .operands_min = 1,
                                    .operands_max = 2,
+                                   .without_node = OWN_READS,
                                    .run = run};

@@ -215,9 +215,8 @@ static int run(const void *options, const struct opt_list *operands, const struc
     (void)parts;
     const struct export_options *self = options;
     struct err err = ERR_INIT;
-    owned_http *http = check_options(self, &err) == 0 ? http_open(self->shared.node, &err) : NULL;
-    owned_mem char *id =
-        http != NULL ? which_evaluation(http, opt_list_at(operands, 0), &err) : NULL;
+    owned_http *http = check_options(self, &err) == 0 ? verb_connect(&self->shared, &err) : NULL;
+    owned_mem char *id = which_evaluation(http, &self->shared, opt_list_at(operands, 0), &err);
     if (id == NULL)
         return verb_fail(&err);
     owned_mem char *path = mem_printf("/evaluation/%s", id);
@@ -243,4 +242,5 @@ const struct cli_verb export_verb = {.name = "export",
                                      .table = &table,
                                      .target_size = sizeof(struct export_options),
                                      .operands_max = 1,
+                                     .without_node = OWN_READS,
                                      .run = run};

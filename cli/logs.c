@@ -110,11 +110,11 @@ static int run(const void *options, const struct opt_list *operands, const struc
     (void)parts;
     const struct logs_options *self = options;
     struct err err = ERR_INIT;
-    owned_http *http = http_open(self->shared.node, &err);
+    owned_http *http = verb_connect(&self->shared, &err);
     bool is_named = operands->count > 2;
     char **module = operands->items + is_named;
     owned_mem char *id =
-        http != NULL ? which_evaluation(http, is_named ? operands->items[0] : NULL, &err) : NULL;
+        which_evaluation(http, &self->shared, is_named ? operands->items[0] : NULL, &err);
     if (id == NULL)
         return verb_fail(&err);
     owned_buf path = BUF_INIT;
@@ -140,4 +140,5 @@ const struct cli_verb logs_verb = {.name = "logs",
                                    .target_size = sizeof(struct logs_options),
                                    .operands_min = 2,
                                    .operands_max = 3,
+                                   .without_node = OWN_READS,
                                    .run = run};

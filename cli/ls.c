@@ -1,5 +1,6 @@
 #include "cli/client.h"
-#include "cli/terminal.h"
+#include "cli/moment.h"
+#include "cli/tabular.h"
 #include "cli/text.h"
 #include "cli/verb.h"
 #include "proto/base/grade.h"
@@ -7,13 +8,8 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
-#define YEAR_9999_MS 253370764800000.0
-
-#define FIELD_MAX 400
-#define NARROW    80 /* columns; with fewer, nothing more can go */
-#define WIDE      110
+#define WIDE 110 /* columns of a screen that shows seconds */
 
 struct ls_options {
     struct verb_shared shared;
@@ -49,32 +45,6 @@ static const struct opt_table table = {
     .row_count = countof(rows),
 };
 
-/* A moment as the node tells it (RFC 3339 text, or milliseconds since 1970), for the clock on the
- * user's wall. */
-static void put_time(const json_t *value, bool with_seconds, struct buf *out)
-{
-    struct tm tm = {0};
-    time_t seconds = -1;
-    char text[32] = "";
-    if (json_is_string(value) && strptime(json_string_value(value), "%Y-%m-%dT%H:%M:%S", &tm))
-        seconds = timegm(&tm);
-    else if (json_is_number(value) && json_number_value(value) >= 0 &&
-             json_number_value(value) < YEAR_9999_MS)
-        seconds = (time_t)(json_number_value(value) / 1000);
-    if (seconds >= 0 && localtime_r(&seconds, &tm))
-        strftime(text, sizeof text, with_seconds ? "%Y-%m-%d %H:%M:%S" : "%Y-%m-%d %H:%M", &tm);
-    text_cell(text, with_seconds ? 19 : 16, true, out);
-    buf_puts(out, "  ");
-}
-
-static void put_text(const json_t *item, const char *key, size_t width, struct buf *out)
-{
-    owned_buf safe = BUF_INIT;
-    text_safe(json_in_str(item, key, ""), FIELD_MAX, &safe);
-    text_cell(buf_str(&safe), width, true, out);
-    buf_puts(out, "  ");
-}
-
 /* Returns the mean of the projects' marks as a JSON number, or NULL if there is none. */
 static const json_t *find_mark(const json_t *item)
 {
@@ -84,7 +54,7 @@ static const json_t *find_mark(const json_t *item)
     return is_done && json_is_number(mark) ? mark : NULL;
 }
 
-static void put_mark(const json_t *item, struct buf *out)
+static void add_mark(struct tabular *list, const json_t *item)
 {
     double scale = json_in_real(item, "scale", RESULT_SCALE);
     owned_buf mark = BUF_INIT;
@@ -92,56 +62,46 @@ static void put_mark(const json_t *item, struct buf *out)
         text_mark(json_number_value(find_mark(item)), &mark);
     if (mark.len > 0 && scale != RESULT_SCALE) /* other than the heading says */
         buf_printf(&mark, "/%g", scale);
-    buf_printf(out, "%7s  ", mark.len > 0 ? buf_str(&mark) : "-");
+    tabular_add(list, TEXT_PLAIN, "%s", mark.len > 0 ? buf_str(&mark) : "-");
 }
 
-/* `width`: of the screen; 0: there is none, and names are whole. */
 /* An evaluation that is not the staff's starts with its owner, so that it cannot pass for one. */
-static json_t *label_of(const json_t *item)
+static void add_item(struct tabular *list, const json_t *item, bool with_seconds)
 {
     const char *name = json_in_str(item, "name", "");
-    owned_mem char *text = json_in_bool(item, "by_staff", true)
-                               ? mem_strdup(name)
-                               : mem_printf("[%s] %s", json_in_str(item, "owner", "?"), name);
-    return json_pack("{s:s}", "name", text);
-}
-
-static void put_item(const json_t *item, size_t width, struct buf *out)
-{
-    size_t begin = out->len;
-    put_text(item, "id", 16, out);
-    put_text(item, "status", 10, out);
-    bool wide = width == 0 || width >= WIDE;
-    put_time(json_object_get(item, "submitted_at"), wide, out);
-    if (wide)
-        buf_printf(out, "%8lld  %7lld  ", (long long)json_in_int(item, "projects", 0),
-                   (long long)json_in_int(item, "modules", 0));
-    put_mark(item, out);
-    size_t used = out->len - begin;
-    owned_json *label = label_of(item);
-    put_text(label, "name", width == 0 ? FIELD_MAX : width - used, out);
-    while (out->data[out->len - 1] == ' ')
-        out->data[--out->len] = '\0';
-    buf_putc(out, '\n');
+    owned_buf time = BUF_INIT;
+    moment_put_local(json_object_get(item, "submitted_at"), with_seconds, &time);
+    tabular_add(list, TEXT_PLAIN, "%s", json_in_str(item, "id", ""));
+    tabular_add(list, TEXT_PLAIN, "%s", json_in_str(item, "status", ""));
+    tabular_add(list, TEXT_PLAIN, "%s", buf_str(&time));
+    tabular_add(list, TEXT_PLAIN, "%lld", (long long)json_in_int(item, "projects", 0));
+    tabular_add(list, TEXT_PLAIN, "%lld", (long long)json_in_int(item, "modules", 0));
+    add_mark(list, item);
+    if (json_in_bool(item, "by_staff", true))
+        tabular_add(list, TEXT_PLAIN, "%s", name);
+    else
+        tabular_add(list, TEXT_PLAIN, "[%s] %s", json_in_str(item, "owner", "?"), name);
 }
 
 static void put_table(const json_t *items, struct buf *out)
 {
-    struct terminal terminal;
-    terminal_init(&terminal, stdout);
-    size_t width = terminal_width(&terminal);
-    if (width > 0 && width < NARROW)
-        width = NARROW; /* its lines wrap */
-    buf_printf(out, "%-16s  %-10s  %s  mark/20  name\n", "id", "status",
-               width == 0 || width >= WIDE ? "submitted            projects  modules"
-                                           : "submitted       ");
-    size_t i;
-    json_t *item;
-    json_array_foreach(items, i, item) put_item(item, width, out);
-    if (i == 0) {
-        buf_clear(out);
+    static const struct tabular_column columns[] = {
+        {.title = "id", .least = 16},
+        {.title = "status", .least = 10},
+        {.title = "submitted", .least = 19},
+        {.title = "projects", .kind = TABULAR_NUMBER, .drop = 2},
+        {.title = "modules", .kind = TABULAR_NUMBER, .drop = 1},
+        {.title = "mark/20", .kind = TABULAR_NUMBER},
+        {.title = "name", .kind = TABULAR_NAME},
+    };
+    owned_tabular list = {.columns = columns, .column_count = countof(columns)};
+    size_t width = verb_width();
+    for (size_t i = 0; i < json_array_size(items); i++)
+        add_item(&list, json_array_get(items, i), width == 0 || width >= WIDE);
+    if (list.count > 0)
+        tabular_put(&list, width, false, out);
+    else
         buf_puts(out, "no evaluations yet: start one with `testmesh run FOLDER`\n");
-    }
 }
 
 static void put_csv(const json_t *items, struct buf *out)
@@ -167,7 +127,7 @@ static int run(const void *options, const struct opt_list *operands, const struc
     (void)parts;
     const struct ls_options *self = options;
     struct err err = ERR_INIT;
-    owned_http *http = http_open(self->shared.node, &err);
+    owned_http *http = verb_connect(&self->shared, &err);
     if (http == NULL)
         return verb_fail(&err);
     owned_buf path = BUF_INIT;
@@ -197,4 +157,5 @@ const struct cli_verb ls_verb = {.name = "ls",
                                  .summary = "List evaluations",
                                  .table = &table,
                                  .target_size = sizeof(struct ls_options),
+                                 .without_node = OWN_READS,
                                  .run = run};

@@ -54,7 +54,7 @@ static void show(const struct grid *grid, const struct matrix_options *options)
     } else {
         buf_puts(&out, grid->test_count > 0 ? "no test failed\n" : "no test has ended\n");
     }
-    verb_print(&out);
+    verb_say(&out);
 }
 
 static int run(const void *options, const struct opt_list *operands, const struct cli_parts *parts)
@@ -62,11 +62,10 @@ static int run(const void *options, const struct opt_list *operands, const struc
     (void)parts;
     const struct matrix_options *self = options;
     struct err err = ERR_INIT;
-    owned_http *http = http_open(self->shared.node, &err);
+    owned_http *http = verb_connect(&self->shared, &err);
     owned_buf answer = BUF_INIT;
     owned_grid grid = {0};
-    owned_mem char *id =
-        http != NULL ? which_evaluation(http, opt_list_at(operands, 0), &err) : NULL;
+    owned_mem char *id = which_evaluation(http, &self->shared, opt_list_at(operands, 0), &err);
     if (id == NULL || client_get_grid(http, id, &grid, &answer, &err) != 0)
         return verb_fail(&err);
     if (self->shared.json) {
@@ -92,4 +91,5 @@ const struct cli_verb matrix_verb = {.name = "matrix",
                                      .table = &table,
                                      .target_size = sizeof(struct matrix_options),
                                      .operands_max = 1,
+                                     .without_node = OWN_READS,
                                      .run = run};

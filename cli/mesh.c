@@ -1,5 +1,6 @@
 /* mesh: who is there, as one node sees it, and what is wrong with that. */
 #include "cli/client.h"
+#include "cli/tabular.h"
 #include "cli/terminal.h"
 #include "cli/text.h"
 #include "cli/verb.h"
@@ -8,10 +9,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define NAME_WIDTH    16
-#define ADDRESS_WIDTH 22
-#define STATE_WIDTH   12
-#define FIELD_SHOWN   300
+#define FIELD_SHOWN 300
 
 struct mesh_options {
     struct verb_shared shared;
@@ -160,20 +158,12 @@ static json_t *find_warnings(const json_t *nodes)
 
 /* ---- the table ------------------------------------------------------------------------------- */
 
-static void put_cell(const char *text, size_t width, struct buf *out)
-{
-    owned_buf safe = BUF_INIT;
-    text_safe(text, FIELD_SHOWN, &safe);
-    text_cell(buf_str(&safe), width, true, out);
-    buf_puts(out, "  ");
-}
-
-static void put_number(const json_t *value, int width, struct buf *out)
+static void add_number(struct tabular *list, const json_t *value)
 {
     if (json_is_integer(value))
-        buf_printf(out, "%*" JSON_INTEGER_FORMAT "  ", width, json_integer_value(value));
+        tabular_add(list, TEXT_PLAIN, "%" JSON_INTEGER_FORMAT, json_integer_value(value));
     else
-        buf_printf(out, "%*s  ", width, "-");
+        tabular_add(list, TEXT_PLAIN, "-");
 }
 
 static enum text_style style_of(const char *state)
@@ -206,41 +196,44 @@ static void put_tools(const json_t *tools, struct buf *out)
     put_words(", ", json_object_get(tools, "services"), out);
 }
 
-static void put_node(const json_t *node, bool colour, struct buf *out)
+static void add_node(struct tabular *list, const json_t *node)
 {
     const json_t *load = json_object_get(node, "load");
     const char *state = json_in_str(node, "state", "?");
-    owned_buf cell = BUF_INIT;
-    owned_buf safe = BUF_INIT;
-    put_cell(json_in_str(node, "address", "?"), ADDRESS_WIDTH, out);
-    put_cell(json_in_str(node, "name", ""), NAME_WIDTH, out);
-    text_safe(state, FIELD_SHOWN, &safe);
-    text_cell(buf_str(&safe), STATE_WIDTH, true, &cell);
-    text_styled(style_of(state), buf_str(&cell), colour, out);
-    buf_puts(out, "  ");
-    put_number(json_object_get(load, "slots"), 5, out);
-    put_number(json_object_get(load, "free"), 4, out);
-    put_number(json_object_get(load, "waiting"), 7, out);
-    put_number(json_object_get(node, "rtt_ms"), 6, out);
-    put_number(json_object_get(node, "modules"), 7, out);
-    if (is_worker(node))
-        buf_puts(out, "worker, ");
-    put_tools(json_object_get(node, "tools"), out);
-    while (out->data[out->len - 1] == ' ')
-        out->data[--out->len] = '\0';
-    buf_putc(out, '\n');
+    owned_buf tools = BUF_INIT;
+    tabular_add(list, TEXT_PLAIN, "%s", json_in_str(node, "address", "?"));
+    tabular_add(list, TEXT_PLAIN, "%s", json_in_str(node, "name", ""));
+    tabular_add(list, style_of(state), "%s", state);
+    add_number(list, json_object_get(load, "slots"));
+    add_number(list, json_object_get(load, "free"));
+    add_number(list, json_object_get(load, "waiting"));
+    add_number(list, json_object_get(node, "rtt_ms"));
+    add_number(list, json_object_get(node, "modules"));
+    put_tools(json_object_get(node, "tools"), &tools);
+    tabular_add(list, TEXT_PLAIN, "%s%s%s", is_worker(node) ? "worker" : "",
+              is_worker(node) && tools.len > 0 ? ", " : "", buf_str(&tools));
 }
 
 static void put_table(const json_t *nodes, const json_t *warnings, struct buf *out)
 {
+    static const struct tabular_column columns[] = {
+        {.title = "address", .least = 22},
+        {.title = "name", .kind = TABULAR_NAME, .least = 16},
+        {.title = "state", .least = 12},
+        {.title = "slots", .kind = TABULAR_NUMBER},
+        {.title = "free", .kind = TABULAR_NUMBER},
+        {.title = "waiting", .kind = TABULAR_NUMBER, .drop = 3},
+        {.title = "rtt ms", .kind = TABULAR_NUMBER, .drop = 1},
+        {.title = "modules", .kind = TABULAR_NUMBER, .drop = 2},
+        {.title = "tools", .kind = TABULAR_NOTE},
+    };
+    owned_tabular list = {.columns = columns, .column_count = countof(columns)};
     struct terminal terminal;
     size_t i;
     json_t *row;
     terminal_init(&terminal, stdout);
-    buf_printf(out, "%-*s  %-*s  %-*s  %5s  %4s  %7s  %6s  %7s  tools\n", ADDRESS_WIDTH, "address",
-               NAME_WIDTH, "name", STATE_WIDTH, "state", "slots", "free", "waiting", "rtt ms",
-               "modules");
-    json_array_foreach(nodes, i, row) put_node(row, terminal.colour, out);
+    json_array_foreach(nodes, i, row) add_node(&list, row);
+    tabular_put(&list, terminal_width(&terminal), terminal.colour, out);
     json_array_foreach(warnings, i, row)
     {
         text_styled(TEXT_ODD, "warning: ", terminal.colour, out);
@@ -290,7 +283,7 @@ static int run(const void *options, const struct opt_list *operands, const struc
     }
     owned_buf out = BUF_INIT;
     put_table(nodes, warnings, &out);
-    verb_print(&out);
+    verb_say(&out);
     return CLI_PASSED;
 }
 

@@ -7,7 +7,8 @@
 #include <string.h>
 #include <time.h>
 
-#define DAY_S 86400
+#define DAY_S        86400
+#define YEAR_9999_MS 253370764800000.0
 
 static bool is_named(const char *zone) { return zone != NULL && *zone != '\0'; }
 
@@ -116,4 +117,19 @@ void moment_put(const char *moment, const char *zone, struct buf *out)
         (void)strftime(words, sizeof words, "%Y-%m-%d %H:%M:%S %Z", &tm);
     }
     buf_puts(out, words);
+}
+
+void moment_put_local(const json_t *value, bool with_seconds, struct buf *out)
+{
+    struct tm tm = {0};
+    time_t seconds = -1;
+    char text[32];
+    if (json_is_string(value) && strptime(json_string_value(value), "%Y-%m-%dT%H:%M:%S", &tm))
+        seconds = timegm(&tm);
+    else if (json_is_number(value) && json_number_value(value) >= 0 &&
+             json_number_value(value) < YEAR_9999_MS)
+        seconds = (time_t)(json_number_value(value) / 1000);
+    if (seconds >= 0 && localtime_r(&seconds, &tm) &&
+        strftime(text, sizeof text, with_seconds ? "%Y-%m-%d %H:%M:%S" : "%Y-%m-%d %H:%M", &tm) > 0)
+        buf_puts(out, text);
 }

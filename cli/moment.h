@@ -4,6 +4,7 @@
 
 #include "proto/base/buf.h"
 #include "proto/base/err.h"
+#include "proto/base/json.h"
 
 /* `zone` is a name of the system's database, such as "Europe/Lisbon"; NULL or "": this machine's
  * zone. The functions set TZ for a moment, so no other thread may run. */
@@ -18,5 +19,9 @@ int moment_read(const char *text, const char *zone, struct buf *out, struct err 
 
 /* Appends a node's RFC 3339 as "2027-03-01 23:59:00 WET"; in UTC if the zone is unknown. */
 void moment_put(const char *moment, const char *zone, struct buf *out);
+
+/* Appends a node's RFC 3339 in UTC, or its milliseconds since 1970, as "2027-03-01 23:59" in this
+ * machine's zone; nothing for any other value. */
+void moment_put_local(const json_t *value, bool with_seconds, struct buf *out);
 
 #endif

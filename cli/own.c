@@ -1,14 +1,20 @@
 #include "cli/own.h"
 
-#include "cli/client.h"
+#include "cli/cli.h"
 #include "cli/follow.h"
-#include "cli/verb.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
 #include "proto/base/shell.h"
 
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
+#include <unistd.h>
 
 static bool is_there(struct http_client *http)
 {
@@ -18,15 +24,55 @@ static bool is_there(struct http_client *http)
     return http_send(http, &request, &answer, &err) == 0 || err.code != ERR_UNAVAILABLE;
 }
 
+/* A package may have created the folder; one that cannot be read may hold anything. */
+static bool is_used(const char *folder)
+{
+    if (folder == NULL)
+        return false;
+    DIR *dir = opendir(folder);
+    if (dir == NULL)
+        return errno != ENOENT;
+    size_t entries = 0;
+    for (const struct dirent *entry; entries == 0 && (entry = readdir(dir)) != NULL;)
+        entries += strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0;
+    closedir(dir);
+    return entries > 0;
+}
+
+/* While the user's own node is down, an export must not write the marks of another evaluation. */
+static bool means_stored(const struct own *self)
+{
+    return !self->is_named && !is_used(self->data_dir) && !is_used(getenv("TESTMESH_DATA"));
+}
+
+static bool needs_stored(const struct own *self)
+{
+    return self->use == OWN_READS || self->use == OWN_RESUMES;
+}
+
+/* Only one node can use the folder, so commands take turns. Those that can do without it do not
+ * wait. */
+static void take_turn(struct own *self)
+{
+    self->lock_fd = open(self->data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (self->lock_fd < 0 || flock(self->lock_fd, LOCK_EX | LOCK_NB) == 0 || !needs_stored(self))
+        return;
+    fprintf(stderr, "waiting for another command that uses the stored evaluations\n");
+    (void)flock(self->lock_fd, LOCK_EX);
+}
+
 static int start(struct own *self, struct err *err)
 {
+    const struct opt_list more = {.items = (char *[]){"--no-tests"},
+                                  .count = self->use == OWN_READS};
     self->nodes.folder = self->folder;
     self->nodes.data = self->data;
     self->nodes.wanted = 1;
+    take_turn(self);
     follow_catch_signals();
-    if (nodes_start(&self->nodes, NULL, err) == 0)
+    if (nodes_start(&self->nodes, &more, err) == 0)
         return 0;
-    if (err->code == ERR_CANCELLED)
+    if (err->code == ERR_CANCELLED || needs_stored(self))
         return err->code;
     nodes_stop(&self->nodes); /* another run has that folder, or it cannot be written */
     self->nodes.data = NULL;
@@ -34,37 +80,77 @@ static int start(struct own *self, struct err *err)
     return nodes_start(&self->nodes, NULL, err);
 }
 
-struct http_client *own_open(struct own *self, const char *url, const struct cli_parts *parts,
-                             struct err *err)
+static struct own *running;
+
+/* A closed pipe ends the program; the next command must find the folder free. */
+static void close_at_exit(void)
+{
+    if (running != NULL)
+        own_close(running, CLI_CLUSTER);
+}
+
+struct http_client *own_open(struct own *self, const char *url, struct err *err)
 {
     struct http_client *http = http_open(url, err);
-    if (http == NULL || strcmp(url, VERB_NODE_DEFAULT) != 0 || parts->data_dir == NULL ||
-        is_there(http))
+    if (http == NULL || self->use == OWN_NEVER || strcmp(url, OWN_DEFAULT_URL) != 0 ||
+        self->data_dir == NULL)
+        return http;
+    owned_mem char *data = mem_printf("%s-run", self->data_dir);
+    if ((needs_stored(self) && (!means_stored(self) || !is_used(data))) || is_there(http))
         return http;
     http_close(http);
     self->folder = nodes_new_folder(err);
     if (self->folder == NULL)
         return NULL;
-    self->data = mem_printf("%s-run", parts->data_dir);
-    fprintf(stderr, "no node runs at %s: starting one for this run\n", url);
+    self->data = mem_strdup(data);
+    if (!needs_stored(self))
+        fprintf(stderr, "no node runs at %s: starting a temporary one\n", url);
     if (start(self, err) != 0) {
         nodes_show_log(&self->nodes);
+        nodes_stop(&self->nodes);
         return NULL;
     }
+    running = self;
+    (void)atexit(close_at_exit);
+    (void)signal(SIGPIPE, SIG_IGN);
     return http_open(self->nodes.list[0].address, err);
 }
 
-void own_close(struct own *self)
+static void tell_results(const struct own *self, int code)
 {
-    if (self->folder == NULL)
-        return;
-    struct err err = ERR_INIT;
+    bool is_unfinished = code == CLI_TIME || code == CLI_INTERRUPTED;
     owned_buf data = BUF_INIT;
     shell_put_word(self->data, &data);
-    if (self->nodes.data != NULL && self->nodes.count > 0 && !self->keeps_no_results)
-        fprintf(stderr, "the node has ended; `testmesh node --data %s` shows its results again\n",
+    if (self->use != OWN_STORES && !(self->use == OWN_RESUMES && is_unfinished))
+        return;
+    if (self->nodes.data == NULL)
+        fprintf(stderr,
+                "warning: the results are not stored, so other commands will not find them:\n"
+                "  %s is in use or cannot be written\n",
                 buf_str(&data));
+    else if (!means_stored(self))
+        fprintf(stderr,
+                "the temporary node has ended. This shows its results again:\n"
+                "  testmesh node --data %s\n",
+                buf_str(&data));
+    else if (is_unfinished)
+        fputs("the temporary node has ended: the evaluation pauses until `testmesh watch`\n",
+              stderr);
+    else if (code != CLI_USAGE)
+        fputs("the results are stored for other commands, such as `testmesh show`\n", stderr);
+}
+
+void own_close(struct own *self, int code)
+{
+    struct err err = ERR_INIT;
+    if (self->folder == NULL)
+        return;
+    running = NULL;
+    if (self->nodes.count > 0)
+        tell_results(self, code);
     nodes_stop(&self->nodes);
+    if (self->lock_fd >= 0)
+        close(self->lock_fd);
     if (file_remove_tree(self->folder, &err) != 0)
         fprintf(stderr, "testmesh: %s\n", err.text);
     free(self->folder);

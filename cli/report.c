@@ -2,6 +2,7 @@
 
 #include "cli/grid.h"
 #include "cli/notes.h"
+#include "cli/tabular.h"
 #include "cli/text.h"
 #include "proto/base/mem.h"
 
@@ -12,7 +13,6 @@
 #define MESSAGE_LINES 3
 #define NOTE_SHOWN    200
 #define NOTE_SHORT    60 /* a first line that leaves room for another */
-#define NAME_WIDTH    40 /* of a project, where the terminal does not say otherwise */
 #define BAR_WIDTH     20
 #define TOTAL_MANY    "all together"
 
@@ -268,68 +268,35 @@ static void put_note(const struct result *result, size_t index, struct buf *out)
     buf_puts(out, buf_str(&note));
 }
 
-static void put_numbers(const struct result_counts *counts, struct buf *out)
+static void add_row(struct tabular *table, const char *name, const struct result_counts *counts,
+                    const double *mark, double scale, double time_s, const char *note)
 {
-    buf_printf(out, "%7llu %7llu %7llu %8llu", (unsigned long long)counts->passed,
-               (unsigned long long)counts->failed, (unsigned long long)counts->errors,
-               (unsigned long long)counts->skipped);
-}
-
-static void put_mark(bool has, double nota, double scale, bool colour, struct buf *out)
-{
-    owned_buf mark = BUF_INIT;
-    owned_buf cell = BUF_INIT;
-    if (has)
-        text_mark(nota, &mark);
-    buf_printf(&cell, " %8s", has ? buf_str(&mark) : "-");
-    text_styled(!has || nota < scale ? (has && nota < scale / 2 ? TEXT_BAD : TEXT_ODD) : TEXT_GOOD,
-                buf_str(&cell), colour, out);
-}
-
-static void put_time(double seconds, struct buf *out)
-{
+    const uint64_t numbers[] = {counts->passed, counts->failed, counts->errors, counts->skipped};
     owned_buf text = BUF_INIT;
-    text_duration(seconds, &text);
-    buf_printf(out, " %9s", buf_str(&text));
-}
-
-static size_t name_width(const struct result *result)
-{
-    size_t widest = strlen(result->project_count > 1 ? TOTAL_MANY : "project");
-    for (size_t i = 0; i < result->project_count; i++) {
-        size_t columns = text_columns(result->projects[i].label);
-        widest = columns > widest ? columns : widest;
+    tabular_add(table, TEXT_PLAIN, "%s", name);
+    for (size_t i = 0; i < countof(numbers); i++)
+        tabular_add(table, TEXT_PLAIN, "%llu", (unsigned long long)numbers[i]);
+    if (mark == NULL) {
+        tabular_add(table, TEXT_ODD, "-");
+    } else {
+        text_mark(*mark, &text);
+        tabular_add(table, *mark < scale / 2 ? TEXT_BAD : *mark < scale ? TEXT_ODD : TEXT_GOOD, "%s",
+                  buf_str(&text));
     }
-    return widest < NAME_WIDTH ? widest : NAME_WIDTH;
+    buf_clear(&text);
+    text_duration(time_s, &text);
+    tabular_add(table, TEXT_PLAIN, "%s", buf_str(&text));
+    tabular_add(table, TEXT_PLAIN, "%s", note);
 }
 
-/* Ends a line with a note, cut so that the line keeps to the width. */
-static void end_line(const char *note, size_t used, size_t width, struct buf *out)
-{
-    if (*note != '\0') {
-        buf_puts(out, "  ");
-        bool cut = width > used + 22;
-        text_cell(note, cut ? width - used - 2 : SIZE_MAX, false, out);
-    }
-    buf_putc(out, '\n');
-}
-
-#define NUMBERS_WIDTH 51 /* what follows the name up to the note */
-
-static void put_row(const struct result *result, size_t index, size_t names, size_t width,
-                    bool colour, struct buf *out)
+static void add_project(struct tabular *table, const struct result *result, size_t index)
 {
     const struct result_project *project = &result->projects[index];
-    owned_buf name = BUF_INIT;
+    const double *mark = project->has_nota ? &project->nota : NULL;
     owned_buf note = BUF_INIT;
-    text_safe(project->label, NAME_SHOWN, &name);
-    text_cell(buf_str(&name), names, true, out);
-    put_numbers(&project->counts, out);
-    put_mark(project->has_nota || project->is_adjusted,
-             project->is_adjusted ? project->mark : project->nota, result->scale, colour, out);
-    put_time(project->time_s, out);
     put_note(result, index, &note);
-    end_line(buf_str(&note), names + NUMBERS_WIDTH, width, out);
+    add_row(table, project->label, &project->counts, project->is_adjusted ? &project->mark : mark,
+            result->scale, project->time_s, buf_str(&note));
 }
 
 /* Each version once, in the order of the projects. */
@@ -348,13 +315,16 @@ static void put_pythons(const struct result *result, struct buf *out)
     }
 }
 
-/* A long table pushes the warnings out of view, so its last row points to them. */
-static void put_total_note(const struct result *result, bool has_mean, struct buf *out)
+/* A long table pushes the warnings out of view, so its last row points to them. Scripts look for
+ * the number behind "mean mark"; a screen shows it once, in its column. */
+static void put_total_note(const struct result *result, bool has_mean, bool has_screen,
+                           struct buf *out)
 {
     size_t warnings = json_array_size(json_object_get(result->json, "warnings"));
     if (result->project_count > 1 && has_mean) {
-        buf_puts(out, "mean mark ");
-        text_mark(result->mean_nota, out);
+        buf_puts(out, has_screen ? "mean mark" : "mean mark ");
+        if (!has_screen)
+            text_mark(result->mean_nota, out);
     }
     put_pythons(result, out);
     if (strcmp(result->status, "done") != 0) {
@@ -370,23 +340,27 @@ static void put_total_note(const struct result *result, bool has_mean, struct bu
 
 void report_table(const struct result *result, size_t width, bool colour, struct buf *out)
 {
-    size_t names = name_width(result);
-    owned_buf head = BUF_INIT;
     owned_mem char *mark = mem_printf("mark/%g", result->scale);
-    text_cell("project", names, true, &head);
-    buf_printf(&head, "%7s %7s %7s %8s %8s %9s  %s\n", "passed", "failed", "errors", "skipped",
-               mark, "time", "note");
-    text_styled(TEXT_BOLD, buf_str(&head), colour, out);
-    for (size_t i = 0; i < result->project_count; i++)
-        put_row(result, i, names, width, colour, out);
-    text_cell(result->project_count > 1 ? TOTAL_MANY : "all", names, true, out);
-    put_numbers(&result->counts, out);
-    bool has_mean = is_marked(result) && result->has_mean_nota;
-    put_mark(has_mean, result->mean_nota, result->scale, colour, out);
-    put_time(result->eval_time_s, out);
+    const struct tabular_column columns[] = {
+        {.title = "project", .kind = TABULAR_NAME},
+        {.title = "passed", .kind = TABULAR_NUMBER, .is_close = true},
+        {.title = "failed", .kind = TABULAR_NUMBER},
+        {.title = "errors", .kind = TABULAR_NUMBER, .drop = result->counts.errors == 0 ? 2 : 0},
+        {.title = "skipped", .kind = TABULAR_NUMBER, .drop = result->counts.skipped == 0 ? 1 : 0},
+        {.title = mark, .kind = TABULAR_NUMBER},
+        {.title = "time", .kind = TABULAR_NUMBER, .least = 8, .drop = 3},
+        {.title = "note", .kind = TABULAR_NOTE},
+    };
+    owned_tabular table = {.columns = columns, .column_count = countof(columns)};
     owned_buf note = BUF_INIT;
-    put_total_note(result, has_mean, &note);
-    end_line(buf_str(&note), names + NUMBERS_WIDTH, width, out);
+    bool has_mean = is_marked(result) && result->has_mean_nota;
+    for (size_t i = 0; i < result->project_count; i++)
+        add_project(&table, result, i);
+    put_total_note(result, has_mean, width > 0, &note);
+    add_row(&table, result->project_count > 1 ? TOTAL_MANY : "all", &result->counts,
+            has_mean ? &result->mean_nota : NULL, result->scale, result->eval_time_s,
+            buf_str(&note));
+    tabular_put(&table, width, colour, out);
 }
 
 /* "fetching 3 of 5 repositories, 1.2 MiB: calc receiving"; nothing where all have come. */

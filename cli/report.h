@@ -6,7 +6,7 @@
 #include "proto/base/buf.h"
 
 /* Appends the table of marks: one line a project, a line of totals, and what it means. `width` is
- * the terminal's, for cutting names; 0: no limit. */
+ * that of the screen; 0: none. */
 void report_table(const struct result *result, size_t width, bool colour, struct buf *out);
 
 /* Appends one line about a module that is done: "passed  calc  tests/test_a.py  12 passed  0.31 s".

@@ -241,9 +241,9 @@ static int run(const void *options, const struct opt_list *operands, const struc
     struct err err = ERR_INIT;
     bool is_named = operands->count > 2;
     char **what = operands->items + is_named;
-    owned_http *http = http_open(self->shared.node, &err);
+    owned_http *http = verb_connect(&self->shared, &err);
     owned_mem char *id =
-        http != NULL ? which_evaluation(http, is_named ? operands->items[0] : NULL, &err) : NULL;
+        which_evaluation(http, &self->shared, is_named ? operands->items[0] : NULL, &err);
     owned_mem char *folder =
         self->to != NULL ? mem_strdup(self->to) : mem_printf("repro-%s", what[0]);
     struct repro repro = {.http = http,
@@ -269,4 +269,5 @@ const struct cli_verb repro_verb = {.name = "repro",
                                     .target_size = sizeof(struct repro_options),
                                     .operands_min = 2,
                                     .operands_max = 3,
+                                    .without_node = OWN_READS,
                                     .run = run};

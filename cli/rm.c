@@ -40,7 +40,7 @@ static int run(const void *options, const struct opt_list *operands, const struc
     for (size_t i = 0; i < operands->count; i++)
         if (check(operands->items[i], &err))
             return verb_fail(&err);
-    owned_http *http = http_open(self->shared.node, &err);
+    owned_http *http = verb_connect(&self->shared, &err);
     if (http == NULL)
         return verb_fail(&err);
     int code = CLI_PASSED;
@@ -59,4 +59,5 @@ const struct cli_verb rm_verb = {.name = "rm",
                                  .target_size = sizeof(struct rm_options),
                                  .operands_min = 1,
                                  .operands_max = OPERANDS_MAX,
+                                 .without_node = OWN_READS,
                                  .run = run};

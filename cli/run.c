@@ -1,7 +1,6 @@
 #include "cli/run.h"
 
 #include "cli/instructor.h"
-#include "cli/own.h"
 #include "cli/pack.h"
 #include "cli/repositories.h"
 #include "cli/secrets.h"
@@ -9,9 +8,12 @@
 #include "cli/verb.h"
 #include "proto/base/json.h"
 #include "proto/base/mem.h"
+#include "proto/base/utf8.h"
 
 #include <stdio.h>
 #include <string.h>
+
+#define NAME_BYTES_MAX 100 /* of an evaluation */
 
 struct run_options {
     struct verb_shared shared;
@@ -46,7 +48,7 @@ static const struct opt_row rows[] = {
     VERB_NODE_ROW(struct run_options),
     {.flag = "name",
      .type = OPT_STRING,
-     .help = "Display name of the evaluation",
+     .help = "Name of the evaluation; by default that of the folder or zip",
      .offset = offsetof(struct run_options, name)},
     {.flag = "by",
      .type = OPT_STRING,
@@ -302,6 +304,7 @@ struct sources {
     struct repositories repositories;
     struct pack projects;
     struct instructor instructor;
+    char *folder; /* the real path of a single one */
     struct client_upload upload;
 };
 
@@ -310,6 +313,18 @@ static void sources_fini(struct sources *self)
     repositories_fini(&self->repositories);
     pack_fini(&self->projects);
     instructor_fini(&self->instructor);
+    free(self->folder);
+}
+
+/* A node names an evaluation after its zip, and all zips of folders are called alike. */
+static void name_after_folder(struct sources *self, const char *path)
+{
+    self->folder = realpath(path, NULL);
+    const char *name = self->folder != NULL ? strrchr(self->folder, '/') + 1 : "";
+    owned_buf safe = BUF_INIT;
+    text_safe(name, NAME_BYTES_MAX, &safe);
+    if (*name != '\0' && strcmp(name, buf_str(&safe)) == 0 && utf8_is_valid(name, safe.len))
+        self->upload.name = name;
 }
 
 static int collect(struct sources *self, const struct run_options *options,
@@ -327,6 +342,8 @@ static int collect(struct sources *self, const struct run_options *options,
         rc = err_set(err, ERR_INVALID, "--token-file and --statuses work only with repositories");
     else
         rc = run_pack(operands, &self->projects, upload, err);
+    if (self->projects.path != NULL && operands->count == 1 && upload->name == NULL)
+        name_after_folder(self, operands->items[0]);
     return rc;
 }
 
@@ -407,15 +424,15 @@ static void put_options(const struct run_options *self, struct buf *out)
 
 static int run(const void *options, const struct opt_list *operands, const struct cli_parts *parts)
 {
+    (void)parts;
     const struct run_options *self = options;
     struct err err = ERR_INIT;
     __attribute__((cleanup(sources_fini))) struct sources sources = {
         .upload = {.name = self->name, .by = self->by}};
-    __attribute__((cleanup(own_close))) struct own own = {0};
     if (collect(&sources, self, operands, &err) != 0)
         return verb_fail(&err);
-    owned_http *http = self->wait ? own_open(&own, self->shared.node, parts, &err)
-                                  : http_open(self->shared.node, &err);
+    owned_http *http =
+        self->wait ? verb_connect(&self->shared, &err) : http_open(self->shared.node, &err);
     if (http == NULL)
         return verb_fail(&err);
     warn_of_token(&sources.repositories, http);
@@ -442,4 +459,5 @@ const struct cli_verb run_verb = {.name = "run",
                                   .target_size = sizeof(struct run_options),
                                   .operands_min = 1,
                                   .operands_max = 10000,
+                                  .without_node = OWN_STORES,
                                   .run = run};

@@ -52,7 +52,7 @@ static void show(const struct result *result, const struct show_options *options
         buf_putc(&out, '\n');
     report_table(result, terminal_width(&terminal), terminal.colour, &out);
     notes_put(result, options->notes, &out);
-    verb_print(&out);
+    verb_say(&out);
 }
 
 static int run(const void *options, const struct opt_list *operands, const struct cli_parts *parts)
@@ -60,9 +60,8 @@ static int run(const void *options, const struct opt_list *operands, const struc
     (void)parts;
     const struct show_options *self = options;
     struct err err = ERR_INIT;
-    owned_http *http = http_open(self->shared.node, &err);
-    owned_mem char *id =
-        http != NULL ? which_evaluation(http, opt_list_at(operands, 0), &err) : NULL;
+    owned_http *http = verb_connect(&self->shared, &err);
+    owned_mem char *id = which_evaluation(http, &self->shared, opt_list_at(operands, 0), &err);
     if (id == NULL)
         return verb_fail(&err);
     owned_mem char *path = mem_printf("/evaluation/%s", id);
@@ -94,4 +93,5 @@ const struct cli_verb show_verb = {.name = "show",
                                    .table = &table,
                                    .target_size = sizeof(struct show_options),
                                    .operands_max = 1,
+                                   .without_node = OWN_READS,
                                    .run = run};

@@ -1,11 +1,14 @@
 #include "cli/terminal.h"
 
+#include "cli/text.h"
+
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
 
 #define CLEAR_LINE "\r\x1b[2K"
+#define HANG       2 /* columns by which the rest of a long line is indented */
 
 static bool is_set(const char *name)
 {
@@ -24,11 +27,16 @@ void terminal_init(struct terminal *self, FILE *to)
 size_t terminal_width(const struct terminal *self)
 {
     struct winsize size;
-    if (!self->live)
+    if (!isatty(fileno(self->to)))
         return 0;
     if (ioctl(fileno(self->to), TIOCGWINSZ, &size) != 0 || size.ws_col < 20)
         return 80;
     return size.ws_col;
+}
+
+void terminal_fold(const struct terminal *self, const struct buf *lines, struct buf *out)
+{
+    text_fold(buf_str(lines), terminal_width(self), HANG, out);
 }
 
 void terminal_clear(struct terminal *self)
@@ -40,10 +48,12 @@ void terminal_clear(struct terminal *self)
 
 void terminal_print(struct terminal *self, const struct buf *lines)
 {
+    owned_buf folded = BUF_INIT;
+    terminal_fold(self, lines, &folded);
     terminal_clear(self);
-    for (size_t i = 0; i < lines->len; i++)
-        self->lines += lines->data[i] == '\n';
-    fwrite(buf_str(lines), 1, lines->len, self->to);
+    for (size_t i = 0; i < folded.len; i++)
+        self->lines += folded.data[i] == '\n';
+    fwrite(buf_str(&folded), 1, folded.len, self->to);
     fflush(self->to);
 }
 

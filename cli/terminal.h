@@ -21,7 +21,10 @@ void terminal_init(struct terminal *self, FILE *to);
 /* Columns; 0 where there is no screen. */
 size_t terminal_width(const struct terminal *self);
 
-/* Writes text of whole lines above the status line. */
+/* Appends `lines`, those that are wider than the screen broken between words. */
+void terminal_fold(const struct terminal *self, const struct buf *lines, struct buf *out);
+
+/* Writes text of whole lines above the status line; terminal_print() folds them. */
 void terminal_print(struct terminal *self, const struct buf *lines);
 void terminal_printf(struct terminal *self, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));

@@ -148,6 +148,14 @@ static void put_item(const struct listing *self, const json_t *item, struct buf 
         text_safe(json_in_str(item, "message", ""), NAME_SHOWN, out);
         buf_putc(out, '\n');
     }
+}
+
+/* Tracebacks and output keep their lines. */
+static void put_test(const struct listing *self, const json_t *item, struct buf *out)
+{
+    owned_buf lines = BUF_INIT;
+    put_item(self, item, &lines);
+    terminal_fold(&self->terminal, &lines, out);
     if (!self->options->detail)
         return;
     put_block(item, "longrepr", out);
@@ -178,7 +186,7 @@ static bool take_item(void *arg, const json_t *item)
             text_csv_row(NULL, columns, count, &out);
         text_csv_row(item, columns, count, &out);
     } else {
-        put_item(self, item, &out);
+        put_test(self, item, &out);
     }
     verb_print(&out);
     return true;
@@ -235,7 +243,7 @@ static int list_flaky(struct listing *self, struct http_client *http, const char
     flaky_put(items, SIZE_MAX, &lines);
     if (lines.len == 0)
         buf_puts(&lines, "no test is flaky\n");
-    verb_print(&lines);
+    verb_say(&lines);
     return CLI_PASSED;
 }
 
@@ -245,9 +253,8 @@ static int run(const void *options, const struct opt_list *operands, const struc
     struct listing self = {.options = options};
     struct err err = ERR_INIT;
     terminal_init(&self.terminal, stdout);
-    owned_http *http = http_open(self.options->shared.node, &err);
-    owned_mem char *id =
-        http != NULL ? which_evaluation(http, opt_list_at(operands, 0), &err) : NULL;
+    owned_http *http = verb_connect(&self.options->shared, &err);
+    owned_mem char *id = which_evaluation(http, &self.options->shared, opt_list_at(operands, 0), &err);
     if (id == NULL)
         return verb_fail(&err);
     const char *wanted = self.options->project;
@@ -283,4 +290,5 @@ const struct cli_verb tests_verb = {.name = "tests",
                                     .table = &table,
                                     .target_size = sizeof(struct tests_options),
                                     .operands_max = 1,
+                                    .without_node = OWN_READS,
                                     .run = run};

@@ -1,6 +1,7 @@
 #include "cli/text.h"
 
 #include "proto/base/grade.h"
+#include "proto/base/mem.h"
 
 #include <string.h>
 
@@ -54,30 +55,91 @@ void text_safe_lines(const char *text, size_t max, struct buf *out)
     copy_safe(text, max, true, out);
 }
 
-size_t text_columns(const char *text)
+/* Returns the bytes of the character or colour code at `text`, and its columns in `*width`. */
+static size_t next_glyph(const char *text, size_t *width)
+{
+    static const struct {
+        uint32_t first, last;
+        size_t width;
+    } ranges[] = {{0x300, 0x36f, 0},   {0x1100, 0x115f, 2}, {0x200b, 0x200f, 0},
+                  {0x2e80, 0xa4cf, 2}, {0xac00, 0xd7a3, 2}, {0xf900, 0xfaff, 2},
+                  {0xff00, 0xff60, 2}, {0x1f300, 0x1faff, 2}, {0x20000, 0x3fffd, 2}};
+    const unsigned char *at = (const unsigned char *)text;
+    size_t len = 1;
+    *width = 0;
+    if (at[0] == 0x1b && at[1] == '[') {
+        len = 2 + strspn(text + 2, "0123456789");
+        return len + (text[len] == 'm');
+    }
+    uint32_t point = at[0] & (at[0] >= 0xf0 ? 0x07u : at[0] >= 0xe0 ? 0x0fu : 0x1fu);
+    for (; len < 4 && continues(at[len]); len++)
+        point = point << 6 | (at[len] & 0x3fu);
+    *width = 1;
+    for (size_t i = 0; i < countof(ranges); i++)
+        if (point >= ranges[i].first && point <= ranges[i].last)
+            *width = ranges[i].width;
+    return len;
+}
+
+static size_t columns_until(const char *text, const char *end)
 {
     size_t count = 0;
-    for (; *text != '\0'; text++)
-        count += !continues((unsigned char)*text);
+    for (size_t width; text < end; count += width)
+        text += next_glyph(text, &width);
     return count;
 }
+
+size_t text_columns(const char *text) { return columns_until(text, text + strlen(text)); }
 
 void text_cell(const char *text, size_t width, bool fill, struct buf *out)
 {
     size_t columns = text_columns(text);
     if (columns <= width) {
         buf_puts(out, text);
-        if (fill)
-            buf_printf(out, "%*s", (int)(width - columns), "");
-        return;
+    } else {
+        size_t len, next;
+        for (columns = 1; len = next_glyph(text, &next), columns + next <= width; columns += next) {
+            buf_append(out, text, len);
+            text += len;
+        }
+        buf_puts(out, "…");
     }
-    size_t kept = 0;
-    for (; *text != '\0'; text++) {
-        if (!continues((unsigned char)*text) && kept++ == width - 1)
-            break;
-        buf_putc(out, *text);
+    if (fill && columns < width)
+        buf_printf(out, "%*s", (int)(width - columns), "");
+}
+
+void text_end(const char *text, size_t width, struct buf *out)
+{
+    size_t columns = text_columns(text);
+    if (columns > width) {
+        buf_puts(out, "…");
+        for (size_t next; columns >= width && *text != '\0'; columns -= next)
+            text += next_glyph(text, &next);
     }
-    buf_puts(out, "…");
+    buf_puts(out, text);
+}
+
+void text_fold(const char *text, size_t width, size_t hang, struct buf *out)
+{
+    size_t at = 0, indent = 0;
+    bool is_first = true; /* word of a line of `text` */
+    while (*text != '\0') {
+        size_t spaces = strspn(text, " ");
+        const char *word = text + spaces, *end = word + strcspn(word, " \n");
+        size_t wide = columns_until(word, end);
+        if (is_first)
+            indent = spaces + hang;
+        if (!is_first && width > 0 && wide > 0 && at + spaces + wide > width) {
+            buf_putc(out, '\n');
+            at = 0;
+            spaces = indent;
+        }
+        buf_printf(out, "%*s", (int)spaces, "");
+        is_first = *end == '\n';
+        buf_append(out, word, (size_t)(end - word) + is_first);
+        at = is_first ? 0 : at + spaces + wide;
+        text = end + is_first;
+    }
 }
 
 /* What a spreadsheet would take for a formula stays text. */

@@ -18,11 +18,20 @@ void text_safe(const char *text, size_t max, struct buf *out);
 /* As text_safe(), with line breaks and tabs kept. */
 void text_safe_lines(const char *text, size_t max, struct buf *out);
 
-/* Columns that UTF-8 text takes, one a character. */
+/* Columns that UTF-8 text takes: two for an East Asian character, none for a combining accent or
+ * a colour. */
 size_t text_columns(const char *text);
 
 /* Appends `text`, cut with "…" at `width` columns, and filled with blanks to it where `fill`. */
 void text_cell(const char *text, size_t width, bool fill, struct buf *out);
+
+/* Appends `text`, with "…" in place of its beginning if it has more than `width` columns. */
+void text_end(const char *text, size_t width, struct buf *out);
+
+/* Appends lines, and breaks those of more than `width` columns at spaces; 0: no limit. The rest of
+ * a line is indented by `hang` more than its beginning. A word that is too long stays whole, so that
+ * it can be copied. */
+void text_fold(const char *text, size_t width, size_t hang, struct buf *out);
 
 /* Appends a line with these members of an object as fields; those that are neither text nor number
  * are empty, and what a spreadsheet would take for a formula stays text. NULL for `item` gives the

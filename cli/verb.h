@@ -4,6 +4,7 @@
 
 #include "cli/cli.h"
 #include "cli/http.h"
+#include "cli/own.h"
 #include "proto/base/json.h"
 
 #include <stdbool.h>
@@ -15,6 +16,7 @@ struct cli_verb {
     size_t target_size; /* of the struct that the table fills */
     size_t operands_min, operands_max;
     int (*run)(const void *options, const struct opt_list *operands, const struct cli_parts *parts);
+    enum own_use without_node;
     bool hidden;
 };
 
@@ -28,8 +30,6 @@ extern const struct cli_verb run_verb, rerun_verb, repro_verb, show_verb, ls_ver
 /* The verbs in order of help; NULL behind the last. */
 const struct cli_verb *verb_at(size_t index);
 
-#define VERB_NODE_DEFAULT "http://127.0.0.1:5001"
-
 /* Options that several verbs have: each has the name, letter and bounds of its row here, and says
  * with `help_` only what it does with it. They fill the member `shared` of the verb's struct. */
 struct verb_shared {
@@ -37,14 +37,17 @@ struct verb_shared {
     bool json;
     bool csv;
     uint64_t timeout_ms;
+    /* No options: cli.c sets them for a verb with VERB_NODE_ROW. Borrowed. */
+    struct own *own;
+    const char *linked; /* the id in a link that was given as the node; NULL: none */
 };
 
 #define VERB_NODE_ROW(type_)                                                                       \
     {                                                                                              \
         .flag = "node", .short_flag = 'n', .env = "TESTMESH_NODE", .type = OPT_STRING,             \
-        .fallback = VERB_NODE_DEFAULT, .metavar = "URL[,URL…]",                                    \
-        .help = "Any node of the mesh; if it does not answer, the next one is tried. If a token "  \
-                "is required, set $TESTMESH_TOKEN",                                                \
+        .metavar = "URL[,URL…]",                                                                   \
+        .help = "Any node of the mesh, by default " OWN_DEFAULT_URL "; if one does not answer, "   \
+                "the next is tried. If a token is required, set $TESTMESH_TOKEN",                  \
         .offset = offsetof(type_, shared.node)                                                     \
     }
 
@@ -66,9 +69,19 @@ struct verb_shared {
         .offset = offsetof(type_, shared.timeout_ms)                                               \
     }
 
+/* Prepares for requests to the node of --node, or to one that is started as `without_node` allows.
+ * Returns owned, or NULL. Errors: those of own_open(). */
+static inline struct http_client *verb_connect(const struct verb_shared *shared, struct err *err)
+{
+    return own_open(shared->own, shared->node, err);
+}
+
 /* Prints "testmesh: …" with the error's text to standard error, and returns the exit code that
  * fits it: CLI_NO_NODE, CLI_USAGE, CLI_CLUSTER, … */
 int verb_fail(const struct err *err);
+
+/* Columns of the screen at standard output; 0: there is none. */
+size_t verb_width(void);
 
 /* Columns that a help text may take. */
 unsigned verb_help_width(void);
@@ -76,6 +89,9 @@ unsigned verb_help_width(void);
 /* Writes `text` to standard output; an error there (a closed pipe) ends the program. */
 void verb_print(const struct buf *text);
 void verb_print_json(const json_t *value);
+
+/* As verb_print(), for text that people read: on a screen, long lines are folded. */
+void verb_say(const struct buf *text);
 
 /* Writes a document's warnings to standard error, for commands whose standard output is data. */
 void verb_warn(const json_t *document);

@@ -29,9 +29,8 @@ static int run(const void *options, const struct opt_list *operands, const struc
     (void)parts;
     const struct watch_options *self = options;
     struct err err = ERR_INIT;
-    owned_http *http = http_open(self->shared.node, &err);
-    owned_mem char *id =
-        http != NULL ? which_evaluation(http, opt_list_at(operands, 0), &err) : NULL;
+    owned_http *http = verb_connect(&self->shared, &err);
+    owned_mem char *id = which_evaluation(http, &self->shared, opt_list_at(operands, 0), &err);
     if (id == NULL)
         return verb_fail(&err);
     struct follow_options follow = {.id = id,
@@ -46,4 +45,5 @@ const struct cli_verb watch_verb = {.name = "watch",
                                     .table = &table,
                                     .target_size = sizeof(struct watch_options),
                                     .operands_max = 1,
+                                    .without_node = OWN_RESUMES,
                                     .run = run};

@@ -1,10 +1,12 @@
 #include "cli/which.h"
 
 #include "cli/client.h"
+#include "cli/moment.h"
 #include "cli/text.h"
 #include "proto/base/id.h"
 #include "proto/base/mem.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #define ID_DIGITS  14 /* nearly no id is shorter */
@@ -108,7 +110,7 @@ static char *pick_from(struct http_client *http, const char *path, const char *t
 }
 
 /* Without `all`, a node lists only the evaluations of the staff and of the caller. */
-char *which_evaluation(struct http_client *http, const char *text, struct err *err)
+static char *find_id(struct http_client *http, const char *text, struct err *err)
 {
     uint64_t number;
     bool is_number = text != NULL && id_eval_parse(text, &number);
@@ -120,6 +122,35 @@ char *which_evaluation(struct http_client *http, const char *text, struct err *e
         id = pick_from(http, "/evaluation?limit=1000&all=1", text, true, err);
     if (id == NULL && is_number && err->code == ERR_NOT_FOUND)
         id = mem_strdup(text); /* an old one, perhaps: the node knows */
+    return id;
+}
+
+/* The user has not seen a node or a list, and might mean another evaluation. */
+static int announce(struct http_client *http, const char *id, const char *kind, struct err *err)
+{
+    owned_mem char *path = mem_printf("/evaluation/%s", id);
+    owned_json *document = client_get_json(http, path, err);
+    owned_buf name = BUF_INIT;
+    owned_buf date = BUF_INIT;
+    if (document == NULL)
+        return err->code;
+    text_safe(json_in_str(document, "name", id), TEXT_SHOWN, &name);
+    moment_put_local(json_object_get(document, "submitted_at"), false, &date);
+    fprintf(stderr, "using the %s evaluation \"%s\"%s%s\n", kind, buf_str(&name),
+            date.len > 0 ? " of " : "", buf_str(&date));
+    return 0;
+}
+
+char *which_evaluation(struct http_client *http, const struct verb_shared *shared, const char *text,
+                       struct err *err)
+{
+    if (http == NULL)
+        return NULL;
+    bool is_linked = text == NULL && shared->linked != NULL;
+    char *id = is_linked ? mem_strdup(shared->linked) : find_id(http, text, err);
+    if (id != NULL && (is_linked || own_is_started(shared->own)) &&
+        announce(http, id, is_linked ? "linked" : "stored", err) != 0)
+        mem_free_at(&id);
     return id;
 }
 

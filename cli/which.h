@@ -2,7 +2,7 @@
 #ifndef CLI_WHICH_H
 #define CLI_WHICH_H
 
-#include "cli/http.h"
+#include "cli/verb.h"
 #include "proto/base/err.h"
 #include "proto/base/json.h"
 
@@ -14,8 +14,12 @@ const char *which_pick(const json_t *items, const char *text, struct err *err) E
 
 /* The same among the latest thousand of a node. A name or NULL selects only among the evaluations
  * of the staff and of the caller. A whole id needs no list, and may be older. Assignments are
- * candidates too, and win over an evaluation of the same name. Returns the id, owned, or NULL. */
-char *which_evaluation(struct http_client *http, const char *text, struct err *err) ERR_CHECKED;
+ * candidates too, and win over an evaluation of the same name. NULL means the evaluation of a link
+ * in `shared`, if there is one. Prints the name and date of a linked or locally stored evaluation
+ * to standard error. Returns the id, owned, or NULL; also NULL, with `err` as it is, without
+ * `http`. */
+char *which_evaluation(struct http_client *http, const struct verb_shared *shared, const char *text,
+                       struct err *err) ERR_CHECKED;
 
 /* The same among the assignments alone; `text` is not NULL. */
 char *which_assignment(struct http_client *http, const char *text, struct err *err) ERR_CHECKED;

@@ -1,6 +1,10 @@
-"""`testmesh run` on a machine where no node runs."""
+"""The client on a machine where no node runs."""
 
+import fcntl
 import os
+import pathlib
+import re
+import shutil
 import subprocess
 
 import netns
@@ -22,17 +26,42 @@ def place():
         pytest.skip(str(error))
 
 
-def test_a_run_brings_its_node(place, tmp_path):
-    """The second run finds the folder of the first. /var/lib is one of the test's own."""
+def start(place: netns.Place, folder: pathlib.Path, *words: str, **env: str) -> "subprocess.Popen[str]":
+    """/var/lib, where root's nodes keep their data, is `folder`."""
+    return subprocess.Popen([*place.prefix, "unshare", "-m", "sh", "-c", RUN, str(folder), PROGRAM, *words],
+                            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True,
+                            cwd=folder / "class", env={**environment(), **env})
+
+
+def test_a_class_is_graded_without_a_node(place: netns.Place, tmp_path: pathlib.Path) -> None:
+    def client(*words: str, **env: str) -> "tuple[int, str, str]":
+        process = start(place, tmp_path, *words, **env)
+        out, errors = process.communicate(timeout=300)
+        return process.returncode, out, errors
+
     tmp_path.chmod(0o755)
+    shutil.copytree(os.path.join(zips.EXAMPLES, "class"), tmp_path / "class")
+    assert client("export")[0] == 8 and not (tmp_path / "testmesh-run").exists()
     warm.plant(str(tmp_path / "testmesh-run"), PROGRAM, build_environment)
-    for _ in range(2):
-        done = subprocess.run(
-            [*place.prefix, "unshare", "-m", "sh", "-c", RUN, str(tmp_path), PROGRAM, "run",
-             os.path.join(zips.EXAMPLES, "calculator")],
-            stdin=subprocess.DEVNULL, text=True, timeout=120, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
-            env=environment())
-        assert done.returncode == 0, done.stderr + done.stdout
-        assert "starting one for this run" in done.stderr and "20.00" in done.stdout
-    assert "testmesh node --data /var/lib/testmesh-run" in done.stderr
-    assert len(list((tmp_path / "testmesh-run" / "evals").iterdir())) >= 1
+    (tmp_path / "testmesh").mkdir()  # as a package leaves it
+    code, out, errors = client("run", "submissions", "--tests", "tests", "--name", "week 3")
+    assert code == 1 and "starting a temporary one" in errors and "the results are stored" in errors, out + errors
+    assert client("adjust", "week", "Rui Costa", "3.5", "--comment", "copied")[0] == 0
+
+    lock = os.open(tmp_path / "testmesh-run", os.O_RDONLY)
+    fcntl.flock(lock, fcntl.LOCK_EX)
+    export = start(place, tmp_path, "export", "--into", "grades.csv", "--as", "feedback")
+    assert export.stderr is not None and "waiting for another command" in export.stderr.readline()
+    os.close(lock)
+    _, errors = export.communicate(timeout=300)
+    assert export.returncode == 0, errors
+    assert re.search(r'^using the stored evaluation "week 3" of 2\d{3}-\d\d-\d\d \d\d:\d\d$', errors, re.M)
+    assert "17.50" in (tmp_path / "class" / "grades.csv").read_text(encoding="utf-8")
+
+    default = "http://127.0.0.1:5001"
+    assert client("export", "--node", default)[0] == client("export", TESTMESH_NODE=default)[0] == 8
+    assert client("mesh")[0] == 8
+    (tmp_path / "testmesh" / "node.a.json").touch()
+    assert client("export")[0] == 8
+    code, out, errors = client("run", os.path.join(zips.EXAMPLES, "calculator"))
+    assert code == 0 and "20.00" in out and "testmesh node --data /var/lib/testmesh-run" in errors, out + errors

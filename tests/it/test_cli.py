@@ -75,7 +75,7 @@ def test_a_folder_is_zipped_without_what_is_no_part_of_it(project):
     modes = {info.filename: info.external_attr >> 16 for info in archive.infolist()}
     assert stat.S_ISLNK(modes["calc/link.py"]) and archive.read("calc/link.py") == b"calc.py"
     assert modes["calc/run.sh"] & 0o111 and not modes["calc/calc.py"] & 0o111
-    assert node.parts["file"][0] == "projects.zip"
+    assert node.parts["file"][0] == "projects.zip" and node.parts["name"][1] == b"calc"
     assert "left out" in done.stdout
 
 
@@ -522,6 +522,35 @@ def read_terminal(argv, env):
         out += piece
     os.close(fd)
     return os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]), out.decode()
+
+
+def test_tables_fit_80_columns() -> None:
+    name = "Maria da Conceição Pereira Gonçalves"
+    broken = dict(module(errors=1), message="SystemExit: " + "a long reason " * 8 + "at calc.py:5")
+    failure = dict(FAILURE, project=name, message="many words " * 12)
+    with FakeNode([document({name: MIXED["calc"], name * 2: {"test_a.py": broken}})], tests=[failure]) as node:
+        screens = [read_terminal([PROGRAM, *words, "42", "--node", node.url], environment(TERM="dumb"))[1]
+                   for words in (["show"], ["watch"], ["tests"], ["matrix"])]
+        piped = client("show", "42", node=node).stdout
+    assert all(len(line) <= 80 for screen in screens for line in screen.splitlines()), screens
+    assert re.search(rf"^{name} +4 +1 +0 +16.00", screens[0], re.M) and "calc.py:5" in screens[0]
+    assert screens[0].count("8.00") == 1 and "mean mark" in screens[0]
+    assert name * 2 in piped and "skipped" in piped
+
+
+@pytest.mark.parametrize("words", [["-n", "4"], ["-n4"], ["--node=4"], ["-n", "auto"]])
+def test_a_number_is_no_node(project: pathlib.Path, words: "list[str]") -> None:
+    done = client("run", str(project), *words)
+    assert (done.returncode, done.stdout) == (4, "") and "pytest-xdist" in done.stderr
+
+
+def test_a_pasted_link_names_the_node_and_the_evaluation() -> None:
+    shown = document(GOOD, name="week 3", submitted_at="2026-11-21T14:07:00.123Z")
+    with FakeNode([shown], listed(("43", "newer"))) as node:
+        done = client("show", "--node", node.url + "/run/42/calc", TZ="UTC")
+        assert {row[1] for row in node.requests} == {"/evaluation/42"}
+        assert "newer" in client("ls", "--node", node.url + "/run/42").stdout
+    assert (done.returncode, done.stderr) == (0, 'using the linked evaluation "week 3" of 2026-11-21 14:07\n')
 
 
 def test_a_terminal_gets_a_status_line_and_colours(project):

@@ -75,7 +75,7 @@ static void a_report_lists_every_test(void **unused)
         "'problems':['p'],'warnings':[{'why':'w'}],'tests':[{'id':'t.py::a','cases':3,'points':2.5,"
         "'visibility':'name','empty':'failed','solution':'passed'},{'id':'b','cases':null,"
         "'points':1,'extra':true,'visibility':'count','empty':null,'solution':'skipped'}]}");
-    controls_put(report, false, &out);
+    controls_put(report, 0, false, &out);
     assert_string_equal(buf_str(&out),
                         "warning: w\n\n"
                         "test     cases      points  visibility    empty       solution\n"

@@ -1,0 +1,179 @@
+#include "cli/tabular.h"
+
+#include "proto/base/mem.h"
+
+#include <assert.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+#define CELL_SHOWN  1000 /* bytes */
+#define ALIGNED_MAX 70   /* without a screen, a wider cell shifts its row, not the others */
+#define NAME_MIN    12   /* a name is not shortened further */
+#define NOTE_BESIDE 24   /* optional columns make room for notes up to this width */
+#define NOTE_INDENT 4
+
+struct tabular_cell {
+    struct buf text;
+    enum text_style style;
+};
+
+void tabular_add(struct tabular *self, enum text_style style, const char *fmt, ...)
+{
+    char text[2 * CELL_SHOWN];
+    va_list args;
+    va_start(args, fmt);
+    (void)vsnprintf(text, sizeof text, fmt, args);
+    va_end(args);
+    self->cells = mem_grow(self->cells, &self->capacity, self->count + 1, sizeof *self->cells);
+    self->cells[self->count] = (struct tabular_cell){.text = BUF_INIT, .style = style};
+    text_safe(text, CELL_SHOWN, &self->cells[self->count++].text);
+}
+
+void tabular_fini(struct tabular *self)
+{
+    for (size_t i = 0; i < self->count; i++)
+        buf_fini(&self->cells[i].text);
+    free(self->cells);
+}
+
+/* ---- widths ---------------------------------------------------------------------------------- */
+
+struct layout {
+    size_t screen; /* 0: none */
+    size_t widths[TABULAR_COLUMNS_MAX];
+    bool is_dropped[TABULAR_COLUMNS_MAX];
+};
+
+static size_t gap_before(const struct tabular *self, size_t column)
+{
+    return column == 0 ? 0 : self->columns[column].is_close ? 1 : 2;
+}
+
+/* The widest cell of a column, among those of at most `most` columns; 0 if there is none. */
+static size_t widest_cell(const struct tabular *self, size_t column, size_t most)
+{
+    size_t widest = 0;
+    for (size_t i = column; i < self->count; i += self->column_count) {
+        size_t width = text_columns(buf_str(&self->cells[i].text));
+        widest = width > widest && width <= most ? width : widest;
+    }
+    return widest;
+}
+
+static size_t measure(const struct tabular *self, size_t at, bool has_screen)
+{
+    const struct tabular_column *column = &self->columns[at];
+    if (column->kind == TABULAR_NOTE)
+        return widest_cell(self, at, NOTE_BESIDE);
+    size_t width = widest_cell(self, at, has_screen ? SIZE_MAX : ALIGNED_MAX);
+    size_t title = text_columns(column->title);
+    width = title > width ? title : width;
+    return !has_screen && column->least > width ? column->least : width;
+}
+
+static size_t total_width(const struct tabular *self, const struct layout *layout, bool with_note)
+{
+    size_t total = 0;
+    for (size_t i = 0; i < self->column_count; i++) {
+        bool counts = with_note || self->columns[i].kind != TABULAR_NOTE;
+        if (counts && !layout->is_dropped[i] && layout->widths[i] > 0)
+            total += gap_before(self, i) + layout->widths[i];
+    }
+    return total;
+}
+
+static void fit(const struct tabular *self, struct layout *layout)
+{
+    for (unsigned rank = 1; rank <= self->column_count; rank++)
+        for (size_t i = 0; i < self->column_count; i++)
+            if (self->columns[i].drop == rank && total_width(self, layout, true) > layout->screen)
+                layout->is_dropped[i] = true;
+    for (size_t i = 0; i < self->column_count; i++) {
+        bool may_shrink =
+            self->columns[i].kind == TABULAR_NAME || self->columns[i].kind == TABULAR_PATH;
+        while (may_shrink && layout->widths[i] > NAME_MIN &&
+               total_width(self, layout, false) > layout->screen)
+            layout->widths[i]--;
+    }
+}
+
+/* ---- lines ----------------------------------------------------------------------------------- */
+
+static size_t note_room(const struct tabular *self, const struct layout *layout)
+{
+    size_t used = total_width(self, layout, false) + gap_before(self, self->column_count - 1);
+    return layout->screen == 0 ? SIZE_MAX : layout->screen > used ? layout->screen - used : 0;
+}
+
+static void put_note_below(const char *note, size_t screen, struct buf *out)
+{
+    owned_mem char *line = mem_printf("\n%*s%s", NOTE_INDENT, "", note);
+    text_fold(line, screen, 0, out);
+}
+
+/* `spaces` are due before the next text; a line does not end with any. */
+static void put_cell(const struct tabular *self, const struct layout *layout, size_t at,
+                     const struct tabular_cell *cell, bool colour, size_t *spaces, struct buf *out)
+{
+    enum tabular_kind kind = self->columns[at].kind;
+    const char *text = buf_str(&cell->text);
+    size_t width = layout->widths[at];
+    owned_buf shown = BUF_INIT;
+    if (kind == TABULAR_NOTE && text_columns(text) > note_room(self, layout)) {
+        put_note_below(text, layout->screen, out);
+        return;
+    }
+    if (layout->screen > 0 && kind == TABULAR_PATH)
+        text_end(text, width, &shown);
+    else
+        text_cell(text, layout->screen > 0 && kind == TABULAR_NAME ? width : SIZE_MAX, false,
+                  &shown);
+    size_t used = text_columns(buf_str(&shown));
+    size_t fill = width > used ? width - used : 0;
+    *spaces += gap_before(self, at) + (kind == TABULAR_NUMBER ? fill : 0);
+    if (shown.len > 0) {
+        buf_printf(out, "%*s", (int)*spaces, "");
+        text_styled(cell->style, buf_str(&shown), colour, out);
+        *spaces = 0;
+    }
+    *spaces += kind == TABULAR_NUMBER ? 0 : fill;
+}
+
+static void put_row(const struct tabular *self, const struct layout *layout,
+                    const struct tabular_cell *cells, bool colour, struct buf *out)
+{
+    size_t spaces = 0;
+    for (size_t i = 0; i < self->column_count; i++)
+        if (!layout->is_dropped[i])
+            put_cell(self, layout, i, &cells[i], colour, &spaces, out);
+    buf_putc(out, '\n');
+}
+
+/* On a screen, notes have a title only if one of them stands under it. */
+static void put_titles(const struct tabular *self, const struct layout *layout, bool colour,
+                       struct buf *out)
+{
+    owned_tabular titles = {0};
+    size_t room = note_room(self, layout);
+    for (size_t i = 0; i < self->column_count; i++) {
+        const char *title = self->columns[i].title;
+        bool is_idle = self->columns[i].kind == TABULAR_NOTE && layout->screen > 0 &&
+                       (widest_cell(self, i, room) == 0 || text_columns(title) > room);
+        tabular_add(&titles, TEXT_BOLD, "%s", is_idle ? "" : title);
+    }
+    put_row(self, layout, titles.cells, colour, out);
+}
+
+void tabular_put(const struct tabular *self, size_t width, bool colour, struct buf *out)
+{
+    struct layout layout = {.screen = width};
+    assert(self->column_count > 0 && self->column_count <= TABULAR_COLUMNS_MAX);
+    assert(self->count % self->column_count == 0);
+    for (size_t i = 0; i < self->column_count; i++)
+        layout.widths[i] = measure(self, i, width > 0);
+    if (width > 0)
+        fit(self, &layout);
+    put_titles(self, &layout, colour, out);
+    for (size_t i = 0; i < self->count; i += self->column_count)
+        put_row(self, &layout, self->cells + i, colour, out);
+}
