@@ -6,6 +6,7 @@ JSON: before each run who runs, in case that it ends all of this, and what it ca
 """
 from __future__ import annotations
 
+import contextlib
 import gc
 import json
 import os
@@ -23,6 +24,9 @@ TRIES, TRY_S = 100, 5  # for a smaller example
 MIB = 1 << 20
 BROKEN = 3  # how a checker says that it cannot judge; 1 and 2: the output is wrong
 SUBREAPER = 36
+LOOK_S = 0.05  # between two looks at a running program
+PAUSE_S = 0.2  # a longer gap between them is a pause of the node
+SLOWEST = 40  # OWN_TIME_SLOWEST in runner/job/own_time.h
 TICKS = os.sysconf("SC_CLK_TCK")
 
 
@@ -177,23 +181,30 @@ class Rounds:
         self.main.run(self.parts["script"], program.code, program.source, arguments, raised)
 
     def wait(self, pid: int) -> Ended:
-        """Time is the processor's, so that a busy machine stops nobody; who only waits has three times as much."""
+        """The limit is CPU time. With the time that it sleeps and the CPU time of its children, a program has three
+        times as much. Waiting for a CPU, or in a paused node, does not count, up to SLOWEST times that."""
         limit_s = self.time_ms / 1000
         wall_s = 3 * limit_s + 1
-        end = time.monotonic() + wall_s
-        left = limit_s
+        begin = last = time.monotonic()
+        slept_s, is_over = 0.0, False
         while True:
             ended, status, usage = os.wait4(pid, os.WNOHANG)
             if ended:
                 break
-            signal.sigtimedwait([signal.SIGCHLD], max(left, 0.01))
-            left = min(end - time.monotonic(), limit_s - used_s(pid))
-            if left <= 0:
+            if signal.sigtimedwait([signal.SIGCHLD], LOOK_S):
+                continue
+            now, (is_runnable, tree_s) = time.monotonic(), look_at(pid)
+            slept_s += 0 if is_runnable else min(now - last, PAUSE_S)
+            last = now
+            is_over = slept_s + tree_s > wall_s or now - begin > SLOWEST * wall_s
+            if is_over or used_s(pid) > limit_s:
                 os.kill(pid, signal.SIGKILL)
-        if time.monotonic() > end:
-            return Ended(None, "ran for more than %g s" % wall_s)
+                _, status, usage = os.wait4(pid, 0)
+                break
         if usage.ru_utime + usage.ru_stime > limit_s:
-            return Ended(None, "took more than %g s of processor time" % limit_s)
+            return Ended(None, "took more than %g s of CPU time" % limit_s)
+        if is_over:
+            return Ended(None, "ran for more than %g s" % wall_s)
         number = os.WTERMSIG(status) if os.WIFSIGNALED(status) else 0
         if number:
             return Ended(-number, "killed by signal %d (%s)" % (number, signal.Signals(number).name))
@@ -302,11 +313,28 @@ class Rounds:
         return {"passed": passed, "found": found}
 
 
+def read_stat(folder: str) -> list[bytes]:
+    """The fields of proc(5) from the state on."""
+    with open(folder + "/stat", "rb") as file:
+        return file.read().rpartition(b")")[2].split()
+
+
 def used_s(pid: int) -> float:
-    """Processor time of a child that has not been waited for."""
-    with open("/proc/%d/stat" % pid, "rb") as file:
-        words = file.read().rpartition(b")")[2].split()
-    return (int(words[11]) + int(words[12])) / TICKS
+    """CPU time of a child that has not been waited for."""
+    return sum(map(int, read_stat("/proc/%d" % pid)[11:13])) / TICKS
+
+
+def look_at(pid: int) -> tuple[bool, float]:
+    """Of a process and its descendants: whether a thread has or wants a CPU, and their CPU time in seconds."""
+    is_runnable, ticks, folders = False, 0, ["/proc/%d" % pid]
+    for folder in folders:
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # it has ended
+            ticks += sum(map(int, read_stat(folder)[11:15]))
+            for thread in os.listdir(folder + "/task"):
+                is_runnable |= read_stat(folder + "/task/" + thread)[0] == b"R"
+                with open(folder + "/task/" + thread + "/children") as file:
+                    folders += ["/proc/" + child for child in file.read().split()]
+    return is_runnable, ticks / TICKS
 
 
 def read(path: str) -> bytes | None:

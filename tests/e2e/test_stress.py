@@ -63,7 +63,7 @@ BLAMED = {
     "generator-raises": ({"generator": python("raise ValueError('no input')\n")},
                          "generator", "runtime_error", "no input"),
     "reference-never-ends": ({"reference": python("while True:\n    pass\n"), "time_limit_ms": 50},
-                             "reference", "time_limit", "processor time"),
+                             "reference", "time_limit", "CPU time"),
     "tested-sleeps": ({"tested": python("import time\ntime.sleep(60)\n"), "time_limit_ms": 700},
                       "tested", "time_limit", "ran for more than"),
     "tested-takes-memory": ({"tested": python("a = bytearray(1 << 28)\n"), "memory_mb": 64},
