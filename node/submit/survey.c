@@ -32,10 +32,15 @@ void survey_drop(struct survey *self)
     free(self);
 }
 
-static void fail(struct survey *self, const char *why)
+static void fail(struct survey *self, bool is_too_large, const char *why)
 {
     struct err err = ERR_INIT;
-    err_set(&err, ERR_INTERNAL, "the instructor's tests could not be read: %s", why);
+    if (is_too_large)
+        err_refuse(&err, ERR_UNPROCESSABLE, "tests-refused",
+                   "the tests are too large to be read: %s", why);
+    else
+        err_set(&err, ERR_INTERNAL, "this node failed while it read the instructor's tests: %s",
+                why);
     self->done(self->arg, NULL, &err);
     survey_drop(self);
 }
@@ -45,7 +50,7 @@ static void on_surveyed(void *arg, struct job *job, struct job_result *result)
     struct survey *self = arg;
     (void)job;
     if (result->verdict.outcome != OUTCOME_PASSED) {
-        fail(self, result->verdict.message);
+        fail(self, result->verdict.outcome == OUTCOME_OOM, result->verdict.message);
         return;
     }
     self->done(self->arg, buf_str(&result->blob), NULL);
@@ -70,7 +75,7 @@ static void on_materialised(void *arg, const struct err *failure)
     spec.limits.file_bytes = spec.limits.tmp_bytes = GROWTH * config->archive_limits.project_bytes;
     self->materialise = NULL;
     if (failure || !engine_start(config->engine, &spec, &callbacks, self, &err))
-        fail(self, failure ? failure->text : err.text);
+        fail(self, false, failure ? failure->text : err.text);
 }
 
 /* The job has another user. */

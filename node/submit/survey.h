@@ -18,7 +18,8 @@ struct survey_spec {
 };
 
 /* Called once, from the loop; the survey is gone afterwards. `report` is JSON, and NULL with `err`.
- * Both are borrowed. Every error is the node's fault. */
+ * Both are borrowed. Errors: ERR_UNPROCESSABLE "tests-refused" if reading the tests exceeds the
+ * memory limit; else ERR_INTERNAL. */
 typedef void survey_done_fn(void *arg, const char *report, const struct err *err);
 
 /* Copies `spec`, and borrows `config`. Returns NULL on error. Errors: ERR_IO, ERR_UNAVAILABLE. */

@@ -11,12 +11,14 @@ These files are stored with an evaluation, so later releases must be able to rea
 from __future__ import annotations
 
 import base64
+import errno
 import importlib
 import io
 import json
 import os
 import pkgutil
 import tarfile
+import traceback
 from typing import Any, Iterable, Mapping, Sequence
 
 from . import AFTER_PUBLISHED, HIDDEN, NO_MESSAGES, PACKAGE, TWIN, VAULT, VISIBLE, Found, Module, Refusal, Tree, _job
@@ -165,6 +167,23 @@ def answer(tree: Tree, found: Mapping[str, Found], out: int) -> dict[str, Any]:
     return report
 
 
+def explain(tree: Tree, error: Exception) -> dict[str, str]:
+    """The report of a survey that raised: a refusal if the tests are the cause, else a fault of ours."""
+    if isinstance(error, Refusal):
+        return {"refusal": str(error)}
+    frames = [(frame, line) for frame, line in traceback.walk_tb(error.__traceback__)
+              if frame.f_globals.get("__name__", "").startswith(PACKAGE)]
+    paths = [frame.f_locals.get("path") for frame, _ in frames]  # the name that formats give to the file at hand
+    path = next((path for path in reversed(paths) if path in tree.paths), "a file of the tests")
+    if isinstance(error, (RecursionError, MemoryError)):
+        return {"refusal": "%s is too large or nested too deeply to be read" % path}
+    if isinstance(error, OSError) and error.errno in (errno.ENOSPC, errno.EFBIG):
+        return {"refusal": "the tests are too large"}
+    frame, line = frames[-1]
+    return {"fault": "%s: %.200s (in %s, line %d, while reading %s)" % (
+        type(error).__name__, error, os.path.basename(frame.f_code.co_filename), line, path)}
+
+
 def survey(root: str, question: Mapping[str, Any], out: int) -> dict[str, Any]:
     """If any format is found, writes tests.tar and perhaps solution.tar into the open folder `out`."""
     tree = Tree(root, **question)
@@ -174,8 +193,8 @@ def survey(root: str, question: Mapping[str, Any], out: int) -> dict[str, Any]:
         used = {key for name in found for key in getattr(FORMATS[name], "KEYS", ())}
         found = {name: each for name, each in found.items() if each.title}
         report = answer(tree, found, out) if found else {}
-    except Refusal as refusal:
-        return {"refusal": str(refusal)}
+    except Exception as error:
+        return explain(tree, error)
     warnings += ["%s, line %d: %s has no effect on these tests" % (tree.settings_path, tree.lines[key], key)
                  for key in KEYS if key in tree.options and key not in used]
     return dict(report, keys=KEYS, warnings=warnings)
@@ -183,10 +202,11 @@ def survey(root: str, question: Mapping[str, Any], out: int) -> dict[str, Any]:
 
 def name_formats(root: str, question: Mapping[str, Any]) -> dict[str, Any]:
     """For `testmesh inspect`."""
+    tree = Tree(root, **question)
     try:
-        return {"formats": list_titles(ask_formats(Tree(root, **question)))}
-    except Refusal as refusal:
-        return {"refusal": str(refusal)}
+        return {"formats": list_titles(ask_formats(tree))}
+    except (Refusal, RecursionError, MemoryError) as error:
+        return explain(tree, error)
 
 
 def survey_project(root: str) -> tuple[list[str], list[str], list[str]]:

@@ -352,6 +352,10 @@ int given_take_survey(struct given *self, const char *report, struct err *err)
     const char *refusal = json_in_str(self->survey, "refusal", NULL);
     if (!self->survey)
         return err_set(err, ERR_INTERNAL, "the survey of the tests cannot be read");
+    const char *fault = json_in_str(self->survey, "fault", NULL);
+    if (fault)
+        return err_set(err, ERR_INTERNAL, "a bug in testmesh stopped it from reading the tests: %s",
+                       fault);
     if (refusal)
         return err_refuse(err, ERR_UNPROCESSABLE, "tests-refused", "%s", refusal);
     if (json_array_size(json_object_get(self->survey, "formats")) == 0)

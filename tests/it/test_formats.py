@@ -88,6 +88,17 @@ def test_refusals(survey: Survey, results: Any, refusal: str) -> None:
     assert survey(*results).report["refusal"] == refusal
 
 
+def test_a_bug_of_a_format_is_a_fault_with_its_place(survey: Survey) -> None:
+    report = survey(KeyError("x")).report
+    assert "refusal" not in report and report["fault"].startswith("KeyError: 'x' (in _survey.py, line ")
+
+
+def test_a_file_that_is_nested_too_deeply_is_refused_by_name(tmp_path: pathlib.Path) -> None:
+    deep = "import gradescope_utils\n@a" + ".b" * 1500 + "\ndef test_a(): pass\n"
+    report = formats.survey(tmp_path, {"test_a.py": deep, "test_b.py": ""}).report
+    assert report["refusal"] == "test_a.py is too large or nested too deeply to be read"
+
+
 def test_a_key_of_an_unused_format_is_named(survey: Survey, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(formats.load("_survey"), "KEYS", ["program"])
     warnings = survey(options={"Program": "a.py"}).report["warnings"]
