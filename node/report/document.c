@@ -6,6 +6,7 @@
 #include "proto/base/clock.h"
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
+#include "runner/intake/layout.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -306,6 +307,7 @@ static void put_module_results(struct json_out *out, const struct summary *summa
 
 struct rows {
     struct json_out *out;
+    const struct doc_grading *grading; /* or NULL */
     size_t shown, more;
 };
 
@@ -317,9 +319,26 @@ static void put_row(struct rows *self, const char *path, const char *why)
     json_out_close_object(self->out);
 }
 
+/* Projects are unpacked before the format of the tests is known. The titles are those of the
+ * formats that run commands (runner/formats/autograder.py and classroom.py), and so take any
+ * language. */
+bool document_shows_remark(const struct doc_grading *grading, const char *why)
+{
+    static const char *const titles[] = {"Gradescope autograder", "GitHub Classroom",
+                                         "Classroom 50"};
+    if (!doc_has_format(grading) || strcmp(why, LAYOUT_NO_PYTHON) != 0)
+        return true;
+    for (size_t i = 0; i < countof(titles); i++)
+        if (strncmp(grading->formats[0], titles[i], strlen(titles[i])) == 0)
+            return false;
+    return true;
+}
+
 static void put_rows(struct rows *self, const struct doc_ignored *rows, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
+        if (!document_shows_remark(self->grading, rows[i].why))
+            continue;
         if (self->shown == DOC_IGNORED_MAX) {
             self->more += count - i;
             return;
@@ -348,7 +367,7 @@ static void put_all_rows(struct json_out *out, const struct view *view, bool rem
 {
     const struct doc *doc = view->doc;
     const struct summary *summary = &view->summary;
-    struct rows rows = {.out = out};
+    struct rows rows = {.out = out, .grading = doc->req ? doc->req->grading : NULL};
     /* NULL also after damage to a disk. */
     const struct doc_req *req = remarks && view->is_student ? NULL : doc->req;
     json_out_key(out, remarks ? "remarks" : "ignored");

@@ -33,6 +33,9 @@ bool document_has_mean(enum summary_status status);
 void document_put_student(struct json_out *out, const char *project,
                           const struct student_facts *student);
 
+/* False for a remark of the intake that does not apply to these tests. `grading` may be NULL. */
+bool document_shows_remark(const struct doc_grading *grading, const char *why);
+
 /* "warnings" and "withheld". */
 void document_put_warnings(struct json_out *out, const struct summary *summary);
 

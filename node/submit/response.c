@@ -53,7 +53,8 @@ static void put_remarks(struct json_out *out, const struct doc_req *req)
         if (req->projects[i].failure)
             put_row(out, req->projects[i].name, req->projects[i].failure);
     for (size_t i = 0; i < req->remark_count; i++)
-        put_row(out, req->remarks[i].path, req->remarks[i].why);
+        if (document_shows_remark(req->grading, req->remarks[i].why))
+            put_row(out, req->remarks[i].path, req->remarks[i].why);
     json_out_close_array(out);
 }
 

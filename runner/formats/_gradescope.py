@@ -39,6 +39,15 @@ def to_visibility(value: object, default: str = VISIBLE) -> str:
     return VISIBILITIES.get(str(value).strip().lower(), HIDDEN) if value else default
 
 
+def explain_visibility(value: object) -> str:
+    """A note on a value that Gradescope does not know; else ""."""
+    if not value or str(value).strip().lower() in VISIBILITIES:
+        return ""
+    if isinstance(value, ast.AST):
+        return "the visibility is computed, so its tests are hidden"
+    return "the visibility %.40r is none of %s, so its tests are hidden" % (value, ", ".join(VISIBILITIES))
+
+
 def list_python(tree: Tree) -> dict[str, str]:
     return {path: tree.text(path) for path in tree.paths if path.endswith(".py")}
 
@@ -55,6 +64,7 @@ class Runner(NamedTuple):
     visibility: str = VISIBLE
     is_buffered: bool = True
     more: str = ""  # the first thing that it does beyond the template
+    note: str = ""  # on a value that was not understood
 
 
 def read_runner(tree: Tree) -> Runner:
@@ -71,7 +81,7 @@ def read_runner(tree: Tree) -> Runner:
     search = read_arguments(calls, "discover", ("start_dir", "pattern"))
     start, pattern = search.get("start_dir"), search.get("pattern", "test*.py")
     runner = Runner(path, visibility=to_visibility(settings.get("visibility")),
-                    is_buffered=bool(settings.get("buffer", True)))
+                    is_buffered=bool(settings.get("buffer", True)), note=explain_visibility(settings.get("visibility")))
     if isinstance(start, str) and isinstance(pattern, str):
         start = re.sub(r"^/autograder/source/?", "", start)
         for base in (posixpath.dirname(path), ""):

@@ -7,7 +7,7 @@ import re
 from typing import Any, NamedTuple
 
 from . import VISIBLE, decode
-from ._gradescope import to_visibility
+from ._gradescope import explain_visibility, to_visibility
 
 POINTS_MAX = 10**6  # as in runner/harness/grades.py
 ID_MAX = 100
@@ -23,6 +23,7 @@ class Result(NamedTuple):
     output: str
     visibility: str
     number: str | None = None
+    note: str = ""  # on a value that was not understood
 
 
 def read(data: bytes) -> list[Result]:
@@ -50,13 +51,15 @@ def read(data: bytes) -> list[Result]:
         has_passed = test["status"] == "passed" if test.get("status") else (score or 0) >= points
         results.append(Result(each, name, points, score or 0, has_passed, str(test.get("output") or ""),
                               to_visibility(test.get("visibility"), default),
-                              None if test.get("number") is None else str(test["number"])))
+                              None if test.get("number") is None else str(test["number"]),
+                              explain_visibility(test.get("visibility") or top.get("visibility"))))
     rest = 0 if total is None else round(total - math.fsum(result.score for result in results), 9)
     if abs(rest) > POINTS_MAX:
         raise ValueError("its score is too far from the sum of its tests")
     if rest or top.get("output") or not tests:
         results.append(Result(TOTAL, TOTAL, 0, rest, rest > 0 or (rest == 0 and bool(tests)),
-                              str(top.get("output") or "the autograder sets the score to %g" % (total or 0)), default))
+                              str(top.get("output") or "the autograder sets the score to %g" % (total or 0)), default,
+                              note=explain_visibility(top.get("visibility"))))
     return results
 
 

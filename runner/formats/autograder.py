@@ -74,6 +74,8 @@ def cases(job: Job, module: Module) -> Iterator[Case]:
         return
     finally:
         job.data["log"] = log
+    for note in sorted({result.note for result in results} - {""}):
+        job.note("results.json: " + note)
     job.data["results"] = {result.id: result for result in results}
     for result in results:
         yield result.id, functools.partial(report, job, result)

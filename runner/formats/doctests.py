@@ -25,9 +25,11 @@ KEYS = ("doctests", "doctest_flags")
 
 FLAGS = """ALLOW_BYTES ALLOW_UNICODE DONT_ACCEPT_BLANKLINE DONT_ACCEPT_TRUE_FOR_1 ELLIPSIS IGNORE_EXCEPTION_DETAIL
     NORMALIZE_WHITESPACE NUMBER""".split()
-ENDINGS = (".py", ".txt", ".rst", ".doctest")
+ENDINGS = (".py", ".txt", ".rst", ".md", ".doctest")
 ALWAYS = ("test*.txt", "*.doctest")
-PROSE = re.compile(r"(?i)(?!readme).*\.(txt|rst)")
+PROSE = re.compile(r"(?i).*\.(txt|rst|md)")
+ONLY_IF_NAMED = re.compile(r"(?i)(.*/)?readme[^/]*|.*\.md")
+FENCE = re.compile(r"(?m)^[ \t]*(```|~~~).*$")  # of Markdown; it is no expected output
 PROMPT = re.compile(r"(?m)^\s*>>> ")
 SETTING = re.compile(r"(?m)^doctest_optionflags\s*=(.*(?:\n[ \t].*)*)")
 CALL = re.compile(r"(?s)\btestmod\(.*?\)")
@@ -42,7 +44,8 @@ def survey(tree: Tree) -> Found | None:
         doctest.register_optionflag(name)
     certain, others = (list_named(tree), []) if "doctests" in tree.options else recognise(tree, suite)
     is_fallback = not certain and not tree.modules
-    chosen = [path for path in others if not is_helper(tree, suite, path)] if is_fallback else certain
+    chosen = [path for path in others if not is_helper(tree, suite, path) and (
+        path in suite.files or not ONLY_IF_NAMED.fullmatch(path))] if is_fallback else certain
     modules = [module for path in chosen for module in describe(tree, suite, path)]
     if not modules and "doctests" in tree.options and chosen:
         tree.refuse("doctests", "names no file with examples")
@@ -52,8 +55,11 @@ def survey(tree: Tree) -> Found | None:
         return None
     warnings += ["the fixtures of %s do not apply to doctests" % path for path in tree.paths if modules
                  and posixpath.basename(path) == "conftest.py" and re.search("doctest_|autouse", tree.text(path))]
+    ignored = sorted(set(read_setting(tree) or ()) - set(FLAGS))
+    if modules and ignored and "doctest_flags" not in tree.options:
+        warnings.append("doctest_optionflags: ignored %s; the flags are %s" % (", ".join(ignored), ", ".join(FLAGS)))
     return Found("doctests" if modules else "", modules, removed=sorted({module.path for module in modules}),
-                 warnings=warnings, is_fallback=is_fallback)
+                 warnings=warnings, is_fallback=is_fallback and bool(modules))
 
 
 def list_named(tree: Tree) -> list[str]:
@@ -122,7 +128,8 @@ def describe(tree: Tree, suite: Suite, path: str) -> list[Module]:
     elif path.endswith(".py"):
         raise Refusal("%s has a syntax error, so its docstrings cannot be read" % path)
     else:
-        texts = [(posixpath.basename(path).replace("[", "("), 0, tree.text(path))]
+        text = FENCE.sub("", tree.text(path)) if path.lower().endswith(".md") else tree.text(path)
+        texts = [(posixpath.basename(path).replace("[", "("), 0, text)]
     try:
         tests = {name: (name, line, text) for name, line, text in texts if any(
             not example.options.get(doctest.SKIP) for example in doctest.DocTestParser().get_examples(text, name))}
@@ -135,6 +142,13 @@ def describe(tree: Tree, suite: Suite, path: str) -> list[Module]:
                    visibility=_blank.find_least(part, VISIBLE)) for part in parts if part]
 
 
+def read_setting(tree: Tree) -> list[str] | None:
+    """The names in pytest's doctest_optionflags; None if it is not set."""
+    said = [text for other in tree.paths if other.endswith((".ini", ".toml", ".cfg"))
+            for text in SETTING.findall(tree.text(other))]
+    return re.findall(r"\w+", re.sub(r"[#;].*", "", "\n".join(said))) if said else None
+
+
 def find_flags(tree: Tree, path: str) -> list[str]:
     """Those of the key, else of pytest's settings, else of the tool that runs such a file."""
     if "doctest_flags" in tree.options:
@@ -142,11 +156,12 @@ def find_flags(tree: Tree, path: str) -> list[str]:
         for flag in set(flags) - set(FLAGS):
             tree.refuse("doctest_flags", "has %s, which is none of %s" % (flag, ", ".join(FLAGS)))
         return flags
-    said = [text for other in tree.paths if other.endswith((".ini", ".toml", ".cfg"))
-            for text in SETTING.findall(tree.text(other))]
-    if not said and fnmatch.fnmatch(posixpath.basename(path), "test*.txt"):
+    said = read_setting(tree)
+    if said is not None:
+        return [flag for flag in FLAGS if flag in said]
+    if fnmatch.fnmatch(posixpath.basename(path), "test*.txt"):
         return ["ELLIPSIS"]
-    return [flag for flag in FLAGS if flag in " ".join(said or CALL.findall(tree.text(path)))]
+    return [flag for flag in FLAGS if flag in " ".join(CALL.findall(tree.text(path)))]
 
 
 def cases(job: Job, module: Module) -> Iterator[Case]:

@@ -44,6 +44,8 @@ def survey(tree: Tree) -> Found | None:
     packages, warnings = _gradescope.read_setup(tree, route.script)
     if runner.more:
         warnings.append("%s is not run, so the marks may differ from Gradescope's: %s" % (runner.path, runner.more))
+    if runner.note:
+        warnings.append("%s: %s" % (runner.path, runner.note))
     if not has_weights:
         warnings.append("no test has a @weight, so each is worth one point")
     if reader.unsure:

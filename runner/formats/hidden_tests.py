@@ -12,9 +12,9 @@ KEYS = ("conceal",)
 
 
 def survey(tree: Tree) -> Found | None:
+    is_asked = read_flag(tree, "conceal")
     if not tree.hidden or gradescope.is_used(tree):  # that format splits its modules itself
         return None
-    is_asked = read_flag(tree, "conceal")
     if is_asked is False:
         return Found("")
     found = _blank.split(Suite(tree), tree.modules, lambda entry: Test(entry.name))

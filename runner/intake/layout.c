@@ -75,7 +75,7 @@ static struct layout_project *add_project(struct layout *self, const struct arch
         layout_note_add(&self->remarks, named->path, named->len,
                         "the project was renamed to a simple and unique name");
     if (!layout_python_below(archive, folder))
-        layout_note_add(&self->remarks, named->path, named->len, "contains no Python files");
+        layout_note_add(&self->remarks, named->path, named->len, LAYOUT_NO_PYTHON);
     struct layout_project *project = new_project(self, folder, name);
     project->student.name = strcmp(name, raw) != 0 ? steal_ptr(&raw) : NULL;
     return project;

@@ -25,6 +25,8 @@
 #define LAYOUT_NAME_MAX     100
 #define LAYOUT_NOTES_MAX    200 /* rows of each list; the rest is only counted */
 
+#define LAYOUT_NO_PYTHON "contains no Python files" /* a remark on a project */
+
 struct layout_note {
     char *path;
     char *why;

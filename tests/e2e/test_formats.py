@@ -9,6 +9,8 @@ import sys
 from pathlib import Path
 from typing import Any
 
+import classrooms
+import pytest
 import zips
 from formats import write
 from node import PROGRAM, Node, form
@@ -46,6 +48,15 @@ def test_the_format_is_named(node: Node, tmp_path: Path) -> None:
     files = {"ana/a.py": "", "bea/a.py": "", **PAIRS, "tests/test_a.py": "", "tests/testmesh.ini": "program = a.py\n"}
     inspected = client(node, "inspect", "--layout", "class", write(tmp_path / "class", files))
     assert f"format of the tests: {PAIRS_TITLE}" in inspected.stdout, inspected.stdout
+
+
+@pytest.mark.parametrize("tests, lacks_python", [
+    ({"run_autograder": "javac submission/Main.java"}, False), (classrooms.FIFTY, False),
+    (classrooms.autograding({"name": "a", "run": "true"}), False), ({"test_a.py": ""}, True), (PAIRS, True)],
+    ids=range(5))
+def test_only_tests_of_python_code_miss_python_files(node: Node, tests: Files, lacks_python: bool) -> None:
+    preview = post(node, "/preview", {}, file={"Main.java": ""}, tests=tests).json()
+    assert ("contains no Python files" in str(preview["remarks"])) == lacks_python, preview
 
 
 def test_a_refusal_makes_no_evaluation(node: Node) -> None:

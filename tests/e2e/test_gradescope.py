@@ -75,13 +75,17 @@ def test_what_becomes_of_results(node: Node) -> None:
     add = {"name": "add [1]", "score": 6, "max_score": 6}
     students = {"good": says(tests=[add, {"name": "mul", "score": 4, "max_score": 4}]),
                 "renamed": says(tests=[add, {"name": "mul: 1 of 4", "score": 1, "max_score": 4}]),
-                "late": says(score=3, tests=[add]), "total": says(score=0, output="does not compile"),
+                "late": says(score=3, tests=[{**add, "visibility": "after_deadline"}]),
+                "total": says(score=0, output="does not compile"),
                 "missing": "exit 3\n", "broken": "RESULTS={\n", "compiler": says(score=0) + "WANTS_COMPILER=1\n"}
     files = {f"{name}/{path}": text for name, answer in students.items()
              for path, text in (("answer.sh", answer), ("conftest.py", "raise SystemExit"))}
     document = grade(node, files, {"run_autograder": SCRIPT.replace("\n", "\r\n"), "answer.sh": "starter"})
     assert marks(document) == {"good": 20, "renamed": 14, "late": 6, "total": 0,
                                "missing": None, "broken": None, "compiler": None}
+    assert "Python" not in str(document["remarks"])
+    assert [name for name, project in document["projects"].items()
+            if "the visibility 'after_deadline' is none of visible, hidden" in str(project.get("notes"))] == ["late"]
     for name, cause in (("missing", "writes no results.json, and exits with 3"), ("broken", "is invalid"),
                         ("compiler", "needs the program no-such-compiler"), ("total", "does not compile")):
         assert cause in json.dumps(list(node.tests(document["id"], project=name)))

@@ -133,10 +133,28 @@ def test_which_files_are_tests(tmp_path: Path) -> None:
         return report["modules"], [warning.split()[0] for warning in report["warnings"]]
 
     beside = {"test_add.py": ADD, "notes.txt": MUL, "README.rst": MUL, "helper.py": CALC, "test_data.txt": "1 2"}
-    assert look(beside) == (["test_add.py"], ["notes.txt"])
+    assert look(beside) == (["test_add.py"], ["README.rst", "notes.txt"])
     assert look(beside, doctests="none") == (["test_add.py"], [])
     assert look(beside, doctests="n*.txt, helper.py") == (["helper.py", "notes.txt", "test_add.py"], [])
     assert look({"hw.py": "import util\n" + CALC, "util.py": CALC, "1.txt": MUL}) == (["1.txt", "hw.py"], ["util.py"])
+
+
+@pytest.mark.parametrize("beside", [{}, {"test_add.py": ADD}, {"1.in": "1", "1.out": "1"}], ids=len)
+def test_examples_in_markdown_run_only_if_they_are_named(tmp_path: Path, beside: dict[str, str]) -> None:
+    tests = {"Guide.MD": f"# Use\n\n```pycon\n{MUL}```\nDone.\n".replace("\n", "\r\n"), **beside}
+    report = formats.survey(tmp_path, tests).report
+    assert "Guide.MD" not in report["modules"] and report["warnings"][0].startswith("Guide.MD has doctest examples")
+    if not beside:
+        named = formats.survey(tmp_path, tests, {"doctests": "*.MD"})
+        assert passes(named.run({"calc.py": CALC})) == {"Guide.MD": True}
+
+
+@pytest.mark.parametrize("name, text", [
+    ("pytest.ini", "[pytest]\ndoctest_optionflags = NUMBER  # exact enough\n    ELIPSIS\n"),
+    ("pyproject.toml", '[tool.pytest.ini_options]\ndoctest_optionflags = [\n  "NUMBER",\n  "ELIPSIS",\n]\n')])
+def test_an_unknown_flag_of_pytests_settings_is_named(tmp_path: Path, name: str, text: str) -> None:
+    warning, = formats.survey(tmp_path, {"test_a.txt": MUL, name: text}).report["warnings"]
+    assert warning.startswith("doctest_optionflags: ignored ELIPSIS; the flags are ")
 
 
 def test_flags(tmp_path: Path) -> None:

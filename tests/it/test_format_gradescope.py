@@ -76,6 +76,15 @@ def test_a_script_runs_if_it_does_more_than_the_template(tmp_path: pathlib.Path,
         assert (report["modules"] == ["run_autograder"]) == (route == "run_autograder")
 
 
+def test_an_unknown_visibility_hides_its_tests_and_is_named(tmp_path: pathlib.Path) -> None:
+    tests = [{"score": 1}, {"score": 1, "visibility": "Visible"}, {"score": 1, "visibility": ["x"]}]
+    results = formats.load("_results").read(json.dumps({"visibility": "public", "tests": tests}).encode())
+    assert [(result.visibility, result.note.partition(" is none")[0]) for result in results] == [
+        ("hidden", "the visibility 'public'"), ("visible", ""), ("hidden", "the visibility ['x']")]
+    report = formats.survey(tmp_path, {**ZIP, "run_tests.py": RUNNER.replace("visible", "public")}).report
+    assert "run_tests.py: the visibility 'public' is none of" in str(report["warnings"])
+
+
 def test_refusals(tmp_path: pathlib.Path) -> None:
     assert "several autograders" in formats.survey(
         tmp_path, {"a/run_autograder": "", "b/run_autograder": ""}).report["refusal"]

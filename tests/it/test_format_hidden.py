@@ -23,6 +23,12 @@ def test_ids_stay_the_same_without_the_key(tmp_path: pathlib.Path) -> None:
         assert (report["modules"], len(report["warnings"])) == (["test_a.py"], count)
 
 
+@pytest.mark.parametrize("hidden", [{}, {"test_a": "name"}], ids=len)
+def test_the_key_takes_only_yes_or_no(tmp_path: pathlib.Path, hidden: dict[str, str]) -> None:
+    report = formats.survey(tmp_path, {"test_a.py": "def test_a(): 1"}, {"conceal": "maybe"}, hidden).report
+    assert report["refusal"] == "testmesh.ini, line 1: conceal must be yes or no"
+
+
 def visible_text(surveyed: formats.Surveyed) -> str:
     return "".join(text.decode() for path, text in surveyed.tests.items() if path.endswith(".py"))
 
