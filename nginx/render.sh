@@ -1,56 +1,120 @@
 #!/usr/bin/env bash
-# Makes the front's configuration: nginx/render.sh FOLDER [ADDRESS:]PORT UPLOAD_MAX NODE…
-# prints front.conf.in for a front that keeps its files in FOLDER, listens on PORT (of loopback where
-# no ADDRESS is given) and stands before the nodes, each HOST:PORT. UPLOAD_MAX is written as the nodes'
-# --upload-max. Makes the folders that nginx needs. For boot.sh's front and the container's alike.
+# Prints the configuration of the reverse proxy (front.conf.in). Each NODE is HOST:PORT, and UPLOAD_MAX
+# is the nodes' --upload-max.
+#
+#     render.sh --site NAME CERTIFICATE KEY UPLOAD_MAX NODE…
+#         https://NAME as a site of the system's nginx: a file for /etc/nginx/conf.d (docs/server.md).
+#     render.sh FOLDER [ADDRESS:]PORT UPLOAD_MAX NODE…
+#         A whole nginx.conf without TLS, for boot.sh and the container. That nginx keeps all its files
+#         in FOLDER, which is created, and listens on loopback if no ADDRESS is given.
 set -euo pipefail
 
-[[ $# -ge 4 ]] || {
-    printf 'usage: nginx/render.sh FOLDER [ADDRESS:]PORT UPLOAD_MAX NODE…\n' >&2
-    exit 4
+die() {
+    printf 'render.sh: %s\n' "$*" >&2
+    exit 1
 }
-folder=$1 listen=$2 upload_max=$3
-shift 3
-[[ $listen == *:* ]] || listen=127.0.0.1:$listen
 
-# It stands in a file of nginx's, where these would be more than a path.
-if [[ $folder != /* || $folder == *[[:space:]\;\{\}\"\'\\\$#]* ]]; then
-    printf 'nginx/render.sh: %s: must be absolute, without blanks, quotes, braces, ; # $ or \\\n' \
-        "$folder" >&2
-    exit 1
-fi
+# In nginx's configuration, these characters would be more than a path.
+check_path() {
+    [[ $1 == /* && $1 != *[[:space:]\;\{\}\"\'\\\$#]* ]] ||
+        die "$1: must be absolute, without spaces, quotes, braces, ; # \$ or \\"
+}
 
-# nginx knows K, M and G.
-if [[ $upload_max =~ ^([0-9]+)[Tt]$ ]]; then
-    upload_max=$((BASH_REMATCH[1] * 1024))G
-elif [[ ! $upload_max =~ ^[0-9]+[KkMmGg]?$ ]]; then
-    printf 'nginx/render.sh: %s is not a size: write for example 64K, 512M, 2G\n' "$upload_max" >&2
-    exit 1
-fi
+# print_proxy LISTEN ACCESS_LOG UPLOAD_MAX NODE…: the part for the http block.
+print_proxy() {
+    local listen=$1 access_log=$2 upload_max=$3 text
+    shift 3
+    # nginx knows K, M and G.
+    if [[ $upload_max =~ ^([0-9]+)[Tt]$ ]]; then
+        upload_max=$((BASH_REMATCH[1] * 1024))G
+    elif [[ ! $upload_max =~ ^[0-9]+[KkMmGg]?$ ]]; then
+        die "$upload_max is not a size: write for example 64K, 512M, 2G"
+    fi
+    text=$(<"$(dirname "${BASH_SOURCE[0]}")/front.conf.in")
+    text=${text//@LISTEN@/"$listen"}
+    text=${text//@ACCESS_LOG@/"$access_log"}
+    text=${text//@UPLOAD_MAX@/"$upload_max"}
+    text=${text//@NODES@/"$#"}
+    printf '%s\n' "${text//@SERVERS@/"$(printf '    server %s max_fails=2 fail_timeout=5s;\n' "$@")"}"
+}
 
-mkdir -p "$folder/tmp"
+# nginx does not start with an IPv6 address on a machine without IPv6.
+print_listen() {
+    printf '    listen %s;\n' "$1"
+    [[ ! -e /proc/net/if_inet6 ]] || printf '    listen [::]:%s;\n' "$1"
+}
 
-# As root, nginx's workers take another user, if that one can reach the folder at all.
-user=
-if [[ $EUID -eq 0 ]]; then
-    user='user root;'
-    if id www-data >/dev/null 2>&1; then
-        chown www-data "$folder/tmp"
-        if setpriv --reuid=www-data --regid=www-data --clear-groups test -w "$folder/tmp"; then
-            user='user www-data;'
+print_site() {
+    local name=$1 certificate=$2 key=$3 file
+    shift 3
+    [[ $name =~ ^[A-Za-z0-9.-]+$ ]] || die "$name is not a host name: write for example grader.example.edu"
+    for file in "$certificate" "$key"; do
+        check_path "$file"
+        [[ -f $file ]] || die "$file: no such file"
+    done
+    print_proxy "$(print_listen '443 ssl')
+    server_name $name;
+    ssl_certificate $certificate;
+    ssl_certificate_key $key;
+    ssl_protocols TLSv1.2 TLSv1.3;" /var/log/nginx/testmesh.log "$@"
+    cat <<END
+
+server {
+$(print_listen 80)
+    server_name $name;
+    return 308 https://$name\$request_uri;
+}
+END
+}
+
+print_whole() {
+    local folder=$1 listen=$2 proxy
+    shift 2
+    [[ $listen == *:* ]] || listen=127.0.0.1:$listen
+    check_path "$folder"
+    proxy=$(print_proxy "    listen $listen default_server;" "$folder/access.log" "$@")
+    mkdir -p "$folder/tmp"
+
+    # As root, nginx's workers take another user, if that one can reach the folder at all.
+    local user=
+    if [[ $EUID -eq 0 ]]; then
+        user='user root;'
+        if id www-data >/dev/null 2>&1; then
+            chown www-data "$folder/tmp"
+            if setpriv --reuid=www-data --regid=www-data --clear-groups test -w "$folder/tmp"; then
+                user='user www-data;'
+            fi
         fi
     fi
+    cat <<END
+$user
+worker_processes 1;
+pid $folder/nginx.pid;
+error_log $folder/error.log notice;
+worker_rlimit_nofile 8192;
+
+events {
+    worker_connections 4096;
+}
+
+http {
+access_log off;
+client_body_temp_path $folder/tmp/body;
+proxy_temp_path       $folder/tmp/proxy;
+fastcgi_temp_path     $folder/tmp/fastcgi;
+uwsgi_temp_path       $folder/tmp/uwsgi;
+scgi_temp_path        $folder/tmp/scgi;
+
+$proxy
+}
+END
+}
+
+if [[ ${1-} == --site && $# -ge 6 ]]; then
+    print_site "${@:2}"
+elif [[ ${1-} != --site && $# -ge 4 ]]; then
+    print_whole "$@"
+else
+    printf 'usage: render.sh %s UPLOAD_MAX NODE…\n' '--site NAME CERTIFICATE KEY' 'FOLDER [ADDRESS:]PORT' >&2
+    exit 4
 fi
-
-servers=
-for node in "$@"; do
-    servers+="        server $node max_fails=2 fail_timeout=5s;"$'\n'
-done
-
-text=$(<"$(dirname "${BASH_SOURCE[0]}")/front.conf.in")
-text=${text//@FOLDER@/"$folder"}
-text=${text//@LISTEN@/"$listen"}
-text=${text//@UPLOAD_MAX@/"$upload_max"}
-text=${text//@NODES@/"$#"}
-text=${text//@USER@/"$user"}
-printf '%s\n' "${text//@SERVERS@/"${servers%$'\n'}"}"

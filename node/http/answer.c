@@ -230,12 +230,30 @@ void http_reply_problem(struct http_exchange *x, const struct err *err)
     http_reply_problem_fields(x, err, NULL, 0);
 }
 
+/* Java's HttpURLConnection asks for HTML by default, too, but with image/gif. */
+static bool is_navigation(const struct http_exchange *x)
+{
+    const char *accept = x->has_head ? http_header(x, "accept") : NULL;
+    return accept && strstr(accept, "text/html") && !strstr(accept, "image/gif");
+}
+
+static void write_page(struct http_exchange *x, const struct err *err, struct http_refusal *out)
+{
+    problem_write_page(&out->body, err);
+    out->type = "text/html; charset=utf-8";
+    http_set_header(x, "Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'");
+    http_set_header(x, "Vary", "Accept");
+}
+
 void http_reply_problem_fields(struct http_exchange *x, const struct err *err,
                                const struct problem_field *fields, size_t field_count)
 {
     struct http_refusal refusal = {.status = problem_status(err), .type = PROBLEM_TYPE};
     const struct http_route *route = x->has_head ? x->match.route : NULL;
-    problem_write(&refusal.body, err, x->has_head ? http_path(x) : NULL, fields, field_count);
+    if (is_navigation(x) && problem_of(err) && !(route && route->refuse))
+        write_page(x, err, &refusal);
+    else
+        problem_write(&refusal.body, err, x->has_head ? http_path(x) : NULL, fields, field_count);
     if (route && route->refuse)
         route->refuse(x, err, &refusal);
     int status = refusal.status;

@@ -3,6 +3,7 @@
 #include "proto/base/json.h"
 #include "proto/base/mem.h"
 
+#include <assert.h>
 #include <string.h>
 
 static const struct problem rows[] = {
@@ -84,19 +85,36 @@ static void escape_html(struct buf *out, const char *text)
     }
 }
 
-void problem_page(struct buf *out, const struct problem *row)
+static void put_element(struct buf *out, const char *tag, const char *text)
 {
+    if (!text || !text[0])
+        return;
+    buf_printf(out, "<%s>", tag);
+    escape_html(out, text);
+    buf_printf(out, "</%s>", tag);
+}
+
+static void put_page(struct buf *out, const struct problem *row, const char *detail)
+{
+    buf_puts(out, "<!doctype html><html lang=\"en\"><meta charset=\"utf-8\">"
+                  "<meta name=\"viewport\" content=\"width=device-width\">"
+                  "<meta name=\"color-scheme\" content=\"light dark\">");
+    put_element(out, "title", row->title);
+    buf_puts(out, "<main style=\"font: 1rem/1.5 system-ui; max-width: 40rem; margin: 3rem auto; "
+                  "overflow-wrap: anywhere\">");
+    put_element(out, "h1", row->title);
+    put_element(out, "p", detail);
+    put_element(out, "p", row->hint);
     buf_printf(out,
-               "<!doctype html><html lang=\"en\"><meta charset=\"utf-8\"><title>%s</title>"
-               "<h1>",
-               row->code);
-    escape_html(out, row->title);
-    buf_printf(out, "</h1><p>Code <code>%s</code>, answered with status %d.</p>", row->code,
-               row->status);
-    if (row->hint) {
-        buf_puts(out, "<p>");
-        escape_html(out, row->hint);
-        buf_puts(out, "</p>");
-    }
-    buf_puts(out, "</html>\n");
+               "<p><a href=\"/\">testmesh</a>, HTTP status %d, code <code>%s</code></p>"
+               "</main></html>\n",
+               row->status, row->code);
+}
+
+void problem_page(struct buf *out, const struct problem *row) { put_page(out, row, NULL); }
+
+void problem_write_page(struct buf *out, const struct err *err)
+{
+    assert(problem_of(err));
+    put_page(out, problem_of(err), err->text);
 }

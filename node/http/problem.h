@@ -46,4 +46,7 @@ void problem_write(struct buf *out, const struct err *err, const char *instance,
 /* Appends an HTML page about a row, for people who open its type. */
 void problem_page(struct buf *out, const struct problem *row);
 
+/* Appends that page with the text of `err`, for a browser. `err` must have a row. */
+void problem_write_page(struct buf *out, const struct err *err);
+
 #endif

@@ -125,6 +125,22 @@ def test_a_folder_that_nginx_would_misread_is_refused(folder):
     assert made.returncode == 1 and not made.stdout and b"must be absolute" in made.stderr
 
 
+def render_site(*words):
+    return subprocess.run([os.path.join(ROOT, "nginx", "render.sh"), "--site", *map(str, words), "1M", "a:1"],
+                          input="", capture_output=True, text=True)
+
+
+def test_a_site_needs_a_host_name_and_its_files(tmp_path):
+    """tests/e2e/test_server.py runs the site."""
+    made = render_site("a.example", __file__, __file__)
+    assert made.returncode == 0 and "listen 443 ssl;" in made.stdout and not re.search("@[A-Z_]+@", made.stdout)
+    for words, cause in ((("https://a.example", __file__, __file__), "is not a host name"),
+                         (("a.example", tmp_path / "absent", __file__), "absent: no such file"),
+                         (("a.example", __file__, "key.pem"), "must be absolute")):
+        made = render_site(*words)
+        assert made.returncode == 1 and not made.stdout and cause in made.stderr
+
+
 def test_its_errors_are_rows_of_the_table():
     with open(os.path.join(ROOT, "node", "http", "problems.tbl"), encoding="utf-8") as file:
         rows = {code: (int(status), title) for code, status, title in
@@ -133,7 +149,7 @@ def test_its_errors_are_rows_of_the_table():
         text = file.read()
 
     def table(name):
-        body = re.search(r"map \$status \$%s \{(.*?)\n    \}" % name, text, re.S)[1]
+        body = re.search(r"map \$status \$tm_%s \{(.*?)\n\}" % name, text, re.S)[1]
         return dict(re.findall(r'^\s+(\d+|default)\s+"?([^"\n]*?)"?;$', body, re.M))
 
     codes, titles = table("code"), table("title")
@@ -260,6 +276,13 @@ def test_operators_routes_are_refused(mesh, front, method, path):
 def test_metrics_are_a_nodes_own(mesh, front, path):
     problem(front.get(path), 421, "node-route")
     assert mesh[0].get("/metrics").status == 200
+
+
+def test_a_browser_gets_a_page_for_an_error_of_nginx(front):
+    page = front.get("/metrics?<script>", {"Accept": "text/html,application/xhtml+xml,*/*;q=0.8"})
+    assert (page.status, page.headers["content-type"]) == (421, "text/html; charset=utf-8")
+    assert b"<h1>Only a node itself" in page.body and b"<script" not in page.body
+    problem(front.get("/metrics", {"Accept": "text/html, image/gif, image/jpeg, */*; q=.2"}), 421, "node-route")
 
 
 def test_a_body_over_the_limit(front):

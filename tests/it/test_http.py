@@ -266,6 +266,18 @@ def test_what_is_doubtful_ends_the_connection_after_one_answer(server, raw, code
         assert client.is_closed()  # what came behind it is not another request
 
 
+def test_a_browser_gets_an_error_as_a_page(server):
+    navigation = b"Accept: text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8"
+    page = server.ask(b"GET /healthz HTTP/1.1\r\nHost: other.example\r\n" + navigation + b"\r\n\r\n")
+    assert (page.status, page.headers["content-type"]) == (421, "text/html; charset=utf-8")
+    assert b"other.example" in page.body and b"--host" in page.body
+    page = server.get("/absent", navigation)
+    assert page.status == 404 and b"<h1>Not found</h1>" in page.body
+    assert page.headers["content-security-policy"].startswith("default-src 'none'")
+    java = b"Accept: text/html, image/gif, image/jpeg, *; q=.2, */*; q=.2"
+    assert server.get("/absent", java).code == "not-found"
+
+
 def test_who_may_come_in(server):
     assert server.ask(b"GET /healthz HTTP/1.1\r\nHost: Grades.example:8080\r\n\r\n").status == 200
     answer = server.ask(b"GET /healthz HTTP/1.1\r\nHost: evil.example\r\n\r\n")

@@ -183,6 +183,15 @@ static void a_problem_says_what_and_what_to_do(void **unused)
     assert_string_equal(json_in_str(item, "field", ""), "limit");
 }
 
+static void the_text_of_a_problem_stays_text_on_its_page(void **unused)
+{
+    (void)unused;
+    owned_buf out = BUF_INIT;
+    err_set(&err, ERR_NOT_FOUND, "</p><script>&amp;");
+    problem_write_page(&out, &err);
+    assert_non_null(strstr(buf_str(&out), "<p>&lt;/p>&lt;script>&amp;amp;</p>"));
+}
+
 static void a_reason_without_a_row_falls_back_to_its_code(void **unused)
 {
     (void)unused;
@@ -233,6 +242,7 @@ int main(void)
         cmocka_unit_test(only_our_own_names_are_answered_to),
         cmocka_unit_test(only_pages_of_ours_may_write),
         cmocka_unit_test(a_problem_says_what_and_what_to_do),
+        cmocka_unit_test(the_text_of_a_problem_stays_text_on_its_page),
         cmocka_unit_test(a_reason_without_a_row_falls_back_to_its_code),
         cmocka_unit_test(each_row_of_the_table_stands_once_and_each_code_has_one),
         cmocka_unit_test(a_packed_answer_is_for_those_who_take_it),
