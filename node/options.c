@@ -48,10 +48,10 @@ static const struct opt_row rows[] = {
      .help =
          "Separate address for the traffic between nodes; by default it shares the first --listen"},
     {ROW("key-file", "KEY_FILE", OPT_STRING, key_file), .metavar = "PATH",
-     .help = "File with the keys of the cluster, one per line; without it, a node only joins nodes "
+     .help = "File with the mesh keys, one per line; without it, a node only joins nodes "
              "on the same machine"},
     {ROW("cluster", "CLUSTER", OPT_STRING, cluster), .fallback = "testmesh", .metavar = "NAME",
-     .help = "Name of the cluster; nodes join only nodes with the same name"},
+     .help = "Name of the mesh; nodes join only nodes with the same name"},
     {ROW("name", "NAME", OPT_STRING, name), .metavar = "TEXT",
      .help = "Display name of this node; by default the host name"},
     {ROW("allow-single", "ALLOW_SINGLE", OPT_BOOL, allow_single),

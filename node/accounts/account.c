@@ -36,7 +36,7 @@ int account_check(const char *name, const char *email, struct err *err)
     const char *at = strrchr(email, '@');
     if (!is_printable(name, ACCOUNT_NAME_MAX) || strchr(name, '/'))
         return bad(err, "username must have 1 to 64 bytes, without a slash, control characters, or "
-                        "blanks at its ends");
+                        "whitespace at its ends");
     if (!is_printable(email, ACCOUNT_EMAIL_MAX) || strchr(email, ' ') || !at || at == email ||
         !at[1])
         return bad(err, "email must be an address such as ana@example.org");

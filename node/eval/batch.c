@@ -13,7 +13,7 @@ static int batch_of(const struct doc *doc, uint32_t m, struct search_batch *out,
     out->search = doc->req->search;
     return doc_batch_parse(out->search, name, &out->first, &out->last)
                ? 0
-               : err_set(err, ERR_INVALID, "\"%s\" is not a batch of this search", name);
+               : err_set(err, ERR_INVALID, "\"%s\" is not a batch of this stress test", name);
 }
 
 uint32_t batch_estimate(const struct doc *doc, uint32_t m)

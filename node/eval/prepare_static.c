@@ -25,7 +25,7 @@ static void take(struct prepare_work *work, struct job_result *result)
     }
     owned_json *report =
         blob->len <= REPORT_MAX ? json_in_parse(buf_str(blob), blob->len, &err) : NULL;
-    const char *error = json_in_str(report, "error", report ? NULL : "it gave no answer");
+    const char *error = json_in_str(report, "error", report ? NULL : "it gave no response");
     if (error)
         leave_out(work, error);
     else if (prepare_layer_keep(work, &work->collected, &err))

@@ -170,7 +170,7 @@ static void add_rules(const struct project *project, const struct prepared *prep
         plan->setup = (struct doc_setup){
             .outcome = OUTCOME_SETUP_FAILED,
             .blame = BLAME_PROJECT,
-            .message = "the suite is too large for one process: the limit is 1000 test files, "
+            .message = "the suite is too large for one process: the limit is 1000 test modules, "
                        "whose paths have 96 KiB in total"};
     else if (!fits && own->is_undivided && plan->note_count < DOC_NOTES_MAX)
         notes[plan->note_count++] = "the suite is too large for one process, so its coverage "

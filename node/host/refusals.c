@@ -18,10 +18,10 @@ static const struct {
     {{offsetof(struct net_stats, datagrams_keyless), offsetof(struct net_stats, datagrams_forged),
       offsetof(struct net_stats, links_forged)},
      "other_key",
-     "a sender has another key or belongs to another cluster: compare --key-file and --cluster"},
+     "a sender has another key or belongs to another mesh: compare --key-file and --cluster"},
     {{offsetof(struct net_stats, links_mismatched), 0, 0},
      "other_node",
-     "another node, another cluster or another version of the protocol answers at an address"},
+     "another node, another mesh or another version of the protocol answers at an address"},
     {{offsetof(struct net_stats, datagrams_foreign), offsetof(struct net_stats, links_foreign), 0},
      "other_machine",
      "a sender is on another machine: without --key-file, a node joins only nodes on its own "

@@ -85,7 +85,7 @@ static void put_requests(struct exposition *out, const struct backend *backend)
     static const char *const classes[METRICS_CLASSES] = {"other", "1xx", "2xx",
                                                          "3xx",   "4xx", "5xx"};
     exposition_family(out, EXPOSITION_COUNTER, "testmesh_http_requests_total",
-                      "Complete answers, by route and class of the status.");
+                      "Complete responses, by route and class of the status.");
     for (size_t at = 0; at <= backend->route_count; at++)
         for (size_t class = 2; class < METRICS_CLASSES; class ++)
             exposition_uint(out,
@@ -94,7 +94,7 @@ static void put_requests(struct exposition *out, const struct backend *backend)
                                                          {"status", classes[class]}}},
                             backend->http->routes[at].answers[class]);
     exposition_family(out, EXPOSITION_HISTOGRAM, "testmesh_http_request_duration_seconds",
-                      "Time from the first byte of a request to the last byte of its answer, "
+                      "Time from the first byte of a request to the last byte of its response, "
                       "including ?wait= and the upload; only routes that were used.");
     for (size_t at = 0; at <= backend->route_count; at++)
         if (histogram_count(&backend->http->routes[at].took))
@@ -130,7 +130,7 @@ void metrics_put_http(struct exposition *out, const struct backend *backend,
     put_requests(out, backend);
     exposition_counter(out, "testmesh_http_received_bytes_total", "Bytes of answered requests.",
                        backend->http->bytes_in);
-    exposition_counter(out, "testmesh_http_sent_bytes_total", "Bytes of answers.",
+    exposition_counter(out, "testmesh_http_sent_bytes_total", "Bytes of responses.",
                        backend->http->bytes_out);
     put_reasons(out, "testmesh_http_problems_total",
                 "Refused and failed requests, by the code of the problem.",

@@ -189,8 +189,8 @@ void metrics_put_work(struct exposition *out, const struct backend *backend)
     put_load(out, backend);
     put_modules(out, executor);
     put_tests(out, &executor->tests);
-    exposition_counter(out, "testmesh_rounds_total", "Rounds of searches that ran on this node.",
-                       executor->rounds);
+    exposition_counter(out, "testmesh_rounds_total",
+                       "Rounds of stress tests that ran on this node.", executor->rounds);
     put_projects(out, executor);
     put_environments(out, backend);
     put_repositories(out, backend);

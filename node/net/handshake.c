@@ -82,7 +82,7 @@ static void take_hello(struct channel *self, const struct wire_hello *hello, con
 {
     const struct net_config *config = &self->net->config;
     if (strcmp(hello->cluster, config->cluster) != 0) {
-        refuse(self, WIRE_ERR_CLUSTER, "another cluster");
+        refuse(self, WIRE_ERR_CLUSTER, "another mesh");
     } else if (wire_version_agree(hello->pv, config->versions) == 0) {
         refuse(self, WIRE_ERR_VERSION, "no common version");
     } else if (self->is_dialled) {

@@ -28,14 +28,14 @@ static int check_key_file(int fd, const char *path, struct err *err)
     if (fstat(fd, &st))
         return err_set(err, ERR_IO, "%s: %m", path);
     if (!S_ISREG(st.st_mode))
-        return err_set(err, ERR_FORBIDDEN, "%s: the cluster's key must be a plain file", path);
+        return err_set(err, ERR_FORBIDDEN, "%s: the mesh key must be a plain file", path);
     if (st.st_uid != geteuid() && st.st_uid != 0)
         return err_set(err, ERR_FORBIDDEN,
-                       "%s: belongs to user %u: the cluster's key must be this user's or root's",
+                       "%s: belongs to user %u: the mesh key must be this user's or root's",
                        path, (unsigned)st.st_uid);
     if (!private_to(&st, geteuid()))
         return err_set(err, ERR_FORBIDDEN,
-                       "%s: mode %04o lets others read the cluster's key: chmod 600 it %s", path,
+                       "%s: mode %04o lets others read the mesh key: chmod 600 it %s", path,
                        (unsigned)(st.st_mode & 07777), PRIVATE_HINT_FOR_SECRETS);
     return 0;
 }

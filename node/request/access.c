@@ -13,7 +13,7 @@ static const struct rule {
 } rules[ACCESS_ACTIONS] = {
     [ACCESS_SIGN_UP] = {"create accounts", SCOPE_EVALUATE},
     [ACCESS_RUN] = {"run programs", SCOPE_RUN},
-    [ACCESS_READ_SEARCH] = {"read searches", SCOPE_RUN | SCOPE_READ},
+    [ACCESS_READ_SEARCH] = {"read stress tests", SCOPE_RUN | SCOPE_READ},
     [ACCESS_SUBMIT] = {"run test suites", SCOPE_EVALUATE, SCOPE_SUBMIT},
     [ACCESS_PRIORITIZE] = {"raise the priority", SCOPE_EVALUATE},
     [ACCESS_READ] = {"read evaluations", READERS, SCOPE_SUBMIT | SCOPE_LINK, .for_students = true},

@@ -75,7 +75,8 @@ static void finish(const struct request *request, uint64_t id, request_doc_fn *t
     }
     if (err.code == ERR_NOT_FOUND)
         err_refuse(&err, ERR_NOT_FOUND, not_found(request), "%s %s does not exist",
-                   lookup_is_search(request) ? "search" : "evaluation", id_eval_format(id, text));
+                   lookup_is_search(request) ? "stress test" : "evaluation",
+                   id_eval_format(id, text));
     http_reply_problem(request->x, &err);
 }
 
@@ -171,7 +172,7 @@ static void lookup_text(const struct request *request, const char *text)
         return;
     }
     err_refuse(&err, ERR_NOT_FOUND, not_found(request), "\"%.40s\" is not the id of %s", text,
-               lookup_is_search(request) ? "a search" : "an evaluation");
+               lookup_is_search(request) ? "a stress test" : "an evaluation");
     http_reply_problem(request->x, &err);
 }
 

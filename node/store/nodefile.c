@@ -93,7 +93,7 @@ int nodefile_start(const struct disk_ops *ops, const char *dir, const char *clus
         (void)snprintf(node.cluster, sizeof node.cluster, "%s", cluster);
     }
     if (strcmp(node.cluster, cluster) != 0)
-        return err_set(err, ERR_CONFLICT, "%s belongs to the cluster \"%s\", not \"%s\"", dir,
+        return err_set(err, ERR_CONFLICT, "%s belongs to the mesh \"%s\", not \"%s\"", dir,
                        node.cluster, cluster);
     node.gen = node.gen + 1 > now_s ? node.gen + 1 : now_s;
     node.seq++;

@@ -105,7 +105,7 @@ static int open_store(struct store *self, const struct store_options *options, s
     uint64_t number;
     bool compact;
     if (strlen(cluster) > 63)
-        return err_set(err, ERR_INVALID, "the cluster's name has more than 63 bytes");
+        return err_set(err, ERR_INVALID, "the name of the mesh (--cluster) has more than 63 bytes");
     if (file_make_dirs(self->dir, 0700, err) || take_lock(self, err) ||
         nodefile_start(self->ops, self->dir, cluster, clock_wall_ms() / 1000, &self->identity,
                        err) ||

@@ -135,6 +135,6 @@ int admit_search(const struct backend *backend, const struct http_exchange *x,
     store_each_unsealed(backend->config.store, count_search, &open);
     if (open.count < row->is.searches)
         return 0;
-    return err_refuse(err, ERR_BUSY, "quota", "this account may have %u open searches",
+    return err_refuse(err, ERR_BUSY, "quota", "this account may have %u open stress tests",
                       row->is.searches);
 }

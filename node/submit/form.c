@@ -178,10 +178,11 @@ static int check_rerun_fields(const struct submit_form *self, struct err *err)
         1u << SUBMIT_PROJECTS | 1u << FORM_OPTIONS | 1u << FORM_JSON | 1u << FORM_ENV;
     for (size_t i = 0; i < countof(inherited); i++)
         if (has(self, inherited[i]))
-            return err_refuse(err, ERR_UNPROCESSABLE, "unprocessable",
-                              "the field \"%s\" is taken from the earlier run; to change it, send "
-                              "a new evaluation",
-                              name_of(inherited[i]));
+            return err_refuse(
+                err, ERR_UNPROCESSABLE, "unprocessable",
+                "the field \"%s\" is taken from the earlier evaluation; to change it, send "
+                "a new evaluation",
+                name_of(inherited[i]));
     if (self->input->rerun.has_changes && !has(self, SUBMIT_PROJECTS))
         return err_refuse(err, ERR_INVALID, "field-missing",
                           "changes: the form has no field \"file\" with the changed files");

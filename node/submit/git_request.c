@@ -35,7 +35,7 @@ static int read_token(struct git_request *self, const json_t *value, struct err 
         return bad(err, "bad-token", "auth_token must be a string of at most 1024 characters");
     for (size_t i = 0; i < len; i++)
         if (text[i] <= ' ' || text[i] == 0x7f)
-            return bad(err, "bad-token", "auth_token contains a blank or an invalid character");
+            return bad(err, "bad-token", "auth_token contains whitespace or an invalid character");
     self->token = len ? wipe_keep(text, len) : NULL;
     return 0;
 }
@@ -109,10 +109,10 @@ static int read_member(struct git_request *self, const char *key, const json_t *
     if (strcmp(key, "statuses") == 0)
         return read_statuses(self, value, err);
     if (strcmp(key, "options") != 0)
-        return err_refuse(
-            err, ERR_UNPROCESSABLE, "unprocessable",
-            "unknown member \"%.40s\"; known are auth_token, projects, statuses, name, by and options",
-            key);
+        return err_refuse(err, ERR_UNPROCESSABLE, "unprocessable",
+                          "unknown field \"%.40s\"; known are auth_token, projects, statuses, "
+                          "name, by and options",
+                          key);
     if (json_is_null(value))
         return 0;
     char *text = json_dumps(value, JSON_COMPACT | JSON_SORT_KEYS | JSON_ENCODE_ANY);

@@ -125,7 +125,7 @@ static int merge(struct rerun *self, struct err *err)
     }
     if (self->count > DOC_PROJECTS_MAX - DOC_CONTROLS)
         return err_refuse(err, ERR_UNPROCESSABLE, "archive-too-many-projects",
-                          "the earlier run and this upload have %zu projects in total",
+                          "the earlier evaluation and this upload have %zu projects in total",
                           self->count);
     qsort(self->entries, self->count, sizeof *self->entries, by_name);
     return 0;
@@ -156,9 +156,10 @@ static int check_env(const struct rerun *self, struct err *err)
         while (at < now.count && strcmp(now.items[at], before.items[i]) != 0)
             at++;
         if (at == now.count)
-            return err_refuse(err, ERR_UNPROCESSABLE, "env-missing",
-                              "the earlier run had the variable %.100s, whose value is not stored",
-                              before.items[i]);
+            return err_refuse(
+                err, ERR_UNPROCESSABLE, "env-missing",
+                "the earlier evaluation had the variable %.100s, whose value is not stored",
+                before.items[i]);
     }
     return 0;
 }
@@ -273,10 +274,11 @@ static char *describe_sent(const struct rerun *self, const struct entry *entry)
     const char *as = folder && strchr(folder, '/') ? folder : entry->sent->name;
     bool is_renamed = strcmp(entry->sent->name, entry->project.name) != 0;
     const char *what = entry->earlier < 0 && is_renamed
-                           ? "new: the earlier run has another student of this name"
-                       : entry->earlier < 0 ? "new: the earlier run has no project of this name"
-                       : entry->is_changed  ? "replaces the earlier submission"
-                                            : "has the same files as before and keeps its results";
+                           ? "new: the earlier evaluation has another student of this name"
+                       : entry->earlier < 0
+                           ? "new: the earlier evaluation has no project of this name"
+                       : entry->is_changed ? "replaces the earlier submission"
+                                           : "has the same files as before and keeps its results";
     return entry->sent->student.platform || strcmp(as, entry->project.name) == 0
                ? mem_strdup(what)
                : mem_printf("%s (sent as %s)", what, as);

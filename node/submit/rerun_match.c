@@ -162,7 +162,7 @@ static int check_namesakes(const struct match *self, struct err *err)
         const json_t *found = json_object_get(shown, person->keys[KEY_SHOWN_FOLDED]);
         if (!person->is_paired && !person->keys[KEY_ID] && json_integer_value(found) == SEVERAL)
             return err_refuse(err, ERR_UNPROCESSABLE, "unprocessable",
-                              "the earlier run has more than one student \"%s\"; send the "
+                              "the earlier evaluation has more than one student \"%s\"; send the "
                               "platform's download, or give the folder the name of the project",
                               person->keys[KEY_SHOWN]);
     }

@@ -73,7 +73,7 @@ static int read_member(struct rerun_request *self, const char *key, const json_t
     if (strcmp(key, "by") != 0)
         return err_refuse(
             err, ERR_UNPROCESSABLE, "unprocessable",
-            "unknown member \"%.40s\"; known are only, projects, changes, options and by", key);
+            "unknown field \"%.40s\"; known are only, projects, changes, options and by", key);
     if (!text)
         return bad(err, "by must be a string");
     if (submit_check_by(text, err))

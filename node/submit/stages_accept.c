@@ -15,7 +15,7 @@ static int admit(struct submit *self, const struct submit_facts *facts, struct s
     (void)out;
     if (input->kind == SUBMIT_SEARCH && facts->version < DOC_VERSION_SEARCH)
         return err_refuse(err, ERR_UNAVAILABLE, "mesh-upgrading",
-                          "%s runs an earlier release, which does not support searches",
+                          "%s runs an earlier release, which does not support stress tests",
                           facts->oldest);
     if (input->assignment && facts->version < DOC_VERSION_HAND_IN)
         return err_refuse(err, ERR_UNAVAILABLE, "mesh-upgrading",

@@ -28,7 +28,7 @@ static int check_earlier(const struct submit *self, const struct submit_event *e
                           "evaluation %s does not exist", id_eval_format(self->input.rerun_of, id));
     if (rc || !doc)
         return rc;
-    return doc->req ? 0 : refuse_gone(err, "list of projects of the earlier run");
+    return doc->req ? 0 : refuse_gone(err, "list of projects of the earlier evaluation");
 }
 
 static int ask_earlier(struct submit *self, const struct submit_facts *facts,
@@ -58,10 +58,11 @@ static int read_earlier(struct submit *self, const struct submit_event *event,
     if (!input->rerun.has_changes)
         return 0;
     if (count != 1)
-        return err_refuse(err, ERR_UNPROCESSABLE, "unprocessable",
-                          "changes: the earlier run has %zu projects; changes can only be sent "
-                          "for a run with one project",
-                          count);
+        return err_refuse(
+            err, ERR_UNPROCESSABLE, "unprocessable",
+            "changes: the earlier evaluation has %zu projects; changes can only be sent "
+            "for an evaluation with one project",
+            count);
     doc_project(event->doc, 0, &project);
     self->base = project.bundle;
     return doc_hash_is_set(&self->base) ? 0 : refuse_gone(err, "files that were changed");

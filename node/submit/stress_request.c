@@ -88,7 +88,7 @@ static int read_member(struct stress_request *self, int64_t *values, const char 
         if (strcmp(key, numbers[i].name) == 0)
             return read_number(&values[i], i, value, err);
     return err_refuse(err, ERR_UNPROCESSABLE, "unprocessable",
-                      "unknown member \"%.40s\"; known are generator, reference, tested, checker, "
+                      "unknown field \"%.40s\"; known are generator, reference, tested, checker, "
                       "rounds, seed, size, time_limit_ms and memory_mb",
                       key);
 }

@@ -201,7 +201,7 @@ int setup_wait(int report_fd, const char *program, struct err *err)
     if (got == 0)
         return 0;
     if (got != (ssize_t)sizeof failure)
-        return err_set(err, ERR_IO, "start %s: no answer from the child process: %m", program);
+        return err_set(err, ERR_IO, "start %s: no response from the child process: %m", program);
     errno = failure.code;
     enum err_code code =
         failure.step == SETUP_DONE && failure.code == ENOENT ? ERR_NOT_FOUND : ERR_IO;

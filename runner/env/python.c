@@ -41,7 +41,7 @@ static json_t *ask(const char *program, uid_t uid, const char *modules, const ch
         return NULL;
     json_t *out = json_in_parse(buf_str(&answer), answer.len, err);
     if (out == NULL)
-        err_set(err, ERR_INTERNAL, "%s gave an invalid answer when asked for its version and paths",
+        err_set(err, ERR_INTERNAL, "%s gave an invalid response when asked for its version and paths",
                 program);
     return out;
 }

@@ -43,7 +43,7 @@ static int take_line(struct answer *self, struct err *err)
         (strncmp(line, "shallow ", 8) == 0 || strncmp(line, "unshallow ", 10) == 0))
         return 0;
     if (self->place != ANSWER_NAK || strncmp(line, "NAK", 3) != 0)
-        return NOT_GIT("the answer of the server is invalid");
+        return NOT_GIT("the response of the server is invalid");
     self->place = ANSWER_BANDS;
     return 0;
 }
@@ -70,7 +70,7 @@ static int take_band(struct answer *self, const struct pkt_out *piece, struct an
     } else if (self->band == 3) {
         keep(self, data, len);
     } else if (self->band != 2 && self->band != ANSWER_NO_BAND) {
-        return NOT_GIT("the answer of the server is invalid");
+        return NOT_GIT("the response of the server is invalid");
     }
     if (!piece->is_last)
         return 0;
@@ -83,7 +83,7 @@ static int take_piece(struct answer *self, const struct pkt_out *piece, struct a
                       struct err *err)
 {
     if (self->place == ANSWER_END)
-        return NOT_GIT("the answer of the server continues after its end");
+        return NOT_GIT("the response of the server continues after its end");
     if (self->place == ANSWER_BANDS)
         return take_band(self, piece, out, err);
     keep(self, piece->data, piece->data_len);
@@ -101,7 +101,7 @@ static int take_flush(struct answer *self, struct err *err)
     else if (self->place == ANSWER_BANDS)
         self->place = ANSWER_END;
     else
-        return NOT_GIT("the answer of the server is invalid");
+        return NOT_GIT("the response of the server is invalid");
     return 0;
 }
 
@@ -117,7 +117,7 @@ int answer_step(struct answer *self, const char *bytes, size_t len, struct answe
         if (piece.event == PKT_MORE)
             return 0;
         if (piece.event == PKT_BAD)
-            return NOT_GIT("the answer does not come from a git server");
+            return NOT_GIT("the response does not come from a git server");
         rc = piece.event == PKT_FLUSH ? take_flush(self, err) : take_piece(self, &piece, out, err);
     }
     return rc;

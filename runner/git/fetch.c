@@ -89,13 +89,13 @@ static int judge(const struct fetch *self, const struct child_result *result, st
     if (verdict->kind != SUPERVISE_EXITED || verdict->code > 1 || self->out.len == 0)
         return err_set(err, ERR_INTERNAL, "the helper died: %s", result->text);
     if (self->is_too_long)
-        return err_set(err, ERR_INTERNAL, "the helper's answer is too long");
+        return err_set(err, ERR_INTERNAL, "the helper's response is too long");
     return 0;
 }
 
 static int nonsense(struct err *err)
 {
-    return err_set(err, ERR_INTERNAL, "the helper's answer is invalid");
+    return err_set(err, ERR_INTERNAL, "the helper's response is invalid");
 }
 
 /* The first line. The helper has read strangers' bytes: nothing that it says is taken on trust. */

@@ -156,7 +156,7 @@ static int take_line(struct refs *self, struct err *err)
     switch (self->place) {
     case REFS_SERVICE:
         if (strcmp(line, "# service=git-upload-pack") != 0)
-            return NOT_GIT("the answer is not a list of branches");
+            return NOT_GIT("the response is not a list of branches");
         self->place = REFS_SERVICE_END;
         return 0;
     case REFS_FIRST:
@@ -179,7 +179,7 @@ static int take_flush(struct refs *self, struct err *err)
     else if (self->place == REFS_FIRST || self->place == REFS_REST)
         self->place = REFS_END;
     else
-        return NOT_GIT("the answer is not a list of branches");
+        return NOT_GIT("the response is not a list of branches");
     return 0;
 }
 
@@ -195,7 +195,7 @@ int refs_feed(struct refs *self, const char *bytes, size_t len, struct err *err)
         case PKT_MORE:
             return 0;
         case PKT_BAD:
-            return NOT_GIT("the answer does not come from a git server");
+            return NOT_GIT("the response does not come from a git server");
         case PKT_FLUSH:
             rc = take_flush(self, err);
             break;

@@ -231,7 +231,7 @@ int git_url_parse(struct git_url *self, const char *text, const struct git_hosts
         return REFUSED("a URL has 1 to %d bytes", GIT_URL_MAX);
     for (size_t i = 0; i < len; i++)
         if ((unsigned char)text[i] <= 0x20 || text[i] == 0x7f || text[i] == '\\')
-            return REFUSED("the URL contains a blank or another character that must be escaped");
+            return REFUSED("the URL contains whitespace or another character that must be escaped");
     int rc = split(&start, text, err);
     if (rc)
         return rc;

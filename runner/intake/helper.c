@@ -23,7 +23,7 @@ static int judge(const struct helper *self, const struct child_result *result, s
     if (verdict->kind != SUPERVISE_EXITED || verdict->code > 1 || result->out.len == 0)
         return err_set(err, ERR_INTERNAL, "the helper died: %s", result->text);
     if (result->out_bytes > self->answer_max)
-        return err_set(err, ERR_INTERNAL, "the helper's answer is too long");
+        return err_set(err, ERR_INTERNAL, "the helper's response is too long");
     return 0;
 }
 

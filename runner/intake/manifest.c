@@ -158,7 +158,7 @@ void manifest_write_error(struct buf *out, const struct err *err)
 
 static int nonsense(struct err *err, const char *what)
 {
-    return err_set(err, ERR_INTERNAL, "the helper's answer is invalid: %s", what);
+    return err_set(err, ERR_INTERNAL, "the helper's response is invalid: %s", what);
 }
 
 /* Text of a bounded length that can be shown: valid UTF-8 without control characters. */

@@ -225,7 +225,7 @@ def test_another_cluster_with_the_same_key(tmp_path, start):
 def test_a_data_folder_of_another_cluster_is_refused(tmp_path):
     with Node(tmp_path / "a", "--cluster", "one"):
         pass
-    with pytest.raises(NodeFailed, match='belongs to the cluster "one", not "two"'):
+    with pytest.raises(NodeFailed, match='belongs to the mesh "one", not "two"'):
         Node(tmp_path / "a", "--cluster", "two")
 
 
