@@ -1,4 +1,4 @@
-"""Links and names in the documentation lead somewhere: files, headings, paths in the tree."""
+"""Links, paths and quoted messages in the documentation exist, and it uses one word for one thing."""
 
 import glob
 import os
@@ -21,6 +21,17 @@ PAGES = sorted(name for name in FILES
 SOURCES = (".c", ".h", ".py", ".sh", ".yml", ".service", ".tbl")
 OTHERS = {"docs/projects.md", "docs/classes.md"}  # pages that speak of files in users' projects
 MADE = {"deploy/docker/local/wheels/"}  # by whoever needs it
+
+# Phrases that the manual does not use outside of code, and what it says instead.
+BANNED = {
+    r"first release": "a version or a data format",
+    r"verbs?": "command",
+    r"processor time": "CPU time",
+    r"blanks": "whitespace",
+    r"cluster (key|name)": "mesh key, mesh name",
+    r"once more": "again, retry",
+    r"long files?": "module",
+}
 
 
 def read(name: str) -> str:
@@ -99,3 +110,23 @@ def test_what_sources_say_of_the_pages_is_there() -> None:
             elif heading and not re.search(rf"^#+ {re.escape(heading)}$", read(page), re.M):
                 wrong.append(f'{name}: {page}, "{heading}"')
     assert not wrong, "\n".join(wrong)
+
+
+def test_the_common_problems_quote_real_messages() -> None:
+    sources = "".join(read(name) for name in FILES
+                      if name.endswith(SOURCES) and name.startswith(("cli/", "node/", "proto/", "python/", "runner/")))
+    quoted = set(re.findall(r"^\| `([^`]+)`", read("docs/problems.md"), re.M))
+    parts = {part.strip() for message in quoted - {"unrecognized arguments: --mesh"} for part in message.split("…")}
+    assert parts and not [part for part in parts if part not in sources]
+
+
+def test_the_readme_links_to_every_page() -> None:
+    linked = set(re.findall(r"\]\((docs/[\w-]+\.md)", read("README.md")))
+    assert linked == {page for page in PAGES if page.startswith("docs/")}
+
+
+@pytest.mark.parametrize("page", [page for page in PAGES if not page.startswith("tests/")])
+def test_the_manual_uses_the_chosen_words(page: str) -> None:
+    text = " ".join(re.sub(r"`[^`]*`|\]\([^)]*\)", "", prose(page)).split())
+    assert not [f"{found[0]}: write {better}" for phrase, better in BANNED.items()
+                for found in re.finditer(rf"\b({phrase})\b", text, re.I)]

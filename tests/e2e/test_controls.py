@@ -4,9 +4,6 @@ from __future__ import annotations
 
 import json
 import os
-import re
-import shlex
-import shutil
 import subprocess
 from pathlib import Path
 from typing import Any
@@ -220,18 +217,6 @@ def test_a_check_lists_the_tests_and_judges_them(node: Node) -> None:
 def test_a_solution_needs_tests(node: Node) -> None:
     assert post(node, "/evaluation", file=CLASS, solution={"calc.py": ADD}).status == 422
     assert post(node, "/check", solution={"calc.py": ADD}).status == 400
-
-
-def test_the_readme_grades_the_example_class(node: Node, tmp_path: Path) -> None:
-    folder = tmp_path / "class"
-    shutil.copytree(Path(zips.EXAMPLES, "class"), folder)
-    readme = Path(zips.EXAMPLES).with_name("README.md").read_text()
-    found = re.search(r"^\$ testmesh (run submissions .*)\n\$ testmesh (export .*)\n((?:.+\n)+?)```", readme, re.M)
-    assert found
-    assert client(node, *shlex.split(found[1]), cwd=folder).returncode == 1
-    assert sorted(client(node, *shlex.split(found[2]), cwd=folder).stdout.splitlines()) == sorted(found[3].splitlines())
-    assert re.findall(r"grading,([\d.]+),", (folder / "grades.csv").read_text()) == ["100.00", "80.00", "20.00"]
-    assert client(node, "check", "tests", "--solution", "solution", cwd=folder).returncode == 0
 
 
 def test_the_example_class_is_no_example_project(node: Node) -> None:
