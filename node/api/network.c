@@ -311,6 +311,17 @@ static void put_tools(struct json_out *out, const struct wire_caps *caps)
     json_out_close_object(out);
 }
 
+/* Both are unknown for a node before version 0.2.0. */
+static void put_release_and_disk(struct json_out *out, const struct wire_caps *caps)
+{
+    owned_mem char *release = mem_printf("%u.%u.%u", caps->release / 1000000,
+                                         caps->release / 1000 % 1000, caps->release % 1000);
+    if (caps->release)
+        json_out_key_str(out, "release", release);
+    if (caps->free_mib)
+        json_out_key_uint(out, "free_bytes", (uint64_t)caps->free_mib << 20);
+}
+
 static void put_underreplicated(struct json_out *out, const struct backend *self, uint64_t node)
 {
     struct mesh_scarce scarce = host_scarce(self->config.host, node);
@@ -346,6 +357,7 @@ static void put_node(struct json_out *out, const struct backend *self, const str
     if (view->state_since_ms)
         put_ago(out, "since_s", view->state_since_ms);
     put_tools(out, &view->member.caps);
+    put_release_and_disk(out, &view->member.caps);
     put_underreplicated(out, self, id_node_short(&view->member.node));
     if (view->is_self)
         put_self(out, self);

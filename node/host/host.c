@@ -12,6 +12,7 @@
 #include <string.h>
 
 #define RESOLVE_S 30
+#define MEASURE_S 60
 #define WATCH_S   1
 
 #define SWEEP_EVERY_S 600
@@ -225,6 +226,13 @@ static void on_resolve(evutil_socket_t fd, short what, void *arg)
     host_resolve_joins(arg);
 }
 
+static void on_measure(evutil_socket_t fd, short what, void *arg)
+{
+    (void)fd;
+    (void)what;
+    host_feed(arg, (struct mesh_event){.kind = MESH_FREE, .free_mib = host_measure_disk(arg)});
+}
+
 static void on_watch(evutil_socket_t fd, short what, void *arg)
 {
     (void)fd;
@@ -278,6 +286,7 @@ struct host *host_new(const struct host_config *config, struct err *err)
     self->take_laters = event_new(config->base, -1, 0, on_take_laters, self);
     self->resolve = event_new(config->base, -1, EV_PERSIST, on_resolve, self);
     self->watch = event_new(config->base, -1, EV_PERSIST, on_watch, self);
+    self->measure = event_new(config->base, -1, EV_PERSIST, on_measure, self);
     self->config.executor.base = config->base;
     self->config.executor.events = &executor_events;
     self->config.executor.arg = self;
@@ -366,6 +375,7 @@ int host_start(struct host *self, const char *address, const struct wire_addr *m
     host_resolve_joins(self);
     event_add(self->resolve, &(struct timeval){.tv_sec = RESOLVE_S});
     event_add(self->watch, &(struct timeval){.tv_sec = WATCH_S});
+    event_add(self->measure, &(struct timeval){.tv_sec = MEASURE_S});
     host_feed(self, (struct mesh_event){.kind = MESH_TICK});
     return 0;
 }
@@ -395,6 +405,7 @@ void host_free(struct host *self)
     event_free(self->take_laters);
     event_free(self->resolve);
     event_free(self->watch);
+    event_free(self->measure);
     free(self->peers_path);
     free(self->peers);
     free(self->address);

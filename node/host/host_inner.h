@@ -114,6 +114,7 @@ struct host {
     struct event *take_laters;
     struct event *resolve; /* names are looked up again and again */
     struct event *watch;
+    struct event *measure; /* the free space of the disk */
     struct refusals refusals[HOST_REFUSALS];
     struct waiter *waiters;
     struct answer *answers; /* in order */
@@ -257,6 +258,9 @@ void host_tell_refusals(struct host *self);
 
 /* tools.c: the slots and tools that this node announces. */
 struct wire_caps host_own_caps(const struct host *self);
+
+/* tools.c: the free MiB on the disk of the data folder, at least 1; 0 if they are unknown. */
+uint32_t host_measure_disk(const struct host *self);
 struct wire_versions host_own_versions(const struct host *self);
 
 #endif

@@ -4,6 +4,8 @@
 #include "proto/base/mem.h"
 #include "runner/languages/languages.h"
 
+#include <stdlib.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 static uint8_t this_architecture(void)
@@ -17,11 +19,31 @@ static uint8_t this_architecture(void)
 #endif
 }
 
+static uint32_t this_release(void)
+{
+    uint32_t release = 0;
+    char *end;
+    for (const char *part = TESTMESH_VERSION; part; part = *end == '.' ? end + 1 : NULL)
+        release = release * 1000 + (uint32_t)strtoul(part, &end, 10);
+    return release;
+}
+
+uint32_t host_measure_disk(const struct host *self)
+{
+    struct statvfs disk;
+    if (statvfs(self->config.data, &disk) || disk.f_blocks == 0)
+        return 0;
+    uint64_t mib = (uint64_t)disk.f_bavail * disk.f_frsize >> 20;
+    return mib == 0 ? 1 : mib > UINT32_MAX ? UINT32_MAX : (uint32_t)mib;
+}
+
 struct wire_caps host_own_caps(const struct host *self)
 {
     struct wire_caps caps = {.slots = (uint16_t)self->config.slots,
                              .architecture = this_architecture(),
-                             .tier = (uint8_t)self->config.executor.tier};
+                             .tier = (uint8_t)self->config.executor.tier,
+                             .release = this_release(),
+                             .free_mib = host_measure_disk(self)};
     if (!self->config.executor.prepare) /* an executor that runs nothing */
         return caps;
     caps.services = prepare_host_services(self->config.executor.prepare);

@@ -233,6 +233,15 @@ void members_tell_self(struct mesh *self)
     step_swim(self, (struct swim_event){.kind = SWIM_SELF, .member = member});
 }
 
+void members_tell_free(struct mesh *self, uint32_t free_mib)
+{
+    uint32_t told = self->config.self.caps.free_mib;
+    if ((free_mib > told ? free_mib - told : told - free_mib) <= told / 10)
+        return;
+    self->config.self.caps.free_mib = free_mib;
+    members_tell_self(self);
+}
+
 uint64_t members_deadline(const struct mesh *self)
 {
     uint32_t slots = agent_load(self->agent, self->now_ms).slots;

@@ -23,4 +23,8 @@ uint64_t members_deadline(const struct mesh *self);
 /* Tells the others what this node is now: its slots, and whether it drains. */
 void members_tell_self(struct mesh *self);
 
+/* Announces the free space of the disk if it differs from the announced one by more than a tenth:
+ * each announcement is a rumor for the whole mesh. */
+void members_tell_free(struct mesh *self, uint32_t free_mib);
+
 #endif

@@ -20,6 +20,7 @@ request_doc_fn flaky_show;
 request_doc_fn check_show;
 request_doc_fn matrix_show;
 request_doc_fn sources_show;
+request_doc_fn sources_zip;
 request_doc_fn code_list;
 request_doc_fn code_show;
 request_doc_fn logs_module;

@@ -46,7 +46,9 @@ bool table_set_attributes(struct member *member, const struct wire_member *from)
                    to->pv.max == from->pv.max && to->feat == from->feat &&
                    to->flags == from->flags && to->caps.slots == from->caps.slots &&
                    to->caps.pythons == from->caps.pythons &&
-                   to->caps.services == from->caps.services;
+                   to->caps.services == from->caps.services &&
+                   to->caps.release == from->caps.release &&
+                   to->caps.free_mib == from->caps.free_mib;
     if (is_same)
         return false;
     if (!same_texts) {

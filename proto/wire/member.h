@@ -73,6 +73,8 @@ struct wire_caps {
     uint32_t compilers;   /* a bit for each row of runner/languages/languages.c */
     uint32_t services;    /* a set as in runner/services/services.h */
     uint64_t pythons;     /* a bit for each minor version */
+    uint32_t release;     /* of testmesh, three digits for each part: 0.2.0 is 2000 */
+    uint32_t free_mib;    /* on the disk of the data folder, within about a tenth */
 };
 
 /* Texts are NUL-terminated UTF-8 without control characters, never NULL on what was decoded; NULL

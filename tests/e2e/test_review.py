@@ -5,6 +5,7 @@ import csv
 import io
 import json
 import subprocess
+import zipfile
 from pathlib import Path
 from typing import Any
 from urllib.parse import quote
@@ -14,7 +15,8 @@ import pytest
 import worksheets
 import zips
 from described import check, described
-from node import PROGRAM, Answer, Node, environment, form
+from mesh import Mesh
+from node import FULL, PROGRAM, Answer, Node, environment, form
 
 RUI = "Rui Costa"
 COMMENT = "Right idea <3\nbut + is not *"
@@ -101,6 +103,30 @@ def test_sources_are_one_folder_for_each_student(node: Node, odd: str, tmp_path:
     assert {str(path.relative_to(top)): path.read_bytes() for path in top.rglob("*") if path.is_file()} == ODD
     again = client(node, "export", odd, "--as", "sources", folder=tmp_path)
     assert again.returncode == 4 and "sources exists" in again.stderr
+
+
+def unzipped(node: Node, id: str) -> dict[str, bytes]:
+    with zipfile.ZipFile(io.BytesIO(node.get(f"/evaluation/{id}/sources.zip").body)) as archive:
+        return {name: archive.read(name) for name in archive.namelist()}
+
+
+def test_sources_as_one_zip(node: Node, odd: str) -> None:
+    assert unzipped(node, odd) == {f"sources/{path}": data for path, data in ODD.items()}
+    files = {"Eva/__init__.py": b"", "Eva/a.py": b"x = 1", "Ivo/work.zip": b"PK\3\4 no zip"}
+    id = node.submit(zips.of_files(files), fields=[("layout", None, None, b"class")])
+    node.wait_done(id)
+    assert unzipped(node, id) == {"sources/Eva/__init__.py": b"", "sources/Eva/a.py": b"x = 1",
+                                  "left-out.txt": b"Ivo: the project has no files\n"}
+    node.wait_until(lambda: not list(Path(node.data).glob("blobs/tmp/sources-*")), "the temporary files to be deleted")
+
+
+@pytest.mark.skipif(not FULL, reason="four nodes: only with --full")
+def test_the_zip_from_a_node_without_the_files(tmp_path: Path) -> None:
+    files = {f"s{number}/a.py": b"x = %d" % number for number in range(30)}
+    with Mesh(tmp_path, 4, ["--no-tests"]) as mesh:
+        id = mesh[0].submit(zips.of_files(files), fields=[("layout", None, None, b"class")])
+        for node in mesh.nodes:
+            assert unzipped(node, id) == {f"sources/{path}": data for path, data in files.items()}
 
 
 # ---- adjusted marks ----

@@ -501,6 +501,24 @@ static void test_a_full_disk_is_told_and_so_is_its_end(void **state)
     meshes_free(world);
 }
 
+static void test_free_space_is_announced_when_it_changes_by_a_tenth(void **state)
+{
+    (void)state;
+    static const uint32_t measured_and_seen[][2] = {
+        {1000, 1000}, {900, 1000}, {1100, 1000}, {899, 899}, {5000, 5000}};
+    struct meshes *world = meshes_new(2, 2);
+    pass(world, 2000);
+    for (size_t i = 0; i < countof(measured_and_seen); i++) {
+        struct swim_view view;
+        tell(&world->nodes[0],
+             (struct mesh_event){.kind = MESH_FREE, .free_mib = measured_and_seen[i][0]});
+        pass(world, 2000);
+        assert_true(swim_member(mesh_members(world->nodes[1].mesh), world->nodes[0].id, &view));
+        assert_int_equal(view.member.caps.free_mib, measured_and_seen[i][1]);
+    }
+    meshes_free(world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -521,6 +539,7 @@ int main(void)
         cmocka_unit_test(test_a_plan_that_is_too_large),
         cmocka_unit_test(test_the_others_hear_of_slots),
         cmocka_unit_test(test_a_full_disk_is_told_and_so_is_its_end),
+        cmocka_unit_test(test_free_space_is_announced_when_it_changes_by_a_tenth),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -92,7 +92,7 @@ static void a_killed_process_is_known_dead_soon(void **unused)
     assert_true(measure_death(2, false, rounds(8, 20)) <= 2500);
     assert_true(measure_death(4, false, rounds(12, 40)) <= 2000);
     assert_true(measure_death(32, false, rounds(3, 5)) <= 2500);
-    assert_true(measure_death(rounds(100, 200), false, 1) <= 4000);
+    assert_true(measure_death(rounds(100, 200), false, 3) <= 4000);
 }
 
 static void a_silent_host_is_known_dead_in_time(void **unused)
