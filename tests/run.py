@@ -389,7 +389,7 @@ TOGETHER = [["test_api.py", "test_bad_input.py", "test_diff.py", "test_events.py
             ["test_answers.py", "test_eval.py", "test_live_logs.py", "test_matrix.py", "test_preview.py",
              "test_uploads.py"],
             ["test_pages.py", "test_pages_before.py", "test_pages_form.py", "test_pages_large.py",
-             "test_pages_assignment.py", "test_pages_review.py", "test_pages_rooms.py"],
+             "test_pages_assignment.py", "test_pages_dialogs.py", "test_pages_review.py", "test_pages_rooms.py"],
             ["test_controls.py", "test_rerun.py", "test_stress_tester.py"],
             ["test_credit.py", "test_formats.py"],
             ["test_commands.py", "test_doctests.py", "test_gradescope.py", "test_notebooks.py"],

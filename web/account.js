@@ -10,7 +10,7 @@ export const userName = () => session.account ?? session.user?.replace(/^token (
 
 function header() {
   const here = location.pathname.replace(/^\/run\/.*/, '/').replace(/(.)\/.*/, '$1'), thenReload = work => async () => await work() !== false && location.reload();
-  const pages = [['/', may('evaluate', 'submit', 'read') ? 'Runs' : 'Start', session.scopes.length], ['/assignment', 'Assignments', may('evaluate', 'read')], ['/scripts', 'Scripts', may('run')],
+  const pages = [['/', may('evaluate', 'submit', 'read') ? 'Evaluations' : 'Start', session.scopes.length], ['/assignment', 'Assignments', may('evaluate', 'read')], ['/scripts', 'Scripts', may('run')],
     ['/stress-test', 'Stress test', may('run')], ['/mesh', 'Mesh', may('evaluate', 'read')]];
   fill(byId('pages'), pages.filter(([, , isAllowed]) => isAllowed).map(([href, text]) => make('a', { href, ariaCurrent: href === here ? 'page' : null }, text)));
   fill(byId('user'), session.user ? [isolated(userName()), button('Log out', thenReload(() => ask('/session', { method: 'DELETE' })))] : button('Log in', thenReload(logIn)));

@@ -2,7 +2,7 @@
 import { address, button, byName, choice, fill, folded, isolated, joined, link, make, mark, plain, plural, quiet, setView, state, table, view, warningBox } from './text.js';
 import { ask, latest, repeat } from './data.js';
 import { may } from './account.js';
-import { dialog } from './form.js';
+import { dialog, explain } from './form.js';
 import { submissionsDrop } from './drop.js';
 import { gradebook, menu } from './gradebook.js';
 import { finished } from './attention.js';
@@ -31,7 +31,7 @@ function commands(base, now, took) {
   return [publish, menu('Manage', [
     make('a', { href: `${base}/links.csv?` + new URLSearchParams({ base: location.origin }), download: '' }, 'Personal links', make('span', {}, '.csv')),
     button('Change the rules …', () => dialog('Change the rules', ruleFields(now()), 'Save', ({ values }) => put(settingsOf(values)))),
-    sender('Replace the tests', 'All permitted attempts are marked again.', '/tests', () => {
+    sender('Replace the tests', 'All permitted attempts are marked again. If you use a solution, send it again.', '/tests', () => {
       const [parts, files] = testFields();
       return [[parts, scaleField({ value: now().scale })], async ({ scale }) => ({ settings: { scale: +scale || undefined }, ...await files() })];
     }),
@@ -41,7 +41,7 @@ function commands(base, now, took) {
     }),
     sender('Add submissions', 'Each one becomes an attempt of its student.', '/download', () => {
       const drop = submissionsDrop();
-      return [drop.element, async () => ({ file: await drop.file })];
+      return [drop.element, async () => ({ file: await drop.required() })];
     }),
     button('Delete …', () => dialog('Delete this assignment', make('p', {}, 'All hand-ins and marks of ', make('b', {}, isolated(now().name)), ' are deleted on all nodes. This cannot be undone.'), 'Delete', async () => {
       await ask(base, { method: 'DELETE' });
@@ -59,21 +59,22 @@ function checked(check) {
 
 export function assignment(main, id) {
   const base = address('assignments', id), title = make('h1'), about = quiet(), actions = make('div', { className: 'actions' }), summary = make('p', { className: 'big result' });
-  const said = make('div', { className: 'seen result', role: 'status' }), check = make('div'), [warnings, warn] = warningBox(), body = make('tbody');
+  const said = make('div', { className: 'seen result', role: 'status' }), check = make('div'), [warnings, warn] = warningBox(), [troubles, warnOfClass] = warningBox('Warnings about the hand-ins'), body = make('tbody');
   const chips = make('div', { className: 'chips', role: 'group', ariaLabel: 'Show' }), find = make('input', { type: 'search', placeholder: 'a student', value: view.get('find') ?? '' });
   const order = choice({ '': 'by name', mark: 'by mark' }, view.get('order'));
   const more = button('', () => { limit = Infinity; draw(); }, { className: 'result', hidden: true });
   let it, checkedId, limit = ROWS_MAX;
   const tell = (notes = []) => fill(said, notes.map(note => make('p', {}, isolated(note))));
   const newest = latest(show), refresh = () => newest(ask(base));
-  const [publish, manage] = commands(base, () => it, async ({ notes }) => { tell(notes); await refresh(); });
-  fill(main, make('div', { className: 'head' }, title, actions), about, said, warnings, summary, check,
+  const took = async ({ notes }) => { tell(notes); await refresh(); }, [publish, manage] = commands(base, () => it, took);
+  const retry = button('Run the stopped attempts again', () => ask(base + '/retry', { method: 'POST' }).then(took, error => tell([explain(error)])), { hidden: true });
+  fill(main, make('div', { className: 'head' }, title, actions), about, said, troubles, retry, warnings, summary, check,
     make('div', { className: 'tools' }, make('h2', {}, 'Students'), chips, make('label', {}, 'Order ', order), make('label', { className: 'find' }, 'Find ', find)),
     table(['Student', 'Mark', 'Attempts', 'Counted attempt', 'State', 'Details'], body), more);
   tell(JSON.parse(sessionStorage['notes-' + id] ?? '[]'));
   delete sessionStorage['notes-' + id];
 
-  const row = (student, time) => make('tr', {}, make('th', { scope: 'row' }, student.counted ? link(address('run', id, student.project), isolated(student.name)) : isolated(student.name)),
+  const row = (student, time) => make('tr', {}, make('th', { scope: 'row' }, student.counted || student.adjusted ? link(address('run', id, student.project), isolated(student.name)) : isolated(student.name)),
     [mark(student.mark), String(student.attempts), student.counted && time(student.counted.received_at),
       joined([student.counted && standing(student.counted), student.adjusted && (student.adjustment?.outdated ? state('error', 'adjusted, but the automatic mark has changed since') : 'adjusted'),
         student.deadline && `extended to ${time(student.deadline)}`,
@@ -102,6 +103,8 @@ export function assignment(main, id) {
     document.title = `${it.name} · testmesh`;
     fill(title, isolated(it.name));
     fill(about, rules(it));
+    warnOfClass({ warnings: it.warnings?.map(why => ({ why })) });
+    retry.hidden = !it.stalled || !may('evaluate');
     fill(publish, it.published ? 'Withdraw the marks …' : 'Publish the marks …');
     const marks = it.students.map(student => student.mark).filter(value => value !== null);
     fill(summary, joined([`${it.handed_in} of ${it.student_count} handed in`, it.pending && `${it.pending} being tested`,

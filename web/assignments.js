@@ -20,10 +20,7 @@ export function rosterFields() {
 /** Returns the drop areas for tests and a solution, and a function that gives their files. */
 export function testFields() {
   const tests = testsDrop(), solution = solutionDrop();
-  return [sides(tests.element, solution.element), async () => {
-    if (!await tests.file) throw new Error('Choose your tests.');
-    return { tests: await tests.file, solution: await solution.file };
-  }];
+  return [sides(tests.element, solution.element), async () => ({ tests: await tests.required(), solution: await solution.file })];
 }
 
 function create(main) {

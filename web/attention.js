@@ -21,4 +21,4 @@ export const hasNoTests = doc => finished(doc) && Object.values(doc.projects).so
 
 /** The document with one more warning if nothing was tested. */
 export const doubted = doc => hasNoTests(doc) && !doc.withheld ? { ...doc, warnings: [...doc.warnings ?? [],
-  { why: 'No tests were found, so every mark is 0. To mark a class, start a new run and send your tests with the submissions.' }] } : doc;
+  { why: 'No tests were found, so every mark is 0. To mark a class, start a new evaluation and send your tests with the submissions.' }] } : doc;

@@ -49,13 +49,13 @@ export class Code {
   }
 
   async read(path) {
-    const { text, bytes, truncated } = await ask(this.base + '/' + path.split('/').map(encodeURIComponent).join('/'));
-    if (!text) return quiet(text === null ? `This is not a text file (${size(bytes)}).` : 'This file is empty.');
+    const { text, bytes, truncated, note } = await ask(this.base + '/' + path.split('/').map(encodeURIComponent).join('/'));
+    if (!text) return quiet(note ? isolated(note) : text === null ? `This is not a text file (${size(bytes)}).` : 'This file is empty.');
     const marks = Map.groupBy(this.marks.filter(mark => mark.path === path), mark => mark.line), box = make('div', { className: 'code source', tabIndex: 0, role: 'group', ariaLabel: path });
     for (const [at, parts] of (await colouredLines(path, text)).entries()) {
       box.append(make('div', { className: marks.has(at + 1) ? 'line marked' : 'line' }, make('span', {}, parts)),
         ...remarks(marks.get(at + 1) ?? []));
     }
-    return [box, truncated && quiet(`Only the beginning of ${size(bytes)} is shown.`)];
+    return [note && quiet(isolated(note)), box, truncated && quiet(`Only the beginning of ${size(bytes)} is shown.`)];
   }
 }

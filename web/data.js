@@ -5,7 +5,7 @@ import { logIn } from './account.js';
 /** A problem document. */
 export class Refusal extends Error {
   constructor(status, problem) {
-    super(problem.detail ?? problem.title ?? `The node answered with ${status}.`);
+    super(problem.detail ?? problem.title ?? `The node responded with ${status}.`);
     this.status = status;
     this.code = problem.code;
     this.hint = problem.hint;
@@ -85,7 +85,7 @@ export function repeat(path, show, every = 3000, goesOn = () => true) {
         if (!goesOn(value)) return;
       } catch (error) {
         if (error instanceof Refusal ? error.status < 500 : !(error instanceof TypeError)) throw error;
-        live('the node does not answer', 'error');
+        live('the node does not respond', 'error');
       }
     }
     setTimeout(step, every);
@@ -117,7 +117,7 @@ export function watch(kind, id, show) {
     source.addEventListener('end', () => { live(''); source.close(); source = null; });
     source.onerror = () => {
       source.close();
-      live('the node does not answer', 'error');
+      live('the node does not respond', 'error');
       setTimeout(() => source && open(), pause);
       pause = Math.min(pause * 2, 15000);
     };

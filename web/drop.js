@@ -33,9 +33,13 @@ async function walk(entry) {
   return found.flat();
 }
 
+// For a file that misses the areas, the browser would leave the page and its form.
+document.ondragover = document.ondrop = event => { if (event.dataTransfer.types.includes('Files')) event.preventDefault(); };
+
 export class Drop {
   /** `name`: the node's field. Without a `layout`, the area takes one file as it is. */
   constructor(name, title, hint, layout) {
+    this.title = title;
     this.layout = layout;
     this.file = Promise.resolve(); // of the File to send, if there is one
     this.onchange = () => {};
@@ -55,6 +59,12 @@ export class Drop {
     };
   }
 
+  async required() {
+    const file = await this.file;
+    if (!file) throw new Error(`${this.title}: no file is chosen.`);
+    return file;
+  }
+
   clear() {
     this.file = Promise.resolve();
     fill(this.chosen);
@@ -64,11 +74,9 @@ export class Drop {
 
   /** `all`: [{ path, file }], or a promise of it. */
   take(all) {
-    const mine = this.file = this.pack(all).then(([file, ...said]) => {
-      if (mine === this.file) fill(this.chosen, said, ' ', button('Remove', () => this.clear()));
-      return file;
-    });
-    mine.catch(error => mine === this.file && fill(this.chosen, make('span', { className: 'wrong' }, error.message)));
+    const packed = this.pack(all), mine = this.file = packed.then(([file]) => file);
+    const tell = said => mine === this.file && fill(this.chosen, said, ' ', button('Remove', () => this.clear()));
+    mine.then(async () => tell((await packed).slice(1)), error => tell(make('span', { className: 'wrong' }, error.message)));
     fill(this.chosen, 'Reading …');
     this.onchange();
   }

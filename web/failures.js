@@ -36,7 +36,7 @@ export const marksOf = groups => groups.filter(([{ place }]) => place && !place.
   ({ ...group[0].place, text: `${group.length > 1 ? plural(group.length, 'test') : titleOf(group[0])}: ${messageOf(group[0]).split('\n')[0]}` }));
 
 const fold = (title, text) => text && folded(title, pre(text));
-const passesOnly = { alone: 'It passes when its file runs alone.', together: 'It passes together with other files.' };
+const passesOnly = { alone: 'It passes when its module runs alone.', together: 'It passes together with other modules.' };
 const details = item => [fold('Traceback', item.longrepr), fold('Output', [item.stdout, item.stderr].filter(Boolean).join('\n')), item.passes_only && make('p', {}, passesOnly[item.passes_only])];
 const command = item => copied(`python -m pytest ${quoted(item.test)}`);
 

@@ -84,7 +84,7 @@ export class Form {
 /** A Form above the page. It closes after `work`, unless that returns true. Resolves to whether `work` has closed it. */
 export const dialog = (title, parts, verb, work) => new Promise(resolve => {
   const box = make('dialog', { ariaLabel: title });
-  box.append(new Form(title, [make('h2', {}, title), parts], verb, async form => await work(form) === true || box.close('done'), button('Close', () => box.close())).element);
+  box.append(new Form(title, [make('h2', {}, title), parts], verb, async form => await work(form) === true || box.close('done'), button('Close', () => box.close(), { autofocus: verb === 'Delete' })).element);
   box.onclose = () => { box.remove(); resolve(box.returnValue === 'done'); };
   document.body.append(box);
   box.showModal();

@@ -5,7 +5,7 @@ import { dialog, formData, input, sides } from './form.js';
 import { Drop } from './drop.js';
 
 const downloads = { 'results.csv': 'Marks as a spreadsheet', 'moodle.csv': 'Marks for Moodle', 'canvas.csv': 'Marks for Canvas',
-  'feedback.zip': 'Feedback for each student', 'junit.xml': 'Test results as JUnit' };
+  'feedback.zip': 'Feedback for each student', 'junit.xml': 'Test results as JUnit', 'sources.zip': 'Files for a similarity check' };
 
 const query = entries => '?' + new URLSearchParams(Object.entries(entries).filter(([, value]) => value));
 const outOf = more => input('out_of', 'Maximum mark', { type: 'number', min: 0.01, step: 'any', ...more });
@@ -28,8 +28,7 @@ function worksheet(base) {
     outOf({ placeholder: 'as in the worksheet' })), input('keep_marks', 'Keep the marks that the worksheet already has', { type: 'checkbox' }), groups.element), result],
   'Fill in', async ({ values }) => {
     fill(result);
-    const file = await sheet.file, body = formData({ worksheet: file, groups: await groups.file });
-    if (!file) throw new Error('Choose the worksheet.');
+    const file = await sheet.required(), body = formData({ worksheet: file, groups: await groups.file });
     const post = (more, asFile) => ask(`${base}/worksheet` + query({ ...values, keep_marks: +values.keep_marks, ...more }), { method: 'POST', body, asFile });
     const said = await post({ report: 1 });
     fill(result, report(said), said.filled > 0 && make('p', {}, joined([make('a', { href: URL.createObjectURL(await post({}, true)), download: file.name }, 'Download the filled worksheet'),

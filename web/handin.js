@@ -5,12 +5,24 @@ import { Form, input, sides } from './form.js';
 import { Drop, layouts } from './drop.js';
 import { finished } from './attention.js';
 import { knownZone, writer } from './deadline.js';
-import { rules, standing } from './rules.js';
-import { results } from './results.js';
+import { lacksFiles, rules, standing } from './rules.js';
+import { hasHidden, results } from './results.js';
 
 function receipt(attempt, { time_zone }) {
   return [make('p', {}, `Attempt ${attempt.number} was received on ${writer(time_zone, 'medium')(attempt.received_at)} (${knownZone(time_zone)}).`),
-    quiet('Hash of the files: ', attempt.hash ? make('code', {}, attempt.hash) : 'not known yet')];
+    !lacksFiles(attempt) && quiet('Hash of the files: ', attempt.hash ? make('code', {}, attempt.hash) : 'not known yet'),
+    attempt.message && make('p', { className: 'error' }, isolated(attempt.message))];
+}
+
+/** The counts of a project leave out the modules with hidden tests; the list of tests has the visible tests of those, too. */
+async function visibleCounts(id) {
+  const outcomes = [];
+  for (let cursor = '', page; !page || (cursor = page.next);) {
+    page = await ask(address('evaluation', id, 'tests') + '?' + new URLSearchParams({ limit: 1000, ...cursor && { cursor } }));
+    outcomes.push(...page.items.map(item => item.outcome));
+  }
+  const count = (...words) => outcomes.filter(outcome => words.includes(outcome)).length;
+  return counts({ passed: count('passed', 'xpassed'), failed: count('failed'), errors: count('error'), skipped: count('skipped', 'xfailed') });
 }
 
 /** The receipt and the results of an attempt. It updates itself until it has ended or has left the page. */
@@ -18,10 +30,11 @@ function feedback(attempt, it) {
   const head = make('div', { className: 'seen receipt', tabIndex: -1 }), line = make('p', { className: 'result', ariaLive: 'polite' }), why = make('p', { className: 'error' });
   const element = make('section', {}, make('h2', {}, `Attempt ${attempt.number}`), head, line, why);
   let update;
-  repeat(address('evaluation', attempt.evaluation), doc => {
+  repeat(address('evaluation', attempt.evaluation), async doc => {
     const [[name, own]] = Object.entries(doc.projects);
     if (!update) element.append(([, update] = results(doc.id, name, { isStudent: true }))[0]);
-    fill(line, joined([!finished(own) && state('running', 'Your work is being tested'), counts(own) && (it.published ? 'Tests: ' : 'Visible tests: ') + counts(own)]));
+    const said = finished(own) && hasHidden(doc, name) && !it.published ? await visibleCounts(doc.id) || 'no results' : counts(own);
+    fill(line, joined([!finished(own) && state('running', 'Your work is being tested'), said && (it.published ? 'Tests: ' : 'Visible tests: ') + said]));
     fill(why, own.message);
     update(doc);
   }, 1000, doc => !finished(doc) && element.isConnected);

@@ -11,18 +11,14 @@ const open = ({ id }) => { location.href = address('run', id); };
 
 function addLate(base) {
   const drop = submissionsDrop();
-  dialog('Add late submissions', [quiet('A submission replaces that of the same student, or is added. The result is a new run with the marks of the whole class; this run stays as it is.'),
-    drop.element], 'Add and run', async form => {
-    const file = await drop.file;
-    if (!file) throw new Error('Choose the submissions.');
-    open(await form.send(base + '/rerun', { file }));
-  });
+  dialog('Add late submissions', [quiet('A submission replaces that of the same student, or is added. The result is a new evaluation with the marks of the whole class; this one stays as it is.'),
+    drop.element], 'Add and run', async form => open(await form.send(base + '/rerun', { file: await drop.required() })));
 }
 
-const rename = (base, doc) => dialog('Rename this run', input('name', 'Name', { required: true, maxLength: 100, value: doc.name ?? '' }), 'Rename',
+const rename = (base, doc) => dialog('Rename this evaluation', input('name', 'Name', { required: true, maxLength: 100, value: doc.name ?? '' }), 'Rename',
   ({ values }) => ask(base + '/name', { method: 'PUT', json: values }));
 
-const remove = (base, doc) => dialog('Delete this run', make('p', {}, 'The files, results and marks of ', make('b', {}, isolated(doc.name || doc.id)), ' are deleted on all nodes. This cannot be undone.'),
+const remove = (base, doc) => dialog('Delete this evaluation', make('p', {}, 'The files, results and marks of ', make('b', {}, isolated(doc.name || doc.id)), ' are deleted on all nodes. This cannot be undone.'),
   'Delete', async () => {
     await ask(base + '?purge=1', { method: 'DELETE' });
     location.href = '/';

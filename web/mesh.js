@@ -1,5 +1,5 @@
 // The nodes, as the one behind this page sees them.
-import { address, byName, copied, duration, fill, isolated, joined, link, make, plural, quiet, state, table } from './text.js';
+import { address, byName, copied, duration, fill, isolated, joined, link, make, plural, quiet, size, state, table } from './text.js';
 import { ask, repeat } from './data.js';
 
 const RUNS_MAX = 5; // whose work is shown
@@ -19,16 +19,16 @@ function health(nodes) {
 /** Links to the runs of which the node runs modules. */
 const work = (node, runs) => joined(runs.map(run => {
   const count = Object.values(run.module_results).flatMap(Object.values).filter(module => module.status === 'running' && module.node === node.address).length;
-  return count && [link(address('run', run.id), isolated(run.name || run.id)), ` (${plural(count, 'file')})`];
+  return count && [link(address('run', run.id), isolated(run.name || run.id)), ` (${plural(count, 'module')})`];
 }), ', ');
 
-const disk = ({ state: word, underreplicated }) => joined([word === 'full' ? state('error', 'full') : 'ok',
-  underreplicated && state('error', `${plural(underreplicated.count, 'run')} with too few copies`)]);
+const disk = ({ state: word, free_bytes, underreplicated }) => joined([word === 'full' ? state('error', 'full') : free_bytes ? `${size(free_bytes)} free` : 'unknown',
+  underreplicated && state('error', `${plural(underreplicated.count, 'evaluation')} with too few copies`)]);
 
 function row(node, runs) {
   const slots = node.load?.slots ?? 0, cells = isUp(node) ? [disk(node), `${busy(node)} of ${slots}`, String(waiting(node)), work(node, runs)] : ['', '', '', ''];
   return make('tr', {}, make('th', { scope: 'row' }, isolated(node.name ?? ''), node.role === 'worker' && ' (worker)'),
-    [[state(trouble(node) || node.state), make('span', { className: 'quiet' }, ' for ', duration(node.uptime_s ?? node.since_s))], node.address, node.protocol ? `protocol ${node.protocol}` : node.version,
+    [[state(trouble(node) || node.state), make('span', { className: 'quiet' }, ' for ', duration(node.uptime_s ?? node.since_s))], node.address, node.release ?? 'unknown',
       node.tools?.tier, ...cells].map(cell => make('td', {}, cell)));
 }
 
@@ -52,7 +52,7 @@ export async function mesh(main) {
     const runs = (await Promise.all(items.map(({ id }) => ask(address('evaluation', id)).catch(() => null)))).filter(Boolean);
     const sum = count => nodes.filter(isUp).reduce((total, node) => total + count(node), 0), self = nodes.find(node => node.version);
     fill(headline, health(nodes));
-    fill(load, `${sum(busy)} of ${plural(sum(node => node.load?.slots ?? 0), 'slot')} busy · ${plural(sum(waiting), 'test file')} waiting · as seen by `, isolated(self.name), `, testmesh ${self.version}`);
+    fill(load, `${sum(busy)} of ${plural(sum(node => node.load?.slots ?? 0), 'slot')} busy · ${plural(sum(waiting), 'module')} waiting · as seen by `, isolated(self.name));
     fill(body, nodes.toSorted((a, b) => !trouble(a) - !trouble(b) || byName(a.name ?? '', b.name ?? '') || byName(a.mesh, b.mesh)).map(node => row(node, runs)));
     if (!join.childNodes.length) fill(join, joining(nodes, self, stranger.scopes.length > 0));
   });

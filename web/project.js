@@ -21,7 +21,7 @@ function lookFor(doc, wanted, label) {
   if (same.length) location.replace(address('run', doc.id, same[0]) + location.search);
   const words = wanted.split(/[\s_]+/).map(plain).filter(Boolean), shared = name => words.filter(word => plain(name + label(name)).includes(word)).length;
   const near = names.map(name => [name, shared(name)]).filter(([, count]) => count).sort((a, b) => b[1] - a[1]).slice(0, SUGGESTIONS_MAX);
-  return ['This run has no such project. ', ...near.flatMap(([name], at) => [at ? ', ' : 'Did you mean ', link(address('run', doc.id, name), isolated(label(name)))]),
+  return ['This evaluation has no such project. ', ...near.flatMap(([name], at) => [at ? ', ' : 'Did you mean ', link(address('run', doc.id, name), isolated(label(name)))]),
     near.length ? '?' : link(address('run', doc.id), 'All projects')];
 }
 
@@ -33,7 +33,9 @@ export function project(main, id, name) {
 
   function show(doc) {
     const own = doc.projects[name], label = labels(doc.projects);
-    warn(doubted(doc));
+    const { warnings: all = [], withheld } = doubted(doc);
+    warn({ withheld, warnings: all.filter(({ path }) => path === name || !doc.projects[path]) }); // not those about classmates
+    adjusted.hidden = body.hidden = why.hidden = !own;
     if (!own) return void fill(about, lookFor(doc, name, label));
     const names = Object.keys(doc.projects).sort((a, b) => byName(label(a), label(b))), at = names.indexOf(name), run = doc.name || id;
     if (names.length === 1 && !doc.assignment) offerCommands(doc); // such a run has no other page
@@ -43,7 +45,8 @@ export function project(main, id, name) {
     fill(others, [['‹ ', names[at - 1]], ['› ', names[at + 1]]].map(([sign, other]) => other && link(address('run', id, other), sign, isolated(label(other)))));
     fill(about, joined([make('b', {}, mark(counted(own), doc._run_info.scale)), own.status !== 'done' && state(own.status), counts(own), 'earned' in own && points(own), own.late && 'late',
       own.group && ['group ', isolated(own.group)], own.coverage !== undefined && `coverage ${own.coverage} %`]));
-    fill(why, reasons(doc).get(name));
+    const reason = reasons(doc).get(name);
+    fill(why, !all.some(one => one.why === reason) && reason);
     fill(adjusted, doc.assignment && doc.assignment !== id ? quiet('This is a single attempt, without a deduction or an adjustment.') : adjustment(doc, name, refresh));
     if (!body.isConnected && !doc.assignment) history(doc, name).then(marks => fill(past, marks));
     if (!body.isConnected) main.append(body);

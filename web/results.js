@@ -49,13 +49,16 @@ function onDemand(title, read) {
 
 const cut = items => items.length === TESTS_MAX && quiet(`Only the first ${TESTS_MAX} tests are shown.`);
 
+/** Whether the reader may not see all of some module. Its visible tests are then missing from the project's counts. */
+export const hasHidden = (doc, name) => Object.values(doc.module_results?.[name] ?? {}).some(module => module.hidden);
+
 /** Returns the element, and a function that takes each new document of the evaluation. */
 export function results(id, name, { chosen, isStudent } = {}) {
   const base = address('evaluation', id), code = new Code(address('evaluation', id, 'code', name));
   const failures = make('section'), faults = make('div'), notes = make('ul', { className: 'quiet' }), modules = make('div'), rows = new Map();
   const passed = onDemand('Passed tests', async () => {
     const { items } = await askTests(base, name, ['passed', 'xpassed']);
-    return [make('ul', { className: 'passes' }, items.map(item => make('li', {}, state('passed', isolated(titleOf(item))), ' ', make('span', { className: 'quiet' }, joined(factsOf(item)))))), cut(items)];
+    return [make('ul', { className: 'passes' }, items.map(item => make('li', {}, state('passed', isolated(titleOf(item))), ' ', make('span', { className: 'quiet' }, joined(factsOf(item)))))), cut(items), !items.length && quiet('None.')];
   });
   const feedback = onDemand(isStudent ? 'Feedback as text' : 'Feedback for the student', async () => pre(await ask(`${base}/feedback.txt?` + new URLSearchParams({ project: name }))));
   const show = latest(({ items, isPartial, error }) => {
@@ -67,8 +70,8 @@ export function results(id, name, { chosen, isStudent } = {}) {
     code.update(marksOf(groups));
   });
   let seen, shown;
-  return [make('div', {}, faults, notes, make('div', { className: 'review' }, make('div', {}, failures, passed, feedback, make('h2', {}, 'Output of the test files'), modules), code.element)), doc => {
-    const own = doc.projects[name];
+  return [make('div', {}, faults, notes, make('div', { className: 'review' }, make('div', {}, failures, passed, feedback, make('h2', {}, 'Output of the test modules'), modules), code.element)), doc => {
+    const own = doc.projects[name], mayHaveMore = own.status === 'done' && hasHidden(doc, name);
     fill(faults, own.faults?.map(fault => [make('p', {}, state('error'), ' outside of the tests: ', fault.message), fault.detail && pre(fault.detail)]));
     fill(notes, [own.requirements && !own.requirements.startsWith('none:') && 'Packages from ' + own.requirements, ...own.notes ?? []].filter(Boolean).map(note => make('li', {}, note)));
     for (const [path, module] of Object.entries(doc.module_results?.[name] ?? {})) {
@@ -77,11 +80,12 @@ export function results(id, name, { chosen, isStudent } = {}) {
       if (!rows.has(path)) modules.append(rows.set(path, moduleRow(path, base, name)).get(path).row);
       rows.get(path).update(module);
     }
-    if (!rows.size) fill(modules, quiet(own.status === 'done' ? 'There is none.' : 'The project is being prepared.'));
-    passed.hidden = !own.passed;
+    if (!rows.size) fill(modules, quiet(mayHaveMore ? 'The output of modules with hidden tests is not shown.' : own.status === 'done' ? 'There is none.' : 'The project is being prepared.'));
+    passed.hidden = !own.passed && !mayHaveMore;
     feedback.hidden = own.status !== 'done';
-    if (shown !== (shown = JSON.stringify([own.passed, own.mark, own.adjustment]))) [passed, feedback].forEach(part => part.ontoggle());
+    if (shown !== (shown = JSON.stringify([own.passed, own.status, own.mark, own.adjustment]))) [passed, feedback].forEach(part => part.ontoggle());
     if (seen === (seen = [own.failed, own.errors, own.failed_skips, own.nota, own.status].join())) return;
-    show(askTests(base, name, [own.failed && 'failed', own.errors && 'error', ...own.failed_skips ? ['skipped', 'xfailed'] : []].filter(Boolean)).catch(error => ({ error })));
+    const counted = { failed: own.failed, error: own.errors, skipped: own.failed_skips, xfailed: own.failed_skips };
+    show(askTests(base, name, Object.keys(counted).filter(outcome => mayHaveMore || counted[outcome])).catch(error => ({ error })));
   }];
 }

@@ -9,9 +9,12 @@ export const rules = it => joined([`Deadline: ${due(it)}`, it.deadline && (it.la
   it.attempts ? plural(it.attempts, 'attempt') : 'unlimited attempts', it.attempts !== 1 && `the ${it.counts} one counts`]);
 
 const statuses = { running: ['running', 'being tested'], marked: ['done', 'tested'], unmarked: ['error', 'no mark'], fault: ['lost', 'a fault of the mesh; it runs again'],
-  'no-files': ['error', 'the files could not be fetched; no attempt was used'] };
+  'no-files': ['error', 'the files could not be fetched; no attempt was used'], 'not-cloned': ['lost', 'not cloned, by a fault of the mesh; no attempt was used'],
+  stalled: ['lost', 'stopped after repeated faults of the mesh'] };
 
-export const standing = attempt => joined([state(...statuses[attempt.status]), !attempt.permitted && attempt.status !== 'no-files' && state('skipped', 'not permitted'),
+export const lacksFiles = ({ status }) => ['no-files', 'not-cloned'].includes(status);
+
+export const standing = attempt => joined([state(...statuses[attempt.status]), !attempt.permitted && !lacksFiles(attempt) && state('skipped', 'not permitted'),
   attempt.late_days > 0 && make('span', { className: 'error' }, `${plural(attempt.late_days, 'day')} late`
     + (attempt.mark < attempt.tests_mark ? `: ${mark(attempt.tests_mark)} before the deduction` : '')), attempt.by_staff && 'added by the staff']);
 

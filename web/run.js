@@ -24,7 +24,7 @@ function progress(doc, rows) {
   return [make('p', { className: 'big' }, text.replace(/(\d|needs?) /g, '$1\u00a0')),
     make('div', { className: 'progress', role: 'img', ariaLabel: text }, [done - unusual.size, unusual.size, running].map(count => bar('width', count / (rows.length || 1)))),
     quiet(joined([`${full} with full marks`, isOver ? `took ${took}` : `${took} so far`, !isOver && doc.left_s && `about ${duration(doc.left_s)} left`,
-      doc.pending && `${plural(doc.pending, 'file')} waiting`]))];
+      doc.pending && `${plural(doc.pending, 'module')} waiting`]))];
 }
 
 function marks(doc, rows) {

@@ -22,9 +22,9 @@ function welcome(main) {
 
 export function runs(main) {
   if (!may('evaluate', 'submit', 'read')) return welcome(main);
-  document.title = 'Runs · testmesh';
+  document.title = 'Evaluations · testmesh';
   const body = make('tbody'), count = quiet(), maySend = may('evaluate', 'submit');
-  const find = make('input', { type: 'search', placeholder: 'run or person' });
+  const find = make('input', { type: 'search', placeholder: 'name or person' });
   const open = make('input', { type: 'checkbox' });
   let items = [];
   const draw = () => {
@@ -33,11 +33,11 @@ export function runs(main) {
     const focused = document.activeElement?.pathname;
     fill(body, shown.map(row));
     if (focused) body.querySelector(`a[href="${CSS.escape(focused)}"]`)?.focus();
-    count.textContent = items.length ? `${shown.length} of ${plural(items.length, 'run')}` : 'Nothing has run yet.';
+    count.textContent = items.length ? `${shown.length} of ${plural(items.length, 'evaluation')}` : 'There is no evaluation yet.';
   };
   find.oninput = open.onchange = draw;
-  fill(main, maySend && [make('h1', {}, 'New run'), submission()],
-    make('div', { className: 'tools' }, make(maySend ? 'h2' : 'h1', {}, 'Runs'), make('label', {}, open, 'Only unfinished'), make('label', { className: 'find' }, 'Find ', find)),
+  fill(main, maySend && [make('h1', {}, 'New evaluation'), submission()],
+    make('div', { className: 'tools' }, make(maySend ? 'h2' : 'h1', {}, 'Evaluations'), make('label', {}, open, 'Only unfinished'), make('label', { className: 'find' }, 'Find ', find)),
     table(['State', 'Name', 'Projects', 'Mean mark', 'Started by', 'Started'], body), count);
   return repeat('/evaluation?limit=200&all=1', list => {
     items = list.items;

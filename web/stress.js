@@ -19,14 +19,14 @@ const programs = {
 function verdict({ verdict, status, program }) {
   const who = `The ${program === 'tested' ? 'tested program' : program}`;
   return state(verdict ?? status, { same: 'The programs agree', different: 'The outputs differ', runtime_error: `${who} ended with an error`,
-    time_limit: `${who} exceeded the time limit`, compile_error: `${who} does not compile` }[verdict] ?? (finished({ status }) ? `The search has ${status === 'cancelled' ? 'been stopped' : 'failed'}` : 'Searching'));
+    time_limit: `${who} exceeded the time limit`, compile_error: `${who} does not compile` }[verdict] ?? (finished({ status }) ? `The stress test has ${status === 'cancelled' ? 'been stopped' : 'failed'}` : 'The stress test is running'));
 }
 
 function found(search) {
   const { input, expected, got, error, seed, size, confirmed } = search.counterexample ?? {}, hasRun = search.verdict !== 'compile_error';
   return [make('h2', {}, verdict(search)),
     hasRun && quiet(joined([plural(search.rounds ?? 0, 'round'), duration(search.elapsed_time), seed !== undefined && `seed ${seed}, size ${size}`])),
-    hasRun && confirmed === false && warning('A second run gave another result: a program does not depend on its input alone.'),
+    hasRun && confirmed === false && warning('Repeating the round gave another result: a program does not depend on its input alone.'),
     search.incomplete && warning('The mesh could not run some of the rounds.'),
     hasRun && sides(Object.entries({ Input: input, Expected: expected, Got: got }).map(([title, text]) => typeof text === 'string' && make('section', {}, make('h3', {}, title), pre(text)))),
     error ? pre(error) : search.status === 'failed' && pre(search.output ?? ''), quiet('Link to this result:'), copied(location.href)];
@@ -73,7 +73,7 @@ export function stress(main) {
   });
   const form = new Form('Stress test', [sides(parts.slice(0, 3).map(part => part.box)), folded('Checker, if several outputs are right', parts[3].box),
     sides(number('rounds', 'Rounds', 1000, 1, 100000), number('seed', 'First seed', 1, 0, 2 ** 52), number('size', 'Largest size', 100, 1, 1e9),
-      number('time_limit_ms', 'Time limit of one run, in seconds', 2, 0.01, 10, 0.01))], 'Search', async ({ values }) => {
+      number('time_limit_ms', 'Time limit for one input, in seconds', 2, 0.01, 10, 0.01))], 'Start', async ({ values }) => {
     const json = { rounds: +values.rounds, seed: +values.seed, size: +values.size, time_limit_ms: Math.round(values.time_limit_ms * 1000) };
     for (const { name, code, language } of parts) if (name !== 'checker' || code.area.value.trim()) json[name] = { source: code.area.value, language: language.value };
     const { id } = await ask('/stress', { method: 'POST', json });

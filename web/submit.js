@@ -25,11 +25,11 @@ export function submission() {
   const drops = { file: submissionsDrop(), tests: testsDrop(), solution: solutionDrop() }, seen = make('div', { className: 'seen', ariaLive: 'polite' });
   const layout = choice({ auto: 'Detect automatically', class: 'Each folder is a project', one: 'All folders are one project' }, 'auto');
   const paths = make('input', { placeholder: 'tests/test_bank.py, tests/web' }), list = make('datalist', { id: 'paths' });
-  const form = new Form('New run', [sides(drops.file.element, drops.tests.element), seen, sides(input('name', 'Name', { maxLength: 100, placeholder: 'week-3' }), scaleField()),
+  const form = new Form('New evaluation', [sides(drops.file.element, drops.tests.element), seen, sides(input('name', 'Name', { maxLength: 100, placeholder: 'week-3' }), scaleField()),
     folded('More options', sides(drops.solution.element,
       field('projects', 'Git repositories instead of files (one URL per line)', make('textarea', { rows: 4, placeholder: 'https://github.com/owner/name' }))),
     sides(field('layout', 'Folder layout', layout), input('by', 'Your name', { maxLength: 100, value: localStorage.by ?? '', autocomplete: 'name' }),
-      field('paths', 'Run only these files or folders', paths), input('pytest_args', 'Run only matching tests (pytest -k)', { placeholder: 'deposit or withdraw' })), list)],
+      field('paths', 'Run only these modules or folders', paths), input('pytest_args', 'Run only matching tests (pytest -k)', { placeholder: 'deposit or withdraw' })), list)],
   'Run', async () => {
     preview?.abort();
     const sent = await entries();

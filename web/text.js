@@ -38,7 +38,7 @@ export function moment(text) {
   return `${time.toDateString() === new Date().toDateString() ? 'today' : calendar.format(time)} at ${clock.format(time)}`;
 }
 
-export const size = bytes => bytes < 1e6 ? `${Math.ceil(bytes / 1e3)} kB` : `${(bytes / 1e6).toFixed(1)} MB`;
+export const size = bytes => bytes < 1e6 ? `${Math.ceil(bytes / 1e3)} kB` : bytes < 1e9 ? `${(bytes / 1e6).toFixed(1)} MB` : `${(bytes / 1e9).toFixed(1)} GB`;
 
 // The look of each word of a status or an outcome; of all others `error`.
 const looks = { waiting: 'submitted preparing pending waiting', running: 'running alive', passed: 'done passed same', failed: 'failed different dead',
@@ -81,8 +81,8 @@ export const warning = (...inside) => make('p', {}, make('b', { className: 'erro
 export const quoted = text => /^[\w./:=@%+,-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 
 /** A box for the warnings of a run. It changes only with them, so that a screen reader says them once. */
-export function warningBox() {
-  const box = make('section', { className: 'box warnings', ariaLabel: 'Warnings', ariaLive: 'polite', hidden: true });
+export function warningBox(ariaLabel = 'Warnings') {
+  const box = make('section', { className: 'box warnings', ariaLabel, ariaLive: 'polite', hidden: true });
   let last;
   return [box, ({ warnings = [], withheld }) => {
     const others = warnings.map(({ why }) => why).filter(why => why !== withheld), key = JSON.stringify([withheld, others]);

@@ -211,7 +211,7 @@ def test_everybody_can_use_them(chromium: Browser, node: Node, run: str, place: 
     chromium.check_quiet()
 
 
-def test_scripts_and_searches(chromium: Browser, node: Node) -> None:
+def test_scripts_and_stress_tests(chromium: Browser, node: Node) -> None:
     page = chromium.open(f"http://{node.address}/scripts")
     page.get_by_label("Python", exact=True).fill("print(input())\nopen('out.txt', 'w').write('x')\n")
     page.get_by_label("Input", exact=True).fill("words")
@@ -220,7 +220,7 @@ def test_scripts_and_searches(chromium: Browser, node: Node) -> None:
     assert page.locator(".result pre").first.inner_text().strip() == "words"
     page.get_by_role("link", name="Stress test").click()
     page.get_by_label("First seed").fill("101")
-    press(page, "Search")  # the samples: a maximum that is never below 0
+    press(page, "Start")  # the samples: a maximum that is never below 0
     page.get_by_role("heading", name="Expected").wait_for()
     page.goto(page.locator(".copied code").inner_text())
     page.get_by_role("heading", name="The outputs differ").wait_for()
@@ -231,9 +231,9 @@ def test_scripts_and_searches(chromium: Browser, node: Node) -> None:
     page.get_by_label("Checker: gets").fill("import sys\nsys.exit(0)\n")  # accepts all
     page.get_by_label("Rounds").fill("100000")
     assert page.locator("details .numbers").inner_text().split() == ["1", "2", "3"]
-    press(page, "Search")
+    press(page, "Start")
     press(page, "Stop")
-    page.get_by_role("heading", name="The search has been stopped").wait_for()
+    page.get_by_role("heading", name="The stress test has been stopped").wait_for()
     chromium.check_quiet()
 
 
@@ -246,9 +246,11 @@ def test_a_token_is_asked_for_once(chromium: Browser, tmp_path: pathlib.Path) ->
         page.get_by_text("The node does not know this token.").wait_for()
         assert page.get_by_role("button", name="Sign up").count() == 0
         log_in(page, TOKEN)
-        page.get_by_text("Nothing has run yet.").wait_for()
+        page.get_by_text("There is no evaluation yet.").wait_for()
         page.goto(f"http://{node.address}/mesh")
         page.get_by_text("The node is healthy").wait_for()
+        (own,) = node.get("/nodes", {"Authorization": f"Bearer {TOKEN}"}).json()["nodes"]
+        assert own["version"] in texts(page, "td") and re.search(r"\d [kMG]B free", page.inner_text("tbody"))
         assert "--token-file" in page.locator(".copied code").inner_text()
         assert page.evaluate("document.cookie") == ""
         (cookie,) = page.context.cookies()
@@ -291,5 +293,7 @@ def test_the_mesh_and_a_run_whose_leader_dies(chromium: Browser, tmp_path: pathl
         other = chromium.open(f"http://{nodes[1].address}/mesh")
         other.get_by_text("1 of 3 nodes is dead").wait_for()
         assert ["dead" in row for row in texts(other, "tbody tr")] == [True, False, False]
+        assert [" free" in row for row in texts(other, "tbody tr")] == [False, True, True]
+        assert texts(other, "td:nth-child(4)") == [nodes[1].get_json("/ping")["version"]] * 3
         assert other.locator(".copied code").inner_text().endswith(f"mesh.key --join {nodes[1].address}")
         chromium.check_quiet()

@@ -11,7 +11,7 @@ from typing import Any
 import calculators
 import pytest
 import worksheets
-from browser import Browser, check_accessible, choose, download, log_in, press
+from browser import Browser, check_accessible, choose, download, log_in, manage, press
 from course import STAFF, Course, mesh_with_tokens, token_options
 from front import Front, find_nginx
 from node import FULL, Node
@@ -37,11 +37,6 @@ def guarded(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
     folder = tmp_path_factory.mktemp("assignment")
     with Node(folder, *token_options(folder), is_warm=True) as running:
         yield running
-
-
-def manage(page: Any, command: str) -> None:
-    page.get_by_text("Manage", exact=True).click()
-    press(page, command)
 
 
 def create(page: Any, folder: pathlib.Path) -> None:

@@ -1,4 +1,4 @@
-"""The form for a new run: it says what was understood, and each fault stands at its field."""
+"""The form for a new evaluation: it says what was understood, and each fault stands at its field."""
 from __future__ import annotations
 
 import pathlib
@@ -7,7 +7,7 @@ from typing import Any
 import calculators
 import worksheets
 import zips
-from browser import Browser, check_accessible, choose, download, press
+from browser import Browser, check_accessible, choose, download, drop, press, write
 from node import Node
 
 HOSTILE = "<img src=x onerror=alert(1)>"
@@ -21,10 +21,25 @@ def choose_class(page: Any, folder: pathlib.Path, files: dict[str, Any]) -> None
     page.get_by_text("More options").click()
 
 
-def write(folder: pathlib.Path, files: dict[str, str]) -> None:
-    for name, text in files.items():
-        (folder / name).parent.mkdir(parents=True, exist_ok=True)
-        (folder / name).write_text(text)
+def test_files_and_folders_are_dropped(chromium: Browser, node: Node, tmp_path: pathlib.Path) -> None:
+    """The browser lists a folder in portions of 100."""
+    write(tmp_path, {f"class/Zoé {number}/src/calc.py": "" for number in range(101)}
+          | {"class/Zoé 1/.git/HEAD": "", "test_a.py": TEST, "test_b.py": TEST, "cache/__pycache__/a.pyc": ""})
+    page = chromium.open(f"http://{node.address}/")
+    submissions, tests = (page.locator(".drop").nth(at) for at in (0, 1))
+    drop(page.locator("h1"), tmp_path / "test_a.py")  # beside the areas: the page stays
+    drop(tests, tmp_path / "cache")
+    tests.get_by_text("This folder has no files to send.").wait_for()
+    press(tests, "Remove")
+    drop(submissions, tmp_path / "class")
+    page.get_by_role("heading", name="101 projects").wait_for()
+    submissions.get_by_text("without .git").wait_for()
+    drop(tests, tmp_path / "test_a.py", tmp_path / "test_b.py")
+    page.get_by_text("Your tests run in each: test_a.py, test_b.py").wait_for()
+    drop(submissions, tmp_path / "class/Zoé 2", tmp_path / "class/Zoé 3")
+    page.get_by_role("heading", name="2 projects", exact=True).wait_for()
+    assert page.locator(".over").count() == 0 and len(page.context.pages) == 1
+    chromium.check_quiet()
 
 
 def test_doubts_are_named_before_anything_runs(chromium: Browser, node: Node, tmp_path: pathlib.Path) -> None:
@@ -51,7 +66,7 @@ def test_tests_are_picked_by_path(chromium: Browser, own_node: Node, tmp_path: p
     page = chromium.open(f"http://{own_node.address}/")
     choose_class(page, tmp_path, files)
     page.get_by_label("Name", exact=True).fill("week-3")
-    paths = page.get_by_label("Run only these files or folders")
+    paths = page.get_by_label("Run only these modules or folders")
     paths.focus()
     page.locator("datalist option").nth(1).wait_for(state="attached")
     options = page.locator("datalist option").evaluate_all("all => all.map(one => one.value)")
@@ -104,7 +119,7 @@ def test_the_whole_job_without_the_client(chromium: Browser, node: Node, tmp_pat
     page.get_by_text("Manage").click()
     press(page, "Delete …")
     press(page, "Delete")
-    page.get_by_role("heading", name="New run").wait_for()
+    page.get_by_role("heading", name="New evaluation").wait_for()
     assert node.get(f"/evaluation/{id}").status in (404, 410)
     chromium.check_quiet()
 

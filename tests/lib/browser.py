@@ -63,8 +63,28 @@ def choose(page: Any, area: str, *paths: pathlib.Path) -> None:
     picker.set_input_files(paths[0] if len(paths) == 1 else list(paths))
 
 
+def drop(target: Any, *paths: pathlib.Path) -> None:
+    """Drags files and folders onto an element, as a file manager does."""
+    target.scroll_into_view_if_needed()
+    box, session = target.bounding_box(), target.page.context.new_cdp_session(target.page)
+    data = {"items": [], "files": [str(path) for path in paths], "dragOperationsMask": 1}
+    for kind in ("dragEnter", "dragOver", "drop"):
+        session.send("Input.dispatchDragEvent", {"type": kind, "x": box["x"] + 9, "y": box["y"] + 9, "data": data})
+
+
+def write(folder: pathlib.Path, files: dict[str, str]) -> None:
+    for name, text in files.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_text(text)
+
+
 def press(within: Any, name: str) -> None:
     within.get_by_role("button", name=name, exact=True).click()
+
+
+def manage(page: Any, command: str) -> None:
+    page.get_by_text("Manage", exact=True).click()
+    press(page, command)
 
 
 def download(page: Any, link: str) -> bytes:
