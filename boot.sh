@@ -18,7 +18,7 @@ program=${TESTMESH_PROGRAM:-$root/build/release/testmesh}
 key_file=$state/cluster.key
 own_tokens=$state/tokens # made by `./boot.sh assignment`; the nodes want tokens while it exists
 front=$state/front
-jobs=${TESTMESH_JOBS:-$(nproc)}
+jobs=${TESTMESH_JOBS:-$(nproc 2>/dev/null || echo 2)}
 # Of tests and checks. Debian's is built with optimisations that a version manager's usually lacks.
 python=python3
 [[ ! -f /etc/debian_version ]] || python=/usr/bin/python3
@@ -55,12 +55,38 @@ can_be_root() {
     sudo -n true 2>/dev/null || [[ -t 0 ]]
 }
 
+# Without apt: the programs and libraries of deps/debian.txt that are missing, by their own names.
+missing_tools() {
+    local name tools='bwrap cc cmake ninja pkg-config python3'
+    [[ $verb == build ]] || tools+=' curl ip nginx'
+    for name in $tools; do
+        PATH=$PATH:/usr/sbin command -v "$name" >/dev/null || say "the program $name"
+    done
+    for name in jansson libarchive libcurl libevent libgit2 libseccomp libsodium libutf8proc libzip libzstd zlib; do
+        pkg-config --exists "$name" 2>/dev/null || say "the library $name, with its headers"
+    done
+    pkg-config --exists msgpack-c 2>/dev/null || pkg-config --exists msgpack 2>/dev/null ||
+        say "the library msgpack-c, with its headers"
+    for name in packaging pip poetry.core venv yaml; do
+        python3 -c "import $name" 2>/dev/null || say "the Python module $name"
+    done
+}
+
+check_tools() {
+    local missing
+    [[ $(uname -s) == Linux ]] ||
+        die "the program needs Linux. Here, \`pip install .\` installs the pytest plugin; see docs/install.md for Docker"
+    missing=$(missing_tools | sed 's/^/    /')
+    [[ -z $missing ]] || die "this system has no apt. Install the following, then run this again:"$'\n'"$missing"
+}
+
 # install_packages LIST…: what is missing of the packages in these files.
 install_packages() {
     local -a missing
     local list
-    if ! command -v dpkg-query >/dev/null; then
-        say "This system is not Debian. Make sure that the packages listed in these files are installed: $*"
+    if ! command -v dpkg-query >/dev/null || ! command -v apt-get >/dev/null; then
+        check_tools
+        [[ $* == deps/debian.txt ]] || say "Without apt, install the equivalents of the packages in these files: $*"
         return 0
     fi
     mapfile -t missing < <(for list in "$@"; do missing_packages "$list"; done)
@@ -450,7 +476,7 @@ verb_test() {
     "$python" tests/run.py "$@" </dev/null
 }
 
-# What is new since the first release keeps the rules; clang-tidy reads how each file is compiled.
+# Files that were added after data format 1 keep the rules; clang-tidy reads how each file is compiled.
 verb_lint() {
     TESTMESH_PROGRAM='' set_up deps/debian-test.txt deps/debian-lint.txt
     # Node.js from elsewhere brings its own npm, and conflicts with Debian's.
@@ -462,21 +488,31 @@ verb_lint() {
     "$python" tests/lint.py "$@" </dev/null
 }
 
-# A Debian package, and a wheel with all libraries in it.
+# build_wheels TOOLS: one with the program and its libraries, and one with only the pytest plugin.
+build_wheels() {
+    local PATH=$1/bin:$PATH
+    CMAKE_BUILD_PARALLEL_LEVEL=$jobs python -m build --wheel --no-isolation --outdir build/dist/plain \
+        -Ccmake.define.TESTMESH_STATIC_ARCHIVE=ON . &&
+        auditwheel repair --wheel-dir build/dist build/dist/plain/*.whl && # refuses a wheel without the program
+        rm -r build/dist/plain &&
+        python cmake/licenses.py build/dist/*.whl libarchive-dev python3-{packaging,poetry-core,tomli,yaml} \
+            prism=web/prism/LICENSE &&
+        python -m build --wheel --no-isolation --outdir build/dist -Cwheel.cmake=false .
+}
+
 verb_package() {
+    command -v dpkg-query >/dev/null || die "packages can be built only on Debian and its derivatives"
     set_up deps/debian-package.txt
     local tools=$state/package-tools log=$state/package.log
     step "building packages"
-    [[ -x $tools/bin/python ]] || python3 -m venv "$tools"
+    [[ -x $tools/bin/python ]] || "$python" -m venv "$tools"
     if ! {
-        rm -rf build/dist && mkdir -p build/dist/plain &&
+        rm -rf build/dist build/package/*.deb && mkdir -p build/dist &&
             "$tools/bin/python" -m pip install --quiet -r deps/python-package.txt &&
             cmake --preset package && cmake --build --preset package --parallel "$jobs" &&
-            mv build/package/*.deb build/dist/ &&
-            PATH=$tools/bin:$PATH "$tools/bin/python" -m build --wheel --no-isolation --outdir build/dist/plain . &&
-            PATH=$tools/bin:$PATH auditwheel repair --wheel-dir build/dist build/dist/plain/*.whl &&
-            rm -r build/dist/plain
+            mv build/package/*.deb build/dist/ && build_wheels "$tools"
     } </dev/null >"$log" 2>&1; then
+        rm -rf build/dist
         tail -n 20 "$log" >&2
         die "the packages could not be built; the full output is in $log"
     fi
@@ -643,9 +679,9 @@ verb_help() {
 ./boot.sh assignment    start the nodes with a token, and create an assignment with links for students
 ./boot.sh test          set up, build, run all tests; the last line counts them
 ./boot.sh test --full   the same with more rounds; --only NAME runs a part
-./boot.sh lint          check the files that are new since the first release
+./boot.sh lint          check the formatting, types and lint rules of all but the oldest files
 ./boot.sh build         set up and build build/release/testmesh
-./boot.sh package       build a Debian package and a Python wheel in build/dist
+./boot.sh package       build a Debian package and two wheels in build/dist
 ./boot.sh start         set up, build, start the nodes and nginx
 ./boot.sh stop          stop them after the running modules have finished
 ./boot.sh restart       stop and start

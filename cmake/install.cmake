@@ -1,6 +1,8 @@
 # `cmake --install` and `cpack`: the program, what shells and readers want of it, and a service.
 include(GNUInstallDirs)
 
+option(TESTMESH_DEBIAN "Install as Debian's policy demands" OFF)
+
 install(TARGETS testmesh RUNTIME COMPONENT program)
 
 # The program knows its options best.
@@ -12,10 +14,17 @@ install(CODE "
         execute_process(COMMAND $<TARGET_FILE:testmesh> completion \${shell} OUTPUT_FILE ${texts}/\${shell}
                         COMMAND_ERROR_IS_FATAL ANY)
     endforeach()" COMPONENT service)
-install(FILES ${texts}/testmesh.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT service)
+set(manual ${texts}/testmesh.1)
+set(zsh_folder site-functions)
+if(TESTMESH_DEBIAN)
+    install(CODE "execute_process(COMMAND gzip -9nf ${manual} COMMAND_ERROR_IS_FATAL ANY)" COMPONENT service)
+    set(manual ${manual}.gz)
+    set(zsh_folder vendor-completions) # Debian's zsh reads site-functions only below /usr/local
+endif()
+install(FILES ${manual} DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT service)
 install(FILES ${texts}/bash DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions RENAME testmesh
         COMPONENT service)
-install(FILES ${texts}/zsh DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/site-functions RENAME _testmesh COMPONENT service)
+install(FILES ${texts}/zsh DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/${zsh_folder} RENAME _testmesh COMPONENT service)
 install(FILES ${texts}/fish DESTINATION ${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d RENAME testmesh.fish
         COMPONENT service)
 
@@ -23,14 +32,18 @@ configure_file(deploy/testmesh.service.in testmesh.service @ONLY)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/testmesh.service DESTINATION lib/systemd/system COMPONENT service)
 install(FILES deploy/testmesh.conf DESTINATION ${CMAKE_INSTALL_FULL_SYSCONFDIR}/testmesh COMPONENT service)
 install(FILES LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR} RENAME copyright COMPONENT service)
+install(PROGRAMS nginx/render.sh DESTINATION ${CMAKE_INSTALL_DATADIR}/testmesh/nginx COMPONENT service)
+install(FILES nginx/front.conf.in DESTINATION ${CMAKE_INSTALL_DATADIR}/testmesh/nginx COMPONENT service)
 
 # ---- the Debian package ----
 
 set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGE_NAME testmesh)
 set(CPACK_PACKAGE_VENDOR testmesh)
-set(CPACK_PACKAGE_CONTACT "The testmesh team <testmesh@localhost>")
+set(CPACK_PACKAGE_CONTACT "The testmesh team <testmesh@example.invalid>")
 set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "peer-to-peer mesh that runs the tests of Python projects")
+set(CPACK_DEBIAN_PACKAGE_DESCRIPTION "Nodes run pytest suites in sandboxes, on one machine or many, and grade them.
+This package has the node, its command-line client and a systemd service.")
 set(CPACK_PACKAGING_INSTALL_PREFIX ${CMAKE_INSTALL_PREFIX})
 set(CPACK_STRIP_FILES ON)
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
@@ -38,9 +51,16 @@ set(CPACK_DEBIAN_PACKAGE_SECTION devel)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PACKAGE_DEPENDS "adduser, bubblewrap, ca-certificates, python3-pip, python3-venv")
 set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "gcc, g++")
-set(CPACK_DEBIAN_PACKAGE_SUGGESTS "postgresql, redis-server | valkey-server")
+set(CPACK_DEBIAN_PACKAGE_SUGGESTS "nginx, postgresql, redis-server | valkey-server")
 set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA
     ${CMAKE_CURRENT_SOURCE_DIR}/deploy/debian/postinst ${CMAKE_CURRENT_SOURCE_DIR}/deploy/debian/prerm
     ${CMAKE_CURRENT_SOURCE_DIR}/deploy/debian/postrm ${CMAKE_CURRENT_SOURCE_DIR}/deploy/debian/conffiles)
+if(TESTMESH_DEBIAN)
+    string(TIMESTAMP build_date "%a, %d %b %Y %H:%M:%S +0000" UTC)
+    configure_file(deploy/debian/changelog.in ${texts}/changelog @ONLY)
+    execute_process(COMMAND gzip -9nf ${texts}/changelog COMMAND_ERROR_IS_FATAL ANY)
+    install(FILES ${texts}/changelog.gz README.md DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT service)
+    install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT service)
+endif()
 include(CPack)

@@ -19,6 +19,13 @@ pkg_search_module(MSGPACK REQUIRED IMPORTED_TARGET msgpack-c msgpack)
 list(FILTER MSGPACK_INCLUDE_DIRS INCLUDE REGEX "^/")
 set_target_properties(PkgConfig::MSGPACK PROPERTIES INTERFACE_INCLUDE_DIRECTORIES "${MSGPACK_INCLUDE_DIRS}")
 
+# The shared libarchive loads libxml2 and ICU for a format that we do not read: 38 MB that a wheel would have to bundle.
+option(TESTMESH_STATIC_ARCHIVE "Link only the used parts of libarchive into the program" OFF)
+if(TESTMESH_STATIC_ARCHIVE)
+    find_library(ARCHIVE_STATIC libarchive.a HINTS ${ARCHIVE_LIBDIR} REQUIRED)
+    set_target_properties(PkgConfig::ARCHIVE PROPERTIES INTERFACE_LINK_LIBRARIES "${ARCHIVE_STATIC};bz2;lzma;z;zstd")
+endif()
+
 # A security update of libgit2 can bound one object's size; images without updates have an older one.
 include(CheckCSourceCompiles)
 set(CMAKE_REQUIRED_LIBRARIES PkgConfig::GIT2)

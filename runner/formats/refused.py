@@ -20,5 +20,5 @@ def survey(tree: Tree) -> Found | None:
                 text = "%s belongs to %s, whose tests testmesh does not run" % (path, tool)
                 if "doctests" in tree.options or set(tree.modules) - {path}:
                     return Found("", warnings=[text])
-                raise Refusal(text + "; see docs/formats.md")
+                raise Refusal(text + "; write the tests for pytest or unittest")
     return None

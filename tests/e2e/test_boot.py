@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import shutil
 import signal
 import socket
 import stat
@@ -324,6 +325,21 @@ def test_a_build_that_fails_does_not_say_built(tmp_path, failing):
     code, said, asked = FreshMachine(tmp_path).build(**{failing: 1})
     assert code == 1 and "failed" in said and not re.search("^built ", said, re.M)
     assert ("cmake --preset" in asked) == (failing == "cmake")
+
+
+@pytest.mark.parametrize("system, words", [
+    ("Linux", ["the program cmake\n", "the library libgit2, ", "the Python module yaml"]), ("Darwin", ["needs Linux"])])
+def test_without_apt_it_names_what_is_missing_and_stops(tmp_path, system, words):
+    machine = FreshMachine(tmp_path)
+    (tmp_path / "dpkg-query").unlink()
+    for name in ("bash", "dirname", "mkdir", "sed"):
+        (tmp_path / name).symlink_to(shutil.which(name))
+    machine.tool("uname", f"echo {system}")
+    machine.tool("ninja", "true")
+    machine.tool("pkg-config", '[ "$2" != libgit2 ]')
+    code, said = machine.boot.run("build", TESTMESH_PROGRAM="", PATH=str(tmp_path))
+    assert code == 1 and all(word in said for word in words), said
+    assert not re.search("ninja|libzip|nginx|building|not found", said), said
 
 
 # ---- deps/install.sh ----

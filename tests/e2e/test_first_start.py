@@ -12,7 +12,7 @@ from collections.abc import Iterator
 import netns
 import pytest
 import zips
-from node import PROGRAM, Node, environment
+from node import FULL, PROGRAM, Node, environment
 
 UBUNTU = "bwrap: loopback: Failed RTM_NEWADDR: Operation not permitted"
 PYTHON = os.path.realpath("/usr/bin/python3")
@@ -107,4 +107,5 @@ def test_a_relative_path_of_uv(tmp_path: pathlib.Path, monkeypatch: pytest.Monke
     monkeypatch.chdir(tmp_path)
     with Node(tmp_path, "--uv", os.path.relpath(uv), env={"PATH": "/usr/bin"}) as node:
         assert re.search(r"^  installer +uv ", node.tail(), re.M)
-        assert node.wait_done(node.submit(zips.of_examples("calculator")))["projects"]["calculator"]["passed"] == 13
+        if FULL:  # the sandbox of the installer gets the file too
+            assert node.wait_done(node.submit(zips.of_examples("calculator")))["projects"]["calculator"]["passed"] == 13

@@ -67,6 +67,7 @@ def test_it_runs_tests_on_a_mesh(site: pathlib.Path, node: Node, tmp_path: pathl
     assert done.returncode == 0 and "1 passed" in done.stdout and "mesh: evaluation" in done.stdout, done
 
 
+@pytest.mark.skipif(not FULL, reason="only with --full")
 def test_beside_pytest_6(site: pathlib.Path, tmp_path: pathlib.Path) -> None:
     old = pathlib.Path(shutil.copytree(site, tmp_path / "site"))
     pip("install", "--target", old, "pytest==6.2.5", "pluggy==0.13.1")

@@ -11,7 +11,8 @@ ROOT = pathlib.Path(__file__).parent.parent.parent
 BUILD = pathlib.Path(os.environ.get("TESTMESH_BIN") or ROOT / "build/release/testmesh").parent
 FILES = ["bin/testmesh", "share/man/man1/testmesh.1", "share/bash-completion/completions/testmesh",
          "share/zsh/site-functions/_testmesh", "share/fish/vendor_completions.d/testmesh.fish",
-         "lib/systemd/system/testmesh.service", "etc/testmesh/testmesh.conf", "share/doc/testmesh/copyright"]
+         "lib/systemd/system/testmesh.service", "etc/testmesh/testmesh.conf", "share/doc/testmesh/copyright",
+         "share/testmesh/nginx/render.sh", "share/testmesh/nginx/front.conf.in"]
 
 
 def run(*words: str, **env: str) -> str:
@@ -53,7 +54,7 @@ def test_the_settings_of_the_service_are_understood(installed: pathlib.Path, tmp
 def test_the_python_package_starts_its_program(installed: pathlib.Path, tmp_path: pathlib.Path) -> None:
     package = tmp_path / "testmesh"
     (package / "bin").mkdir(parents=True)
-    (package / "__init__.py").write_bytes((ROOT / "python/testmesh/__init__.py").read_bytes())
+    for name in ("__init__.py", "__main__.py"):
+        (package / name).write_bytes((ROOT / "python/testmesh" / name).read_bytes())
     (package / "bin/testmesh").symlink_to(installed / "bin/testmesh")
-    start = "import testmesh; testmesh.main()"
-    assert run(sys.executable, "-c", start, "version", PYTHONPATH=str(tmp_path)).startswith("testmesh ")
+    assert run(sys.executable, "-m", "testmesh", "version", PYTHONPATH=str(tmp_path)).startswith("testmesh ")
