@@ -392,12 +392,14 @@ TOGETHER = [["test_api.py", "test_bad_input.py", "test_diff.py", "test_events.py
              "test_pages_assignment.py", "test_pages_dialogs.py", "test_pages_review.py", "test_pages_rooms.py"],
             ["test_controls.py", "test_rerun.py", "test_stress_tester.py"],
             ["test_credit.py", "test_formats.py"],
+            ["test_built_packages.py", "test_first_start.py", "test_pure_wheel.py"],
             ["test_commands.py", "test_doctests.py", "test_gradescope.py", "test_notebooks.py"],
             ["test_calls.py", "test_operator.py", "test_own_node.py", "test_saved_files.py", "test_words.py"],
             ["test_cli.py", "test_cli_exec.py", "test_cli_mesh.py", "test_intake_names.py", "test_package.py"],
             ["test_begin.py", "test_describe.py", "test_describe_build.py", "test_describe_lists.py",
              "test_describe_reader.py", "test_describe_settings.py", "test_excerpt.py", "test_names.py",
-             "test_mesh_bench.py", "test_problems.py", "test_run.py", "test_sift.py", "test_source.py"]]
+             "test_mesh_bench.py", "test_problems.py", "test_run.py", "test_sift.py", "test_source.py",
+             "test_plugin_paths.py"]]
 
 
 # Tests of the HTTP API. They run against the debug build, whose sanitizers then see the handlers and the threads.
