@@ -65,14 +65,17 @@ static void done_rotate(struct disk_job *job)
     struct compact_job *self = (struct compact_job *)job;
     store_encode_snapshot(self->store, &self->text);
     self->store->log_bytes = 0;
+    self->store->snapshot_bytes = self->text.len;
     job->run = run_snapshot;
     job->done = done_snapshot;
     disk_submit(self->store->disk, job);
 }
 
+/* A start replays the log at about 4 MiB a second, so it is kept short. But it may grow as large as
+ * the snapshot, or a large evaluation would be written again and again. */
 void store_compact(struct store *self)
 {
-    if (self->log_bytes >= self->compact_bytes && !self->compacting)
+    if (self->log_bytes >= self->compact_bytes + self->snapshot_bytes && !self->compacting)
         store_compact_now(self);
 }
 

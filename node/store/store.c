@@ -153,7 +153,7 @@ struct store *store_open(const struct store_options *options, struct err *err)
     self->dir = mem_strdup(options->dir);
     self->tmp_dir = mem_printf("%s/blobs/tmp", options->dir);
     self->ops = options->ops ? options->ops : &disk_ops_system;
-    self->compact_bytes = options->compact_bytes ? options->compact_bytes : 64u << 20;
+    self->compact_bytes = options->compact_bytes ? options->compact_bytes : 16u << 20;
     self->lock_fd = -1;
     self->progress = options->progress;
     self->progress_arg = options->progress_arg;

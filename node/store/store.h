@@ -53,7 +53,7 @@ struct store_options {
     struct event_base *base;    /* borrowed */
     const char *cluster;        /* kept in node.*.json; NULL for "testmesh" */
     uint64_t segment_bytes;     /* 0: 16 MiB */
-    uint64_t compact_bytes;     /* log size that starts a compaction; 0: 64 MiB */
+    uint64_t compact_bytes;     /* log size, beyond the snapshot's, that starts a compaction; 0: 16 MiB */
     store_progress_fn *progress; /* or NULL */
     void *progress_arg;
     const struct disk_ops *ops; /* tests only: system calls that fail; NULL: the system's */

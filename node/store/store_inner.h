@@ -48,6 +48,7 @@ struct store {
     struct err why;
     uint64_t log_bytes; /* since the last snapshot */
     uint64_t compact_bytes;
+    uint64_t snapshot_bytes; /* of the last compaction since the start */
     bool compacting, compact_again;
     uint64_t records, records_failed;
     struct histogram append;
