@@ -5,6 +5,7 @@
 #include "node/assignments/graft.h"
 #include "node/assignments/pairing.h"
 #include "node/marks/student.h"
+#include "node/report/document.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 
@@ -159,14 +160,17 @@ static void add_attempts(struct assignment_request *self)
     hand_ins_start(&self->batch, self->pending.request.backend, on_added, self);
 }
 
-static void note_left_out(struct edits *edits, const struct intake_result *sent)
+static void note_left_out(struct edits *edits, const struct intake_result *sent,
+                          const struct doc *check)
 {
+    const struct doc_grading *grading = check && check->req ? check->req->grading : NULL;
     for (size_t i = 0; i < sent->project_count; i++)
         if (sent->projects[i].failure)
             edits_note(edits, mem_printf("%s was not added: %s", sent->projects[i].name,
                                          sent->projects[i].failure));
     for (size_t i = 0; i < sent->remark_count; i++)
-        edits_note_about(edits, sent->remarks[i].path, sent->remarks[i].why);
+        if (document_shows_remark(grading, sent->remarks[i].why))
+            edits_note_about(edits, sent->remarks[i].path, sent->remarks[i].why);
     for (size_t i = 0; i < sent->ignored_count; i++)
         edits_note_about(edits, sent->ignored[i].path, sent->ignored[i].why);
 }
@@ -188,7 +192,9 @@ static void enrol_strangers(void *arg, const struct submit *submit)
         assignment_request_refuse(self, &err);
         return;
     }
-    note_left_out(&self->edits, self->download);
+    note_left_out(&self->edits, self->download,
+                  store_find(self->pending.request.backend->config.store,
+                             paired.ledger->assignment->tests.id, NULL));
     assignment_request_store(self, add_attempts);
 }
 
