@@ -378,7 +378,7 @@ SLOW = {"test_releases.py": 400, "test_docker.py": 260, "test_job.py": 255, "tes
         "test_verdicts.py": 45, "test_variables.py": 25, "test_job_seeds.py": 25, "test_upgrade_marks.py": 20,
         "test_index_errors.py": 50, "test_notebooks.py": 25, "test_plugin_early.py": 30,
         "test_kubernetes.py": 600, "test_slurm.py": 180, "test_parts.py": 40, "test_workers.py": 30,
-        "test_assignments.py": 30}
+        "test_assignments.py": 30, "test_server.py": 40}
 
 
 # Small files, those of a row in one process: most of what each costs alone is the start of pytest, and of what its
@@ -395,7 +395,8 @@ TOGETHER = [["test_api.py", "test_bad_input.py", "test_diff.py", "test_events.py
             ["test_built_packages.py", "test_first_start.py", "test_pure_wheel.py"],
             ["test_commands.py", "test_doctests.py", "test_gradescope.py", "test_notebooks.py"],
             ["test_calls.py", "test_operator.py", "test_own_node.py", "test_saved_files.py", "test_words.py"],
-            ["test_cli.py", "test_cli_exec.py", "test_cli_mesh.py", "test_intake_names.py", "test_package.py"],
+            ["test_cli.py", "test_cli_exec.py", "test_cli_mesh.py", "test_intake_names.py", "test_package.py",
+             "test_rounds.py", "test_tls.py"],
             ["test_begin.py", "test_describe.py", "test_describe_build.py", "test_describe_lists.py",
              "test_describe_reader.py", "test_describe_settings.py", "test_excerpt.py", "test_names.py",
              "test_mesh_bench.py", "test_problems.py", "test_run.py", "test_sift.py", "test_source.py",
