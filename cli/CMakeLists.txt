@@ -2,6 +2,7 @@
 testmesh_room(cli_core
     SOURCES
         address.c
+        advice.c
         compare.c
         controls.c
         events.c
@@ -41,6 +42,7 @@ testmesh_room(cli
         export.c
         flaky.c
         follow.c
+        help.c
         http.c
         inspect.c
         instructor.c
@@ -63,6 +65,7 @@ testmesh_room(cli
         show.c
         solution.c
         sources.c
+        stray.c
         stress.c
         terminal.c
         tests.c

@@ -33,6 +33,8 @@ static const struct opt_row rows[] = {
 static const struct opt_table table = {
     .program = "testmesh adjust",
     .usage = "[options] ID|NAME PROJECT [MARK]",
+    .examples = "week-3 'Ana Silva' 15.5 --comment 'A typo in a name'\n"
+                "week-3 'Ana Silva' --undo\n",
     .about = "Sets the mark of one project, on the scale of the evaluation or assignment. Exports "
              "use the adjusted mark, also after a rerun; the automatic mark stays visible.",
     .rows = rows,

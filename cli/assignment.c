@@ -3,6 +3,7 @@
 #include "cli/check.h"
 #include "cli/client.h"
 #include "cli/follow.h"
+#include "cli/help.h"
 #include "cli/instructor.h"
 #include "cli/moment.h"
 #include "cli/run.h"
@@ -64,26 +65,30 @@ static const struct opt_row rows[] = {
     INSTRUCTOR_TEST_TIMEOUT_ROW(struct assignment_options, "Time limit of one test"),
     INSTRUCTOR_PYTHON_ROW(struct assignment_options),
     TEXT_ROW("name", name, "TEXT", "With set: a new name"),
-    TEXT_ROW("deadline", deadline, "TIME", "Such as \"2027-03-01 23:59\", or none"),
-    TEXT_ROW("time-zone", time_zone, "ZONE",
-             "Of the deadline, such as Europe/Lisbon; by default the assignment's, else this "
-             "machine's"),
-    TEXT_ROW("late", late, "PERCENT",
-             "Deduct so much of the scale for each started day after the deadline; or refuse (the "
-             "default)"),
+    TEXT_ROW("deadline", deadline, "TIME", "The deadline, such as \"2027-03-01 23:59\", or none"),
+    TEXT_ROW(
+        "time-zone", time_zone, "ZONE",
+        "Time zone of the deadline, such as Europe/Lisbon; by default the assignment's, else this "
+        "machine's"),
+    TEXT_ROW(
+        "late", late, "PERCENT",
+        "Deduct this share of the scale for each started day after the deadline; or refuse (the "
+        "default)"),
     TEXT_ROW("attempts", attempts, "N", "Attempts of each student; 0 (the default) for no limit"),
     {.flag = "counts",
      .type = OPT_CHOICE,
      .choices = "default last best",
      .fallback = "default",
-     .help = "The attempt that counts; a new assignment takes the last",
+     .help = "The attempt that counts: last or best; a new assignment takes the last",
+     .is_explained = true,
      .offset = offsetof(struct assignment_options, counts)},
     {.flag = "max-size",
      .type = OPT_BYTES,
      .fallback = "0",
      .zero_word = "10M",
      .min = 1,
-     .help = "Of one hand-in",
+     .help = "Maximum size of one hand-in, by default 10M",
+     .is_explained = true,
      .offset = offsetof(struct assignment_options, max_bytes)},
     TEXT_ROW("base", base, "URL",
              "With links and revoke: the address at which students reach the mesh; by default that "
@@ -92,7 +97,7 @@ static const struct opt_row rows[] = {
      .short_flag = 'o',
      .type = OPT_STRING,
      .metavar = "FILE",
-     .help = "With links: where to write them",
+     .help = "With links: the file for the links",
      .offset = offsetof(struct assignment_options, output)},
     VERB_TIMEOUT_ROW(struct assignment_options, "Stop waiting for results after this time"),
     VERB_JSON_ROW(struct assignment_options, "With ls and show: print JSON"),
@@ -100,15 +105,28 @@ static const struct opt_row rows[] = {
 
 static const struct opt_table table = {
     .program = "testmesh assignment",
-    .usage = "[options] COMMAND …",
-    .about = "Manages assignments, to which students hand in with personal links. The commands are "
-             "`new NAME --tests PATH --roster FILE`, `ls`, `show A`, `links A`, `set A` with the "
-             "options that change, `extend A STUDENT TIME|none`, `revoke A STUDENT`, `roster A "
-             "FILE` (adds students), `add A DOWNLOAD`, `tests A PATH`, `retry A` (after faults of "
-             "the mesh), `publish A`, `unpublish A` "
-             "and `rm ID`. A is an assignment's name or id; export, matrix, adjust and the other "
-             "commands for evaluations take it, too. The exit codes of new and tests are those of "
-             "`check`.",
+    .usage = "[options] SUBCOMMAND …",
+    .about = "Manages assignments, to which students hand in with personal links.\n\n"
+             "Subcommands:\n"
+             "  new NAME --tests PATH --roster FILE\n"
+             "  ls\n"
+             "  show ASSIGNMENT\n"
+             "  links ASSIGNMENT\n"
+             "  set ASSIGNMENT, with the options that change\n"
+             "  extend ASSIGNMENT STUDENT TIME|none\n"
+             "  revoke ASSIGNMENT STUDENT (replaces a link)\n"
+             "  roster ASSIGNMENT FILE (adds students)\n"
+             "  add ASSIGNMENT DOWNLOAD (adds hand-ins)\n"
+             "  tests ASSIGNMENT PATH (replaces the tests)\n"
+             "  retry ASSIGNMENT (after faults of the mesh)\n"
+             "  publish ASSIGNMENT\n"
+             "  unpublish ASSIGNMENT\n"
+             "  rm ID\n\n"
+             "ASSIGNMENT is a name or an id; export, matrix, adjust and the other commands for "
+             "evaluations take it, too. The exit codes of new and tests are those of `check`.",
+    .examples = "new week-3 --tests tests --roster grades.csv\n"
+                "links week-3 -o links.csv\n"
+                "extend week-3 'Ana Silva' '2027-03-04 23:59'\n",
     .rows = rows,
     .row_count = countof(rows),
 };
@@ -150,7 +168,7 @@ static int update_and_print(struct call *self, struct http_request request, stru
     if (update(self, request, err) != 0)
         return err->code;
     assignment_put_head(self->assignment, &out);
-    verb_print(&out);
+    verb_say(&out);
     return 0;
 }
 
@@ -333,7 +351,7 @@ static int change_tests(struct call *self, struct err *err)
         return 0;
     buf_putc(&out, '\n');
     assignment_put_changes(self->assignment, &out);
-    verb_print(&out);
+    verb_say(&out);
     return 0;
 }
 
@@ -343,11 +361,11 @@ static int list(struct call *self, struct err *err)
     owned_buf out = BUF_INIT;
     if (all == NULL)
         return err->code;
-    assignment_put_list(json_object_get(all, "items"), &out);
+    assignment_put_list(json_object_get(all, "items"), verb_width(), &out);
     if (self->options->shared.json)
         verb_print_json(all);
     else
-        verb_print(&out);
+        verb_say(&out);
     return 0;
 }
 
@@ -357,11 +375,11 @@ static int show(struct call *self, struct err *err)
     (void)err;
     assignment_put_head(self->assignment, &out);
     buf_putc(&out, '\n');
-    assignment_put_students(self->assignment, &out);
+    assignment_put_students(self->assignment, verb_width(), &out);
     if (self->options->shared.json)
         verb_print_json(self->assignment);
     else
-        verb_print(&out);
+        verb_say(&out);
     return 0;
 }
 
@@ -517,17 +535,17 @@ static const struct command {
 } commands[] = {
     {"new", "NAME", 1, " tests roster groups" TESTS_FLAGS RULES_FLAGS, create},
     {"ls", "", 0, " json ", list},
-    {"show", "A", 1, " json ", show},
-    {"links", "A", 1, " base output ", links},
-    {"set", "A", 1, " name" RULES_FLAGS, set},
-    {"extend", "A STUDENT TIME|none", 3, " time-zone ", extend},
-    {"revoke", "A STUDENT", 2, " base ", revoke_link},
-    {"roster", "A FILE", 2, "", add_roster},
-    {"add", "A DOWNLOAD", 2, "", add_download},
-    {"tests", "A PATH", 2, TESTS_FLAGS, change_tests},
-    {"retry", "A", 1, "", retry},
-    {"publish", "A", 1, "", publish},
-    {"unpublish", "A", 1, "", unpublish},
+    {"show", "ASSIGNMENT", 1, " json ", show},
+    {"links", "ASSIGNMENT", 1, " base output ", links},
+    {"set", "ASSIGNMENT", 1, " name" RULES_FLAGS, set},
+    {"extend", "ASSIGNMENT STUDENT TIME|none", 3, " time-zone ", extend},
+    {"revoke", "ASSIGNMENT STUDENT", 2, " base ", revoke_link},
+    {"roster", "ASSIGNMENT FILE", 2, "", add_roster},
+    {"add", "ASSIGNMENT DOWNLOAD", 2, "", add_download},
+    {"tests", "ASSIGNMENT PATH", 2, TESTS_FLAGS, change_tests},
+    {"retry", "ASSIGNMENT", 1, "", retry},
+    {"publish", "ASSIGNMENT", 1, "", publish},
+    {"unpublish", "ASSIGNMENT", 1, "", unpublish},
     {"rm", "ID", 1, "", delete_all},
 };
 
@@ -544,8 +562,12 @@ static bool is_given(const struct assignment_options *options, const struct opt_
 static int check_usage(const struct command *command, const struct assignment_options *options,
                        size_t operands, struct err *err)
 {
+    owned_buf missing = BUF_INIT;
+    if (operands < command->operands)
+        help_put_missing(command->usage, operands, command->operands, &missing);
     if (operands != command->operands)
-        return err_set(err, ERR_INVALID, "usage: testmesh assignment %s %s", command->name,
+        return err_set(err, ERR_INVALID, "%s\n  usage: testmesh assignment %s %s",
+                       missing.len > 0 ? buf_str(&missing) : "too many arguments", command->name,
                        command->usage);
     for (size_t i = 1; i < countof(rows); i++) { /* behind --node */
         owned_mem char *word = mem_printf(" %s ", rows[i].flag);
@@ -572,7 +594,7 @@ static int run_command(struct call *self, const struct opt_list *operands, struc
         command++;
     if (command == commands + countof(commands))
         return err_set(err, ERR_INVALID,
-                       "%.40s: no such command; `testmesh help assignment` lists them",
+                       "%.40s: no such subcommand; `testmesh help assignment` lists them",
                        operands->items[0]);
     bool names_one = command->usage[0] == 'A';
     if (check_usage(command, self->options, operands->count - 1, err) != 0 ||

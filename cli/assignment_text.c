@@ -1,7 +1,9 @@
 #include "cli/assignment_text.h"
 
 #include "cli/moment.h"
+#include "cli/tabular.h"
 #include "cli/text.h"
+#include "proto/base/mem.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -10,7 +12,6 @@
 #define WORDS_SHOWN 500  /* bytes */
 #define LINE_SHOWN  4000 /* likewise */
 #define NAME_WIDTH  32   /* columns */
-#define TIME_WIDTH  25
 
 static void put_field(const json_t *object, const char *key, struct buf *out)
 {
@@ -25,24 +26,23 @@ static void put_cell(const json_t *object, const char *key, size_t width, struct
     buf_puts(out, "  ");
 }
 
-/* `width` 0: as wide as it is. */
-static void put_time(const json_t *assignment, const json_t *object, const char *key, int width,
+static void put_time(const json_t *assignment, const json_t *object, const char *key,
                      struct buf *out)
 {
-    owned_buf words = BUF_INIT;
     const char *moment = json_in_str(object, key, NULL);
     if (moment != NULL)
-        moment_put(moment, json_in_str(assignment, "time_zone", NULL), &words);
-    buf_printf(out, "%-*s", width, moment != NULL ? buf_str(&words) : "none");
+        moment_put(moment, json_in_str(assignment, "time_zone", NULL), out);
+    else
+        buf_puts(out, "none");
 }
 
-static void put_mark(const json_t *object, const char *key, int width, struct buf *out)
+static void put_mark(const json_t *object, const char *key, struct buf *out)
 {
-    owned_buf words = BUF_INIT;
     const json_t *mark = json_object_get(object, key);
     if (json_is_number(mark))
-        text_mark(json_number_value(mark), &words);
-    buf_printf(out, "%*s", width, words.len > 0 ? buf_str(&words) : "-");
+        text_mark(json_number_value(mark), out);
+    else
+        buf_putc(out, '-');
 }
 
 static const char *state_of(const json_t *assignment)
@@ -50,19 +50,28 @@ static const char *state_of(const json_t *assignment)
     return json_in_bool(assignment, "published", false) ? "published" : "not published";
 }
 
-void assignment_put_list(const json_t *items, struct buf *out)
+void assignment_put_list(const json_t *items, size_t width, struct buf *out)
 {
-    buf_printf(out, "%-16s  %-*s  %9s  %-13s  name\n", "id", TIME_WIDTH, "deadline", "handed in",
-               "marks");
+    static const struct tabular_column columns[] = {
+        {.title = "id", .least = 16},
+        {.title = "deadline", .least = 25},
+        {.title = "handed in", .kind = TABULAR_NUMBER},
+        {.title = "marks", .least = 13},
+        {.title = "name", .kind = TABULAR_NOTE},
+    };
+    owned_tabular table = {.columns = columns, .column_count = countof(columns)};
     for (size_t i = 0; i < json_array_size(items); i++) {
         const json_t *item = json_array_get(items, i);
-        put_cell(item, "id", 16, out);
-        put_time(item, item, "deadline", TIME_WIDTH, out);
-        buf_printf(out, "  %4" PRId64 "/%-4" PRId64 "  %-13s  ", json_in_int(item, "handed_in", 0),
-                   json_in_int(item, "student_count", 0), state_of(item));
-        put_field(item, "name", out);
-        buf_putc(out, '\n');
+        owned_buf deadline = BUF_INIT;
+        put_time(item, item, "deadline", &deadline);
+        tabular_add(&table, TEXT_PLAIN, "%s", json_in_str(item, "id", ""));
+        tabular_add(&table, TEXT_PLAIN, "%s", buf_str(&deadline));
+        tabular_add(&table, TEXT_PLAIN, "%" PRId64 "/%-4" PRId64, json_in_int(item, "handed_in", 0),
+                    json_in_int(item, "student_count", 0));
+        tabular_add(&table, TEXT_PLAIN, "%s", state_of(item));
+        tabular_add(&table, TEXT_PLAIN, "%s", json_in_str(item, "name", ""));
     }
+    tabular_put(&table, width, false, out);
 }
 
 static void put_rules(const json_t *assignment, struct buf *out)
@@ -70,7 +79,7 @@ static void put_rules(const json_t *assignment, struct buf *out)
     const json_t *late = json_object_get(assignment, "late");
     int64_t attempts = json_in_int(assignment, "attempts", 0);
     buf_puts(out, "  deadline   ");
-    put_time(assignment, assignment, "deadline", 0, out);
+    put_time(assignment, assignment, "deadline", out);
     if (json_in_str(assignment, "deadline", NULL) != NULL && json_is_number(late))
         buf_printf(out, "; each day after it costs %g %% of the scale", json_number_value(late));
     else if (json_in_str(assignment, "deadline", NULL) != NULL)
@@ -127,7 +136,7 @@ static void put_remarks(const json_t *assignment, const json_t *student, struct 
         buf_printf(out, "; %" PRId64 " day%s late", late_days, late_days == 1 ? "" : "s");
     if (is_adjusted && json_is_number(json_object_get(counted, "mark"))) {
         buf_puts(out, "; adjusted from ");
-        put_mark(counted, "mark", 0, out);
+        put_mark(counted, "mark", out);
     } else if (is_adjusted) {
         buf_puts(out, "; set by hand");
     }
@@ -135,25 +144,32 @@ static void put_remarks(const json_t *assignment, const json_t *student, struct 
         buf_puts(out, "; the automatic mark has changed since");
     if (json_in_str(student, "deadline", NULL) != NULL) {
         buf_puts(out, "; extended to ");
-        put_time(assignment, student, "deadline", 0, out);
+        put_time(assignment, student, "deadline", out);
     }
 }
 
-void assignment_put_students(const json_t *assignment, struct buf *out)
+void assignment_put_students(const json_t *assignment, size_t width, struct buf *out)
 {
+    static const struct tabular_column columns[] = {
+        {.title = "student", .kind = TABULAR_NAME, .least = NAME_WIDTH},
+        {.title = "attempts", .kind = TABULAR_NUMBER},
+        {.title = "mark", .kind = TABULAR_NUMBER, .least = 7},
+        {.title = "", .kind = TABULAR_NOTE},
+    };
     const json_t *students = json_object_get(assignment, "students");
-    buf_printf(out, "%-*s  attempts     mark\n", NAME_WIDTH, "student");
+    owned_tabular table = {.columns = columns, .column_count = countof(columns)};
     for (size_t i = 0; i < json_array_size(students); i++) {
         const json_t *student = json_array_get(students, i);
         owned_buf remarks = BUF_INIT;
-        put_cell(student, "name", NAME_WIDTH, out);
-        buf_printf(out, "%8" PRId64, json_in_int(student, "attempts", 0));
-        put_mark(student, "mark", 9, out);
+        owned_buf mark = BUF_INIT;
         put_remarks(assignment, student, &remarks);
-        if (remarks.len > 0)
-            buf_printf(out, "  %s", buf_str(&remarks) + strlen("; "));
-        buf_putc(out, '\n');
+        tabular_add(&table, TEXT_PLAIN, "%s", json_in_str(student, "name", ""));
+        tabular_add(&table, TEXT_PLAIN, "%" PRId64, json_in_int(student, "attempts", 0));
+        put_mark(student, "mark", &mark);
+        tabular_add(&table, TEXT_PLAIN, "%s", buf_str(&mark));
+        tabular_add(&table, TEXT_PLAIN, "%s", remarks.len > 0 ? remarks.data + strlen("; ") : "");
     }
+    tabular_put(&table, width, false, out);
 }
 
 void assignment_put_changes(const json_t *assignment, struct buf *out)
@@ -164,8 +180,8 @@ void assignment_put_changes(const json_t *assignment, struct buf *out)
         const json_t *student = json_array_get(students, i);
         owned_buf before = BUF_INIT;
         owned_buf now = BUF_INIT;
-        put_mark(student, "previous_mark", 0, &before);
-        put_mark(json_object_get(student, "counted"), "mark", 0, &now);
+        put_mark(student, "previous_mark", &before);
+        put_mark(json_object_get(student, "counted"), "mark", &now);
         if (strcmp(buf_str(&before), buf_str(&now)) == 0)
             continue;
         changed++;

@@ -1,5 +1,5 @@
 /* assignment_text: a node's JSON about assignments, for people. Every argument is borrowed, and may
- * be any JSON value. */
+ * be any JSON value. `width` is that of the screen; 0: none. */
 #ifndef CLI_ASSIGNMENT_TEXT_H
 #define CLI_ASSIGNMENT_TEXT_H
 
@@ -7,7 +7,7 @@
 #include "proto/base/json.h"
 
 /* Appends a line for each of `items` of GET /assignments. */
-void assignment_put_list(const json_t *items, struct buf *out);
+void assignment_put_list(const json_t *items, size_t width, struct buf *out);
 
 /* The others take the JSON of one assignment. */
 
@@ -15,7 +15,7 @@ void assignment_put_list(const json_t *items, struct buf *out);
 void assignment_put_head(const json_t *assignment, struct buf *out);
 
 /* Appends a table of the students with their marks. */
-void assignment_put_students(const json_t *assignment, struct buf *out);
+void assignment_put_students(const json_t *assignment, size_t width, struct buf *out);
 
 /* Appends the marks that differ from those under the previous tests, and how many they are. */
 void assignment_put_changes(const json_t *assignment, struct buf *out);

@@ -22,6 +22,7 @@ static const struct opt_row rows[] = {
 static const struct opt_table backup_table = {
     .program = "testmesh backup",
     .usage = "[options] FOLDER",
+    .examples = "/mnt/backup/testmesh\n",
     .about = "Copies the data of the node on this machine to a folder. The node may be running. A "
              "second backup to the same folder copies only what is new. For a complete backup of a "
              "mesh, save all nodes to one folder.",
@@ -32,6 +33,7 @@ static const struct opt_table backup_table = {
 static const struct opt_table restore_table = {
     .program = "testmesh restore",
     .usage = "[options] FOLDER",
+    .examples = "/mnt/backup/testmesh --data my-node\n",
     .about =
         "Creates the data folder of a new node from a backup. Then start `testmesh node`; other "
         "nodes that join it get the results from it.",
@@ -64,7 +66,7 @@ static int run_restore(const void *options, const struct opt_list *operands,
 }
 
 const struct cli_verb backup_verb = {.name = "backup",
-                                     .summary = "Copy what a node has stored",
+                                     .summary = "Copy the data of a node to a folder",
                                      .table = &backup_table,
                                      .target_size = sizeof(struct backup_options),
                                      .operands_min = 1,

@@ -15,7 +15,8 @@ static const struct opt_row rows[] = {VERB_NODE_ROW(struct cancel_options)};
 static const struct opt_table table = {
     .program = "testmesh cancel",
     .usage = "[options] ID | NAME",
-    .about = "Stops an evaluation or a search. Existing results are kept.",
+    .examples = "week-3\n",
+    .about = "Stops an evaluation or a stress test. Existing results are kept.",
     .rows = rows,
     .row_count = countof(rows),
 };
@@ -46,7 +47,7 @@ static int run(const void *options, const struct opt_list *operands, const struc
 }
 
 const struct cli_verb cancel_verb = {.name = "cancel",
-                                     .summary = "Stop an evaluation or a search",
+                                     .summary = "Stop an evaluation or a stress test",
                                      .table = &table,
                                      .target_size = sizeof(struct cancel_options),
                                      .operands_min = 1,

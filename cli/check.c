@@ -37,6 +37,7 @@ static const struct opt_row rows[] = {
 static const struct opt_table table = {
     .program = "testmesh check",
     .usage = "[options] TESTS",
+    .examples = "tests --solution solution\n",
     .about = "Runs your tests on an empty project and on your solution, and lists every test with "
              "its points and visibility. TESTS is a folder, an archive or a module, as for `run "
              "--tests`. Exit code 1 means that the tests cannot be trusted, for example because "

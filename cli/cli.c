@@ -1,10 +1,10 @@
 #include "cli/cli.h"
 
 #include "cli/address.h"
+#include "cli/help.h"
 #include "cli/terminal.h"
 #include "cli/verb.h"
 #include "cli/warnings.h"
-#include "proto/base/file.h"
 #include "proto/base/mem.h"
 
 #include <curl/curl.h>
@@ -12,22 +12,6 @@
 #include <string.h>
 
 #define HELP_WIDTH_MAX 100
-
-static const struct cli_verb *const verbs[] = {
-    &run_verb,     &check_verb,   &assignment_verb,
-    &show_verb,    &watch_verb,      &tests_verb,  &logs_verb,     &ls_verb,
-    &matrix_verb,  &adjust_verb,
-    &export_verb,  &diff_verb,       &rerun_verb,  &repro_verb,    &cancel_verb,
-    &rm_verb,      &exec_verb,    &eval_verb,       &stress_verb, &mesh_verb,     &join_verb,
-    &drain_verb,   &leave_verb,   &token_verb,
-    &inspect_verb,    &doctor_verb, &dev_verb,      &backup_verb,
-    &restore_verb, &version_verb, &completion_verb, &manual_verb, &markdown_verb,
-};
-
-const struct cli_verb *verb_at(size_t index)
-{
-    return index < countof(verbs) ? verbs[index] : NULL;
-}
 
 size_t verb_width(void)
 {
@@ -74,14 +58,23 @@ void verb_warn(const json_t *document)
     (void)fputs(buf_str(&lines), stderr);
 }
 
+static void say_error(const struct buf *lines)
+{
+    struct terminal terminal;
+    terminal_init(&terminal, stderr);
+    terminal_print(&terminal, lines);
+}
+
 int verb_fail(const struct err *err)
 {
-    fprintf(stderr, "testmesh: %s\n", err->text);
-    if (err->code == ERR_UNAVAILABLE) {
-        fprintf(stderr, "  start one with `testmesh node` or `testmesh dev`, or name one with "
-                        "--node URL or TESTMESH_NODE\n");
+    owned_buf lines = BUF_INIT;
+    buf_printf(&lines, "testmesh: %s\n", err->text);
+    if (err->code == ERR_UNAVAILABLE)
+        buf_puts(&lines,
+                 "  start one with `testmesh node`, or name one with --node or TESTMESH_NODE\n");
+    say_error(&lines);
+    if (err->code == ERR_UNAVAILABLE)
         return CLI_NO_NODE;
-    }
     bool ours = err->code == ERR_INVALID || err->code == ERR_NOT_FOUND ||
                 err->code == ERR_UNPROCESSABLE || err->code == ERR_TOO_LARGE ||
                 err->code == ERR_MEDIA_TYPE || err->code == ERR_UNAUTHORIZED ||
@@ -89,73 +82,28 @@ int verb_fail(const struct err *err)
     return ours ? CLI_USAGE : CLI_CLUSTER;
 }
 
-static void list_verbs(struct buf *out)
-{
-    buf_puts(out,
-             "Usage: testmesh VERB [options] …\n\nRuns the tests of Python projects in sandboxes, "
-             "on one node or many, and grades them.\n\nVerbs:\n  node        Run a node\n");
-    for (size_t i = 0; i < countof(verbs); i++) {
-        if (!verbs[i]->hidden)
-            buf_printf(out, "  %-11s %s\n", verbs[i]->name, verbs[i]->summary);
-    }
-    buf_puts(out, "\n`testmesh help VERB` lists the options of a verb.\n");
-}
-
-/* What people type who know it from other tools. */
-static const char *other_word(const char *name)
-{
-    static const char *const words[][2] = {
-        {"server", "node"}, {"serve", "node"},   {"start", "node"},   {"daemon", "node"},
-        {"list", "ls"},     {"status", "show"},  {"results", "show"}, {"result", "show"},
-        {"stop", "cancel"}, {"abort", "cancel"}, {"follow", "watch"}, {"test", "run"},
-        {"submit", "run"},  {"nodes", "mesh"},   {"log", "logs"},     {"delete", "rm"},
-        {"remove", "rm"},   {"purge", "rm"},
-    };
-    for (size_t i = 0; i < countof(words); i++)
-        if (strcmp(words[i][0], name) == 0)
-            return words[i][1];
-    return NULL;
-}
-
 static int refuse_verb(const char *name)
 {
-    owned_buf words = BUF_INIT;
-    buf_puts(&words, "node");
-    for (size_t i = 0; i < countof(verbs); i++)
-        buf_printf(&words, " %s", verbs[i]->name);
-    size_t len = 0;
-    const char *near = other_word(name);
-    if (near != NULL)
-        len = strlen(near);
-    else
-        near = opt_nearest(name, buf_str(&words), &len);
-    fprintf(stderr, "testmesh: %.60s: unknown verb", name);
-    if (near != NULL)
-        fprintf(stderr, "; did you mean %.*s?", (int)len, near);
-    fprintf(stderr, "\n  `testmesh help` lists them\n");
+    owned_buf lines = BUF_INIT;
+    help_put_unknown(name, &lines);
+    say_error(&lines);
     return CLI_USAGE;
-}
-
-static const struct cli_verb *find_verb(const char *name)
-{
-    for (size_t i = 0; i < countof(verbs); i++) {
-        if (strcmp(verbs[i]->name, name) == 0)
-            return verbs[i];
-    }
-    return NULL;
 }
 
 static int check_operands(const struct cli_verb *verb, const struct opt_list *operands)
 {
+    owned_buf lines = BUF_INIT;
     bool few = operands->count < verb->operands_min;
     if (!few && operands->count <= verb->operands_max)
         return 0;
+    buf_printf(&lines, "testmesh %s: ", verb->name);
     if (few)
-        fprintf(stderr, "testmesh %s: an argument is missing\n", verb->name);
+        help_put_missing(verb->table->usage, operands->count, verb->operands_min, &lines);
     else
-        fprintf(stderr, "testmesh %s: %.100s: too many arguments\n", verb->name,
-                operands->items[verb->operands_max]);
-    fprintf(stderr, "  usage: %s %s\n", verb->table->program, verb->table->usage);
+        buf_printf(&lines, "%.100s: too many arguments", operands->items[verb->operands_max]);
+    buf_printf(&lines, "\n  usage: %s %s\n  `testmesh help %s` has examples\n",
+               verb->table->program, verb->table->usage, verb->name);
+    say_error(&lines);
     return CLI_USAGE;
 }
 
@@ -221,25 +169,65 @@ static int run_verb_of(const struct cli_verb *verb, int argc, char **argv,
     return code;
 }
 
+static bool is_one_of(const char *word, const char *a, const char *b)
+{
+    return strcmp(word, a) == 0 || strcmp(word, b) == 0;
+}
+
+/* Options may stand before the command, as in `testmesh --node URL ls`. */
+static void move_verb_first(int argc, char **argv)
+{
+    for (int i = 2; i < argc && argv[1][0] == '-'; i++) {
+        char *word = argv[i];
+        if (help_find(word) == NULL || is_one_of(argv[i - 1], "--node", "-n"))
+            continue;
+        memmove(argv + 2, argv + 1, (size_t)(i - 1) * sizeof *argv);
+        argv[1] = word;
+    }
+}
+
+static int print_list(void)
+{
+    owned_buf text = BUF_INIT;
+    help_put_list(&text);
+    verb_print(&text);
+    return CLI_PASSED;
+}
+
+/* main() starts a node only if `node` is the first word. */
+static int help_node(int argc, char **argv, const struct cli_parts *parts)
+{
+    if (parts->node != NULL && argc == 3 && is_one_of(argv[2], "--help", "-h")) {
+        print_help(parts->node);
+        return CLI_PASSED;
+    }
+    fputs("testmesh: write the options of a node behind `testmesh node`\n", stderr);
+    return CLI_USAGE;
+}
+
 int cli_main(int argc, char **argv, const struct cli_parts *parts)
 {
     char *help_of[] = {argv[0], argc > 2 ? argv[2] : NULL, "--help", NULL};
+    if (argc < 2) {
+        print_list();
+        return CLI_USAGE;
+    }
     if (argc > 2 && strcmp(argv[1], "help") == 0) { /* `help run` is `run --help` */
         argc = 3;
         argv = help_of;
     }
-    const char *name = argc > 1 ? argv[1] : "help";
-    if (strcmp(name, "node") == 0 && parts->node != NULL) { /* otherwise it never gets here */
-        print_help(parts->node);
-        return CLI_PASSED;
+    move_verb_first(argc, argv);
+    const char *name = argv[1];
+    if (strcmp(name, "help") == 0 || is_one_of(name, "--help", "-h"))
+        return print_list();
+    bool asks_version = strcmp(name, "--version") == 0 || is_one_of(name, "-v", "-V");
+    const struct cli_verb *verb = asks_version ? &version_verb : help_find(name);
+    if (verb == &node_verb)
+        return help_node(argc, argv, parts);
+    if (verb == NULL && name[0] == '-') {
+        fputs("testmesh: the command is missing\n  `testmesh help` lists the commands\n", stderr);
+        return CLI_USAGE;
     }
-    if (strcmp(name, "help") == 0 || strcmp(name, "--help") == 0 || strcmp(name, "-h") == 0) {
-        owned_buf text = BUF_INIT;
-        list_verbs(&text);
-        verb_print(&text);
-        return argc > 1 ? CLI_PASSED : CLI_USAGE;
-    }
-    const struct cli_verb *verb = find_verb(strcmp(name, "--version") == 0 ? "version" : name);
     if (verb == NULL)
         return refuse_verb(name);
     curl_global_init(CURL_GLOBAL_DEFAULT);

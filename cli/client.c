@@ -46,7 +46,10 @@ json_t *client_ask_json(struct http_client *http, const struct http_request *req
     client_note_missing(&answer);
     json_t *value = json_in_parse(buf_str(&answer.body), answer.body.len, err);
     if (value == NULL)
-        err_wrap(err, "the node's answer is not JSON");
+        err_set(err, err->code,
+                "the response of %.200s is not JSON\n  hint: --node and TESTMESH_NODE take the "
+                "address of a node, or a link to an evaluation",
+                http_url(http));
     return value;
 }
 
@@ -66,8 +69,9 @@ const char *client_delete(struct http_client *http, const char *id, bool purge, 
     int rc = delete_one(http, "evaluation", id, purge, err);
     if (rc == 0)
         return "evaluation";
-    return rc == ERR_NOT_FOUND && delete_one(http, "stress", id, purge, &other) == 0 ? "search"
-                                                                                     : NULL;
+    return rc == ERR_NOT_FOUND && delete_one(http, "stress", id, purge, &other) == 0
+               ? "stress test"
+               : NULL;
 }
 
 static void put_repositories(const struct client_upload *upload, struct buf *out)
@@ -162,7 +166,7 @@ static int confirm_solution(struct http_client *http, const char *id, struct err
         return 0;
     bool is_deleted = client_delete(http, id, true, &ignored) != NULL;
     return err_set(err, ERR_INVALID,
-                   "%s ignores the solution: it runs an older release of testmesh; upgrade it, or "
+                   "%s ignores the solution: it runs an older version of testmesh; upgrade it, or "
                    "name no solution (evaluation %s %s)",
                    http_url(http), id, is_deleted ? "was withdrawn" : "runs without it");
 }
@@ -198,7 +202,7 @@ int client_submit(struct http_client *http, const struct client_upload *upload, 
         explicit_bzero(repositories.data, repositories.len);
     if (upload->is_check && (answer.status == 404 || answer.status == 405))
         return err_set(err, ERR_INVALID,
-                       "%s cannot check tests: it runs an older release of testmesh; upgrade it",
+                       "%s cannot check tests: it runs an older version of testmesh; upgrade it",
                        http_url(http));
     if (rc == 0)
         rc = read_accepted(http, &answer.body, id, err);

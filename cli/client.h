@@ -24,7 +24,7 @@ json_t *client_ask_json(struct http_client *http, const struct http_request *req
                         struct err *err) ERR_CHECKED;
 
 /* Stops an evaluation or a search, whichever has this id, or deletes it from all nodes. Returns
- * "evaluation" or "search", or NULL. */
+ * "evaluation" or "stress test", or NULL. */
 const char *client_delete(struct http_client *http, const char *id, bool purge,
                           struct err *err) ERR_CHECKED;
 

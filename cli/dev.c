@@ -45,6 +45,8 @@ static const struct opt_row rows[] = {
 static const struct opt_table table = {
     .program = "testmesh dev",
     .usage = "[options] [-- options of `testmesh node`]",
+    .examples = "\n"
+                "--nodes 4\n",
     .about =
         "Starts a node, or a mesh of nodes, in a temporary folder on free ports, runs the sample "
         "projects, and waits for Ctrl-C. Then it stops the nodes and deletes the folder.",

@@ -19,6 +19,7 @@ static const struct opt_row rows[] = {
 static const struct opt_table table = {
     .program = "testmesh diff",
     .usage = "[options] FIRST [SECOND]",
+    .examples = "week-3 week-3-late\n",
     .about =
         "Shows what changed between two evaluations: marks, and tests that pass or fail only in "
         "the second, which is the latest by default. Exit code 1 means that a test fails only "

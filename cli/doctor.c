@@ -83,6 +83,7 @@ static const struct opt_row rows[] = {
 static const struct opt_table table = {
     .program = "testmesh doctor",
     .usage = "[options]",
+    .examples = "\n",
     .about = "Checks whether this machine has what a node needs, and says how to install what is "
              "missing. Exits with 7 if something required is missing.",
     .rows = rows,
@@ -277,13 +278,15 @@ static void check_node(const struct doctor_options *self, struct finding *out)
     struct http_request request = {.path = "/healthz", .timeout_ms = 3000};
     owned_http *http = http_open(self->shared.node, &err);
     if (http != NULL && http_send(http, &request, &answer, &err) == 0) {
-        buf_printf(&out->found, "%s answers with HTTP %ld", http_url(http), answer.status);
+        buf_printf(&out->found, "%s answers", http_url(http));
+        if (answer.status != 200)
+            buf_printf(&out->found, ", but not as a healthy node (status %ld)", answer.status);
         find(out, answer.status == 200 ? GOOD : POOR,
              answer.status == 200 ? NULL : "another program may use this port");
         return;
     }
     text_safe(err.text, 200, &out->found);
-    find(out, POOR, "start one with `testmesh node`, or select another with --node");
+    find(out, POOR, "start one with `testmesh node`, or name one with --node");
 }
 
 struct check {
@@ -310,9 +313,11 @@ static void put_finding(const char *name, const struct finding *finding, bool co
     static const char *const words[] = {"ok", "note", "missing"};
     static const enum text_style styles[] = {TEXT_GOOD, TEXT_ODD, TEXT_BAD};
     owned_buf word = BUF_INIT;
+    owned_buf line = BUF_INIT;
     text_cell(words[finding->verdict], 9, true, &word);
-    text_styled(styles[finding->verdict], buf_str(&word), colour, out);
-    buf_printf(out, "%-11s %s\n", name, buf_str(&finding->found));
+    text_styled(styles[finding->verdict], buf_str(&word), colour, &line);
+    buf_printf(&line, "%-11s %s\n", name, buf_str(&finding->found));
+    text_fold(buf_str(&line), verb_width(), 21, out);
     owned_mem char *lines = finding->repair.len > 0 ? mem_strdup(finding->repair.data) : NULL;
     for (char *left = lines; left != NULL;)
         buf_printf(out, "%21s%s\n", "", strsep(&left, "\n"));

@@ -6,6 +6,7 @@ static const struct opt_row rows[] = {EXEC_ROWS};
 static const struct opt_table table = {
     .program = "testmesh eval",
     .usage = "[options] CODE [ARGUMENT…]",
+    .examples = "'print(2 ** 100)'\n",
     .about = "Runs a line of Python in the sandbox of a node, as `testmesh exec` runs a file.",
     .ends_at_operand = true,
     .rows = rows,

@@ -22,6 +22,8 @@ static const struct opt_row rows[] = {EXEC_ROWS};
 static const struct opt_table table = {
     .program = "testmesh exec",
     .usage = "[options] FILE [ARGUMENT…]",
+    .examples = "script.py\n"
+                "--out results plot.py 100\n",
     .about =
         "Runs a Python script in the sandbox of a node, with only the standard library. Standard "
         "input is passed on. Exits with 0 if the script does, and with 1 if it fails.",
@@ -85,7 +87,7 @@ static json_t *ask(const struct exec_options *options, const struct buf *source,
         return NULL;
     json_t *result = json_in_parse(buf_str(&answer.body), answer.body.len, err);
     if (!result)
-        err_wrap(err, "the node's answer is not JSON");
+        err_wrap(err, "the node's response is not JSON");
     return result;
 }
 
@@ -117,10 +119,10 @@ static int save_file(int folder, const json_t *file, struct err *err)
         memcpy(bytes, text, len);
     else if (sodium_base642bin(bytes, len, text, len, NULL, &len, NULL,
                                sodium_base64_VARIANT_ORIGINAL))
-        return err_set(err, ERR_CORRUPT, "the node's answer has a file that cannot be decoded");
+        return err_set(err, ERR_CORRUPT, "the node's response has a file that cannot be decoded");
     owned_mem char *shown = mem_strdup(name);
     if (!path_is_below(name)) /* it comes from strangers */
-        return err_set(err, ERR_CORRUPT, "the node's answer has a file outside of its folder");
+        return err_set(err, ERR_CORRUPT, "the node's response has a file outside of its folder");
     owned_fd int fd = open_below(folder, name);
     if (fd < 0)
         return err_set(err, ERR_IO, "write %.200s: %m", shown);

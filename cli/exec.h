@@ -17,16 +17,16 @@ struct exec_options {
          .short_flag = 'o',                                                                        \
          .type = OPT_STRING,                                                                       \
          .metavar = "FOLDER",                                                                      \
-         .help = "Save the files that it writes in this folder",                                   \
+         .help = "Folder for the files that the script writes",                                    \
          .offset = offsetof(struct exec_options, out)},                                            \
         {.flag = "time-limit",                                                                     \
          .type = OPT_DURATION,                                                                     \
          .fallback = "10s",                                                                        \
          .min = 100,                                                                               \
          .max = 60000,                                                                             \
-         .help = "Time that it may take",                                                          \
+         .help = "Time limit of the script",                                                       \
          .offset = offsetof(struct exec_options, limit_ms)},                                       \
-        VERB_JSON_ROW(struct exec_options, "Print the node's answer as JSON")
+        VERB_JSON_ROW(struct exec_options, "Print the result as JSON")
 
 /* Sends `source` with what is on our standard input and `args`, prints what it prints, and returns
  * the exit code: CLI_PASSED, CLI_FAILED, or that of an error. */

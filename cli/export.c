@@ -79,7 +79,7 @@ static const struct opt_row rows[] = {
      .short_flag = 'o',
      .type = OPT_STRING,
      .metavar = "FILE",
-     .help = "Where to write it; - is standard output. By default feedback goes to feedback.zip, "
+     .help = "File for the export; - is standard output. By default feedback goes to feedback.zip, "
              "sources to the folder sources, and a worksheet back to its file. With --into and "
              "--as, it names the filled worksheet, unless it ends in .zip, .xml or .json",
      .offset = offsetof(struct export_options, output)},
@@ -110,6 +110,8 @@ static const struct opt_row rows[] = {
 static const struct opt_table table = {
     .program = "testmesh export",
     .usage = "[options] [ID | NAME]",
+    .examples = "--into grades.csv --as feedback\n"
+                "week-3 -o marks.csv\n",
     .about = "Writes the marks of an evaluation in a form that other programs read. A project "
              "without a mark has an empty cell.",
     .rows = rows,

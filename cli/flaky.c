@@ -24,14 +24,14 @@ static void put_item(const json_t *item, struct buf *out)
     text_safe(json_in_str(item, "test", ""), NAME_SHOWN, out);
     if (only != NULL)
         buf_printf(out, "  passes only %s",
-                   strcmp(only, "alone") == 0 ? "when its file runs alone"
-                                              : "together with other files");
+                   strcmp(only, "alone") == 0 ? "when its module runs alone"
+                                              : "together with other modules");
     if (before != NULL) {
         buf_puts(out, only != NULL ? ", and " : "  ");
         text_safe(json_in_str(item, "outcome", ""), NAME_SHOWN, out);
         buf_puts(out, ", but ");
         text_safe(before, NAME_SHOWN, out);
-        buf_puts(out, " in the earlier run");
+        buf_puts(out, " in the earlier evaluation");
     }
     buf_putc(out, '\n');
 }

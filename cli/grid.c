@@ -6,7 +6,7 @@
 
 static int wrong(const char *what, struct err *err)
 {
-    return err_set(err, ERR_CORRUPT, "unexpected answer from the node: %s", what);
+    return err_set(err, ERR_CORRUPT, "unexpected response from the node: %s", what);
 }
 
 /* Returns owned, or NULL where it is no list of texts. */
@@ -87,7 +87,7 @@ int grid_read(struct grid *out, const char *json, size_t len, struct err *err)
 {
     *out = (struct grid){.json = json_in_parse(json, len, err)};
     if (out->json == NULL)
-        return err_set(err, ERR_CORRUPT, "the node's answer is not JSON");
+        return err_set(err, ERR_CORRUPT, "the node's response is not JSON");
     int rc = read_all(out, err);
     if (rc != 0)
         grid_fini(out);

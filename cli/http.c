@@ -1,6 +1,6 @@
 #include "cli/http.h"
 
-#include "cli/text.h"
+#include "cli/advice.h"
 #include "proto/base/clock.h"
 #include "proto/base/json.h"
 #include "proto/base/mem.h"
@@ -16,7 +16,6 @@
 #define CONNECT_TIMEOUT_MS 5000
 #define STALL_TIMEOUT_MS   30000
 #define AWAY_PATIENCE_MS   60000 /* with a node that is about to stop, or to be back */
-#define DETAIL_MAX         300 /* of a problem's words; the hint needs room as well */
 
 /* OpenSSL's X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT to X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE */
 #define UNKNOWN_ISSUER_FIRST 18
@@ -331,12 +330,12 @@ static int explain(const struct http_client *self, CURLcode code, struct err *er
                        "reverse proxy has an http:// URL",
                        self->url, self->cause);
     if (self->too_large)
-        return err_set(err, ERR_TOO_LARGE, "%s: the answer is larger than %d MiB", self->url,
+        return err_set(err, ERR_TOO_LARGE, "%s: the response is larger than %d MiB", self->url,
                        HTTP_ANSWER_MAX >> 20);
     if (code == CURLE_ABORTED_BY_CALLBACK && !self->is_stalled)
         return err_set(err, ERR_CANCELLED, "interrupted");
     if (code == CURLE_OPERATION_TIMEDOUT || self->is_stalled)
-        return err_set(err, ERR_TIMEOUT, "%s: no answer in time", self->url);
+        return err_set(err, ERR_TIMEOUT, "%s: no response in time", self->url);
     if (code == CURLE_READ_ERROR)
         return err_set(err, ERR_IO, "the file to upload cannot be read");
     if (code == CURLE_URL_MALFORMAT)
@@ -407,22 +406,20 @@ static enum err_code code_of(long status)
     return status >= 500 ? ERR_INTERNAL : ERR_INVALID;
 }
 
-static int refuse(const struct http_client *self, const struct http_answer *answer, struct err *err)
+static int refuse(const struct http_client *self, const struct http_request *request,
+                  const struct http_answer *answer, struct err *err)
 {
     owned_json *problem = json_in_parse(buf_str(&answer->body), answer->body.len, NULL);
-    const char *detail = json_in_str(problem, "detail", json_in_str(problem, "error", NULL));
-    const char *hint = json_in_str(problem, "hint", NULL);
-    enum err_code code = code_of(answer->status);
-    if (detail == NULL)
-        return err_set(err, code, "%s answered with HTTP %ld and no explanation", self->url,
-                       answer->status);
+    const char *token = getenv("TESTMESH_TOKEN");
+    struct advice_refusal refusal = {
+        .url = self->url, .status = answer->status, .problem = problem};
     owned_buf words = BUF_INIT;
-    text_safe(detail, DETAIL_MAX, &words);
-    if (hint != NULL) {
-        buf_puts(&words, "\n  hint: ");
-        text_safe(hint, DETAIL_MAX, &words);
-    }
-    return err_set(err, code, "%s", buf_str(&words));
+    if (request->token != NULL)
+        refusal.token = ADVICE_OPERATOR_TOKEN;
+    else if (token != NULL && *token != '\0')
+        refusal.token = ADVICE_USER_TOKEN;
+    advice_put(&refusal, &words);
+    return err_set(err, code_of(answer->status), "%s", buf_str(&words));
 }
 
 int http_expect(struct http_client *self, const struct http_request *request,
@@ -438,7 +435,7 @@ int http_expect(struct http_client *self, const struct http_request *request,
                        strncmp(self->url, "http:", 5) == 0 && strncmp(target, "https:", 6) == 0
                            ? "; write https:// in --node or TESTMESH_NODE"
                            : "");
-    return out->status >= 400 ? refuse(self, out, err) : 0;
+    return out->status >= 400 ? refuse(self, request, out, err) : 0;
 }
 
 static bool has_no_room(const struct http_answer *answer)

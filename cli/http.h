@@ -32,7 +32,7 @@ struct http_request {
     const char *path;              /* "/evaluation/1?wait=5" */
     const struct http_part *parts; /* a body; NULL: none */
     const char *json;              /* a body, too; NULL: none */
-    const char *token;             /* in place of $TESTMESH_TOKEN; NULL: that one */
+    const char *token;             /* the operator's, in place of $TESTMESH_TOKEN; NULL: none */
     const char *if_none_match;     /* an ETag; NULL or "": none */
     uint32_t timeout_ms;           /* without any byte moving; 0: 30 s */
     http_take_fn *take;            /* gets the body of a 200, which may have any length; NULL: none */

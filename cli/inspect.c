@@ -1,6 +1,8 @@
 /* inspect: says what a node would make of an upload. It needs no node, and runs no project code. */
 #include "cli/client.h"
+#include "cli/instructor.h"
 #include "cli/local.h"
+#include "cli/tabular.h"
 #include "cli/text.h"
 #include "cli/unpack.h"
 #include "cli/verb.h"
@@ -15,16 +17,23 @@
 #define DESCRIBE_MS   30000
 #define DESCRIBE_MAX  (8 * 1024 * 1024)
 #define MODULES_SHOWN 50
+#define FILES_SHOWN   5 /* of those that are left out of a class */
 #define LINE_SHOWN    400
 
 struct inspect_options {
     struct verb_shared shared;
+    char *tests;
     char *python;
     int layout;
     bool all;
 };
 
 static const struct opt_row rows[] = {
+    {.flag = "tests",
+     .type = OPT_STRING,
+     .metavar = "ZIP|FOLDER",
+     .help = "Your tests, as for `run --tests`",
+     .offset = offsetof(struct inspect_options, tests)},
     {.flag = "python",
      .type = OPT_STRING,
      .env = "TESTMESH_PYTHON",
@@ -41,7 +50,7 @@ static const struct opt_row rows[] = {
     {.flag = "all",
      .short_flag = 'a',
      .type = OPT_BOOL,
-     .help = "List every module",
+     .help = "Show the details of each project of a class, and list every module",
      .offset = offsetof(struct inspect_options, all)},
     VERB_JSON_ROW(struct inspect_options, "Print one JSON object per project, with all details"),
 };
@@ -49,9 +58,12 @@ static const struct opt_row rows[] = {
 static const struct opt_table table = {
     .program = "testmesh inspect",
     .usage = "[options] FOLDER | ZIP",
+    .examples = "my-project\n"
+                "class.zip --tests tests\n",
     .about = "Shows what testmesh finds in a folder or a zip, and why: the projects, the files "
-             "that look like test modules, and the packages to install. No project code runs. The "
-             "final list of modules comes from pytest when the tests run.",
+             "that look like test modules, and the packages to install. Several projects are "
+             "shown as a table. No project code runs. The final "
+             "list of modules comes from pytest when the tests run.",
     .rows = rows,
     .row_count = countof(rows),
 };
@@ -76,6 +88,12 @@ static json_t *describe(const struct inspect_options *self, const char *folder,
 static const json_t *candidates_of(const json_t *described)
 {
     return json_object_get(described, "candidates");
+}
+
+static const json_t *requirements_of(const json_t *described)
+{
+    const json_t *full = json_object_get(described, "full");
+    return json_is_object(full) ? full : json_object_get(described, "requirements");
 }
 
 static void put_line(const char *label, const char *text, struct buf *out)
@@ -138,9 +156,7 @@ static void put_project(const char *name, const char *root, const json_t *descri
                         size_t limit, struct buf *out)
 {
     const json_t *pytest = json_object_get(described, "pytest");
-    const json_t *full = json_object_get(described, "full");
-    const json_t *requirements =
-        json_is_object(full) ? full : json_object_get(described, "requirements");
+    const json_t *requirements = requirements_of(described);
     text_safe(name, LINE_SHOWN, out);
     buf_putc(out, '\n');
     if (*root != '\0' && strcmp(root, name) != 0)
@@ -187,34 +203,37 @@ struct inspection {
     const struct cli_parts *parts;
     struct unpack unpack;
     struct buf out;
-    size_t projects, modules;
-    bool has_given; /* tests of the instructor's are in the upload */
+    size_t projects, modules, without_python;
+    bool has_given;      /* tests of the instructor's: in the upload, or --tests */
+    struct buf given;    /* lines about them */
+    bool is_class;       /* the projects are rows of `list` */
+    struct tabular list;
 };
 
 /* ---- what was understood -----------------------------------------------------------------------
  */
 
-static void put_rows(const json_t *notes, const char *ending, struct buf *out)
+static void put_rows(const json_t *notes, const char *ending, size_t limit, struct buf *out)
 {
-    size_t i;
-    json_t *row;
-    json_array_foreach(json_object_get(notes, "rows"), i, row)
-    {
-        const char *path = json_in_str(row, "path", "");
+    const json_t *all = json_object_get(notes, "rows");
+    size_t count = json_array_size(all), shown = count < limit ? count : limit;
+    for (size_t i = 0; i < shown; i++) {
+        const char *path = json_in_str(json_array_get(all, i), "path", "");
         text_safe(path, LINE_SHOWN, out);
         buf_puts(out, *path != '\0' ? ": " : "");
-        text_safe(json_in_str(row, "why", ""), LINE_SHOWN, out);
+        text_safe(json_in_str(json_array_get(all, i), "why", ""), LINE_SHOWN, out);
         buf_printf(out, "%s\n", ending);
     }
-    if (json_in_int(notes, "more", 0) > 0)
-        buf_printf(out, "… and %lld more\n", (long long)json_in_int(notes, "more", 0));
+    long long more = json_in_int(notes, "more", 0) + (long long)(count - shown);
+    if (more > 0)
+        buf_printf(out, "… and %lld more\n", more);
 }
 
-static void put_understood(const json_t *found, struct buf *out)
+static void put_understood(const json_t *found, size_t files_shown, struct buf *out)
 {
     size_t before = out->len;
-    put_rows(json_object_get(found, "remarks"), "", out);
-    put_rows(json_object_get(found, "ignored"), ", left out", out);
+    put_rows(json_object_get(found, "remarks"), "", SIZE_MAX, out);
+    put_rows(json_object_get(found, "ignored"), ", left out", files_shown, out);
     buf_puts(out, out->len > before ? "\n" : "");
 }
 
@@ -269,6 +288,34 @@ static void add_text(struct inspection *self, const json_t *project, const json_
     put_line("cannot run", failure, &self->out);
 }
 
+static const struct tabular_column columns[] = {
+    {.title = "project", .kind = TABULAR_NAME},
+    {.title = "files", .kind = TABULAR_NUMBER, .drop = 1},
+    {.title = "Python files", .kind = TABULAR_NUMBER},
+    {.title = "own modules", .kind = TABULAR_NUMBER},
+    {.title = "", .kind = TABULAR_NOTE},
+};
+
+static void add_row(struct inspection *self, const json_t *project, const json_t *described)
+{
+    const char *failure = json_in_str(project, "failure", NULL);
+    size_t notes = json_array_size(json_object_get(described, "notes")) +
+                   json_array_size(json_object_get(requirements_of(described), "rows"));
+    long long python = json_in_int(project, "python_count", 0);
+    self->without_python += python == 0 && failure == NULL;
+    tabular_add(&self->list, TEXT_PLAIN, "%s",
+                json_in_str(project, "display_name", json_in_str(project, "name", "")));
+    tabular_add(&self->list, TEXT_PLAIN, "%lld", (long long)json_in_int(project, "file_count", 0));
+    tabular_add(&self->list, TEXT_PLAIN, "%lld", python);
+    tabular_add(&self->list, TEXT_PLAIN, "%zu", json_array_size(candidates_of(described)));
+    if (failure != NULL)
+        tabular_add(&self->list, TEXT_PLAIN, "cannot run: %s", failure);
+    else if (notes > 0)
+        tabular_add(&self->list, TEXT_PLAIN, "%zu note%s", notes, notes == 1 ? "" : "s");
+    else
+        tabular_add(&self->list, TEXT_PLAIN, "%s", "");
+}
+
 static int add_project(struct inspection *self, const json_t *project, struct err *err)
 {
     const char *failure = json_in_str(project, "failure", NULL);
@@ -282,81 +329,146 @@ static int add_project(struct inspection *self, const json_t *project, struct er
     self->modules += json_array_size(candidates_of(described));
     if (self->options->shared.json)
         add_json(self, project, described);
+    else if (self->is_class)
+        add_row(self, project, described);
     else
         add_text(self, project, described);
     self->projects++;
     return 0;
 }
 
-/* Of the instructor's tests in a class. */
-static int add_formats(struct inspection *self, const json_t *tests, struct err *err)
+/* ---- the instructor's tests ------------------------------------------------------------------ */
+
+static void put_texts(const char *title, const json_t *texts, const char *between, struct buf *out)
 {
-    owned_json *found =
-        unpack_project(&self->unpack, tests, err)
-            ? NULL
-            : describe(self->options, self->unpack.tree, "--formats", self->parts, err);
-    const json_t *formats = json_object_get(found, "formats");
-    const char *refusal = json_in_str(found, "refusal", NULL);
-    if (refusal != NULL)
-        return err_set(err, ERR_UNPROCESSABLE, "%s", refusal);
-    for (size_t i = 0; i < json_array_size(formats); i++) {
-        const char *title = json_string_value(json_array_get(formats, i));
-        buf_puts(&self->out, i == 0 ? "format of the tests: " : "; ");
-        text_safe(title != NULL ? title : "", LINE_SHOWN, &self->out);
+    for (size_t i = 0; i < json_array_size(texts); i++) {
+        const char *text = json_string_value(json_array_get(texts, i));
+        buf_puts(out, i == 0 ? title : between);
+        text_safe(text != NULL ? text : "", LINE_SHOWN, out);
     }
-    buf_puts(&self->out, json_array_size(formats) > 0 ? "\n\n" : "");
-    return found != NULL ? 0 : err->code;
+    buf_puts(out, json_array_size(texts) > 0 ? "\n" : "");
 }
 
-static int inspect(struct inspection *self, const char *path, struct err *err)
+static int add_given(struct inspection *self, struct unpack *unpack, const json_t *tests,
+                     struct err *err)
+{
+    const char *failure = json_in_str(tests, "failure", NULL);
+    owned_json *found = NULL;
+    if (failure == NULL && unpack_project(unpack, tests, err) == 0)
+        found = describe(self->options, unpack->tree, "--formats", self->parts, err);
+    failure = json_in_str(found, "refusal", failure);
+    if (failure != NULL)
+        return err_set(err, ERR_UNPROCESSABLE, "%s", failure);
+    if (found == NULL)
+        return err->code;
+    self->has_given = true;
+    put_texts("format of the tests: ", json_object_get(found, "formats"), "; ", &self->given);
+    put_texts("your tests run in each project: ", json_object_get(found, "modules"), ", ",
+              &self->given);
+    if (self->given.len == 0)
+        buf_puts(&self->given, "warning: no file of your tests looks like a test module\n");
+    return 0;
+}
+
+static int add_named_tests(struct inspection *self, const char *archive, struct err *err)
+{
+    __attribute__((cleanup(unpack_fini))) struct unpack unpack = {0};
+    const struct unpack_spec spec = {.layout = "auto", .is_tests = true};
+    if (unpack_find(&unpack, archive, &spec, err) != 0 ||
+        add_given(self, &unpack, json_array_get(json_object_get(unpack.found, "projects"), 0),
+                  err) != 0)
+        return err_wrap(err, "--tests");
+    return 0;
+}
+
+/* ---- the command ----------------------------------------------------------------------------- */
+
+static int unpack_all(struct inspection *self, const struct opt_list *operands, struct err *err)
 {
     static const char *const layouts[] = {"auto", "one", "class"};
-    int rc = unpack_find(&self->unpack, path, layouts[self->options->layout], err);
-    if (rc == 0 && !self->options->shared.json)
-        put_understood(self->unpack.found, &self->out);
+    const struct inspect_options *options = self->options;
+    struct client_upload upload = {0};
+    owned_instructor instructor = {0};
+    if (options->tests != NULL &&
+        (instructor_pack(&instructor, options->tests, &(struct opt_list){0}, operands, &upload,
+                         err) != 0 ||
+         add_named_tests(self, upload.tests, err) != 0))
+        return err->code;
+    const struct unpack_spec spec = {.layout = layouts[options->layout],
+                                     .has_tests = options->tests != NULL,
+                                     .omit = &instructor.solution_paths};
+    return unpack_find(&self->unpack, operands->items[0], &spec, err);
+}
+
+/* A class may be longer than the screen, so its table comes first. */
+static int inspect(struct inspection *self, struct err *err)
+{
     const json_t *projects = json_object_get(self->unpack.found, "projects");
-    size_t i;
+    bool is_text = !self->options->shared.json;
+    size_t i, count = 0;
     json_t *project;
     json_array_foreach(projects, i, project)
     {
-        bool is_tests = json_in_bool(project, "tests", false);
-        self->has_given |= is_tests;
-        if (rc == 0 && is_tests && !self->options->shared.json)
-            rc = add_formats(self, project, err);
+        if (!json_in_bool(project, "tests", false))
+            count++;
+        else if (!is_text)
+            self->has_given = true;
+        else if (!self->has_given && add_given(self, &self->unpack, project, err) != 0)
+            return err->code;
     }
+    self->is_class = is_text && count > 1 && !self->options->all;
+    if (is_text && !self->is_class)
+        put_understood(self->unpack.found, SIZE_MAX, &self->out);
     json_array_foreach(projects, i, project)
     {
-        if (rc == 0 && !json_in_bool(project, "tests", false))
-            rc = add_project(self, project, err);
+        if (!json_in_bool(project, "tests", false) && add_project(self, project, err) != 0)
+            return err->code;
     }
-    return rc;
+    if (self->is_class)
+        tabular_put(&self->list, verb_width(), false, &self->out);
+    buf_puts(&self->out, is_text && count > 0 ? "\n" : "");
+    if (self->is_class)
+        put_understood(self->unpack.found, FILES_SHOWN, &self->out);
+    return 0;
 }
 
 static void put_total(struct inspection *self)
 {
-    buf_printf(&self->out, "%s%zu project%s, %zu module%s\n", self->projects > 0 ? "\n" : "",
-               self->projects, self->projects == 1 ? "" : "s", self->modules,
-               self->modules == 1 ? "" : "s");
-    if (self->projects > 1 && self->modules == 0 && !self->has_given)
-        buf_puts(&self->out,
-                 "to run your own tests in all projects: testmesh run --tests FOLDER …\n");
+    struct buf *out = &self->out;
+    buf_printf(out, "%zu project%s", self->projects, self->projects == 1 ? "" : "s");
+    if (!self->has_given)
+        buf_printf(out, ", %zu module%s", self->modules, self->modules == 1 ? "" : "s");
+    if (self->without_python > 0)
+        buf_printf(out, ", %zu without Python files", self->without_python);
+    buf_printf(out, "%s\n%s", self->is_class ? "; --all shows the details of each" : "",
+               buf_str(&self->given));
+    if (self->projects > 1 && !self->has_given)
+        buf_puts(out, "each project runs only its own tests, and one without tests gets 0\n"
+                      "to run your own tests in all projects: testmesh run --tests FOLDER …\n");
 }
 
 static int run(const void *options, const struct opt_list *operands, const struct cli_parts *parts)
 {
-    struct inspection self = {.options = options, .parts = parts};
+    struct inspection self = {.options = options,
+                              .parts = parts,
+                              .list = {.columns = columns, .column_count = countof(columns)}};
     struct err err = ERR_INIT;
     if (parts->describe_zip == NULL) {
         fputs("testmesh: this build does not contain describe.py\n", stderr);
         return CLI_CLUSTER;
     }
-    int rc = inspect(&self, operands->items[0], &err);
-    if (rc == 0) {
-        if (!self.options->shared.json)
-            put_total(&self);
+    int rc = unpack_all(&self, operands, &err);
+    if (rc == 0)
+        rc = inspect(&self, &err);
+    if (rc == 0 && self.options->shared.json) {
         verb_print(&self.out);
+    } else if (rc == 0) {
+        put_total(&self);
+        verb_say(&self.out);
     }
     buf_fini(&self.out);
+    buf_fini(&self.given);
+    tabular_fini(&self.list);
     unpack_fini(&self.unpack);
     if (rc != 0)
         return verb_fail(&err);

@@ -11,15 +11,15 @@
     {                                                                                              \
         .flag = "solution", .type = OPT_LIST, .metavar = "PATH",                                   \
         .help = "Your solution, on which the tests are checked; it never gets into a student's "   \
-                "project. A folder, an archive, or a file; can be repeated for several files",     \
+                "project. A folder, an archive, or single files",                                  \
         .offset = offsetof(type_, solution)                                                        \
     }
 
 #define INSTRUCTOR_TEST_TIMEOUT_ROW(type_, help_)                                                  \
     {                                                                                              \
         .flag = "test-timeout", .type = OPT_DURATION, .fallback = "0",                             \
-        .zero_word = "30s or the value in the testmesh.ini beside the tests", .min = 1000,         \
-        .max = 86400000, .help = (help_), .offset = offsetof(type_, test_timeout_ms)               \
+        .zero_word = "from testmesh.ini, else 30s", .min = 1000, .max = 86400000, .help = (help_), \
+        .offset = offsetof(type_, test_timeout_ms)                                                 \
     }
 
 #define INSTRUCTOR_SCALE_ROW(type_)                                                                \

@@ -23,13 +23,14 @@ static const struct opt_row rows[] = {
     {.flag = "follow",
      .short_flag = 'f',
      .type = OPT_BOOL,
-     .help = "Print what a running module prints, until it ends",
+     .help = "Keep printing the output of a running module until it ends",
      .offset = offsetof(struct logs_options, follow)},
 };
 
 static const struct opt_table table = {
     .program = "testmesh logs",
     .usage = "[options] [ID | NAME] PROJECT MODULE",
+    .examples = "my-project tests/test_cart.py\n",
     .about = "Prints the output of a module's tests, by default in the latest evaluation.",
     .rows = rows,
     .row_count = countof(rows),

@@ -40,6 +40,8 @@ static const struct opt_row rows[] = {
 static const struct opt_table table = {
     .program = "testmesh ls",
     .usage = "[options]",
+    .examples = "\n"
+                "--status running\n",
     .about = "Lists evaluations, newest first, each with the mean mark of its projects.",
     .rows = rows,
     .row_count = countof(rows),

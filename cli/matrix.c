@@ -26,12 +26,13 @@ static const struct opt_row rows[] = {
      .type = OPT_BOOL,
      .help = "Only the failures, equal ones together",
      .offset = offsetof(struct matrix_options, failures)},
-    VERB_JSON_ROW(struct matrix_options, "Print the node's answer as JSON"),
+    VERB_JSON_ROW(struct matrix_options, "Print the matrix as JSON"),
 };
 
 static const struct opt_table table = {
     .program = "testmesh matrix",
     .usage = "[options] [ID | NAME]",
+    .examples = "week-3\n",
     .about = "Shows which project fails which test, how many fail each, and what they have in "
              "common. Letters are pytest's: `.` passed, `F` failed, `E` error, `s` skipped, `x` "
              "expected failure, `X` unexpected success; `p` stands for partial credit, `+` for "

@@ -23,6 +23,7 @@ static const struct opt_row rows[] = {
 static const struct opt_table table = {
     .program = "testmesh mesh",
     .usage = "[options]",
+    .examples = "--node https://grader.example.edu\n",
     .about = "Shows the mesh as one node sees it: the nodes, their slots, their queues, and how "
              "many modules each has run. Warns of problems that separate the nodes.",
     .rows = rows,
@@ -37,9 +38,9 @@ static const struct {
     const char *words;
 } refusals[] = {
     {{"datagrams_keyless", "datagrams_forged", "links_forged"},
-     "have another key or come from another cluster: compare --key-file and --cluster"},
+     "have another key or come from another mesh: compare --key-file and --cluster"},
     {{"links_mismatched", NULL, NULL},
-     "belong to another node, another cluster or another version of the protocol"},
+     "belong to another node, another mesh or another version of the protocol"},
     {{"datagrams_foreign", "links_foreign", NULL},
      "come from other machines: without a key (--key-file), a node joins only nodes on its own "
      "machine"},

@@ -39,6 +39,7 @@ static const struct opt_row rows[] = {
 static const struct opt_table join_table = {
     .program = "testmesh join",
     .usage = "[options] HOST:PORT",
+    .examples = "192.168.1.20:5001 --data my-node\n",
     .about = "Makes the node join the mesh at an address: HOST:PORT, a name, or dns:NAME for all "
              "addresses of a name. The node keeps trying until it stops; to join at every start, "
              "use --join of `testmesh node`.",
@@ -49,6 +50,7 @@ static const struct opt_table join_table = {
 static const struct opt_table drain_table = {
     .program = "testmesh drain",
     .usage = "[options]",
+    .examples = "--data my-node\n",
     .about = "Makes the node accept no more work. Running modules finish, and waiting ones go to "
              "other nodes. The node stays in the mesh and answers requests.",
     .rows = rows,
@@ -58,6 +60,7 @@ static const struct opt_table drain_table = {
 static const struct opt_table leave_table = {
     .program = "testmesh leave",
     .usage = "[options]",
+    .examples = "--data my-node\n",
     .about = "Drains the node, makes it leave the mesh and stops it.",
     .rows = rows,
     .row_count = countof(rows),
@@ -93,8 +96,11 @@ static char *read_token(const struct operator_options *self, const struct http_c
                                                     : mem_printf("%s/operator.token", data);
     owned_buf text = BUF_INIT;
     if (file_read(path, TOKEN_MAX, &text, err) != 0) {
-        err_wrap(err, "the operator's token");
-        err->code = ERR_INVALID; /* not the node's trouble */
+        owned_mem char *why = mem_strdup(err->text);
+        err_set(err, ERR_INVALID, "cannot read the operator token: %s\n  hint: %s", why,
+                self->token_file != NULL
+                    ? "--operator-token-file takes a copy of the node's operator.token"
+                    : "name the node's data folder with --data, and run this as the node's user");
         return NULL;
     }
     char *token = NULL;

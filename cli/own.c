@@ -140,11 +140,28 @@ static void tell_results(const struct own *self, int code)
         fputs("the results are stored for other commands, such as `testmesh show`\n", stderr);
 }
 
+/* For a user who has both a node that is down, and evaluations of `run`. */
+static void tell_stored(const struct own *self)
+{
+    owned_mem char *folder = self->data_dir != NULL ? mem_printf("%s-run", self->data_dir) : NULL;
+    owned_buf data = BUF_INIT;
+    if (!is_used(folder))
+        return;
+    shell_put_word(folder, &data);
+    fprintf(stderr,
+            "  the evaluations that `testmesh run` stored without a node are shown by\n"
+            "  `testmesh node --data %s`\n",
+            buf_str(&data));
+}
+
 void own_close(struct own *self, int code)
 {
     struct err err = ERR_INIT;
-    if (self->folder == NULL)
+    if (self->folder == NULL) {
+        if (code == CLI_NO_NODE && needs_stored(self) && !self->is_named)
+            tell_stored(self);
         return;
+    }
     running = NULL;
     if (self->nodes.count > 0)
         tell_results(self, code);

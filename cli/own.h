@@ -41,7 +41,7 @@ struct http_client *own_open(struct own *self, const char *url, struct err *err)
 static inline bool own_is_started(const struct own *self) { return self->folder != NULL; }
 
 /* Ends the node, and says on standard error where its results are. `code` is the command's exit
- * code. Also after an error; does nothing where no node was started. */
+ * code. Also after an error, and where no node was started. */
 void own_close(struct own *self, int code);
 
 #endif

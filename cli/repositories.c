@@ -44,7 +44,7 @@ static int read_urls(struct repositories *self, const struct opt_list *operands,
         if (!repositories_is(operand))
             return err_set(err, ERR_INVALID,
                            "%.300s: this is a path, but the other arguments are URLs of "
-                           "repositories; a run takes either local files or repositories",
+                           "repositories; `run` takes either local files or repositories",
                            operand);
         int rc = operand[0] == '@' ? add_file(self, operand + 1, err) : add(self, operand, err);
         if (rc != 0)
@@ -86,8 +86,8 @@ static int read_variable(struct repositories *self, struct err *err)
 
 static int read_token_file(struct repositories *self, const char *path, struct err *err)
 {
-    self->token_words = "the token of --token-file";
-    return tokens_read(path, take_token, self, err) == 0 ? 0 : err_wrap(err, "--token-file");
+    self->token_words = "the token of --git-token-file";
+    return tokens_read(path, take_token, self, err) == 0 ? 0 : err_wrap(err, "--git-token-file");
 }
 
 int repositories_read(struct repositories *self, const struct opt_list *operands,

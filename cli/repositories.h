@@ -10,7 +10,7 @@
 struct repositories {
     struct opt_list urls;
     char *token;             /* NULL: none; wiped when it is freed */
-    const char *token_words; /* which one that is, for people: "the token of --token-file" */
+    const char *token_words; /* which one that is, for people: "the token of --git-token-file" */
 };
 
 /* Whether an operand stands for repositories: a URL, or "@FILE" with URLs. */

@@ -28,6 +28,7 @@ static const struct opt_row rows[] = {
 static const struct opt_table table = {
     .program = "testmesh repro",
     .usage = "[options] [ID | NAME] PROJECT MODULE",
+    .examples = "week-3 'Ana Silva' tests/test_bank.py\n",
     .about = "Creates a folder that reproduces the failure of a module without a node. It contains "
              "the files of the project with the instructor's tests, the versions of its "
              "packages, and run.sh, which installs these and runs the module. It runs on this "

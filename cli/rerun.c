@@ -39,7 +39,7 @@ static const struct opt_row rows[] = {
     {.flag = "by",
      .type = OPT_STRING,
      .metavar = "NAME",
-     .help = "Who asks for it, for lists",
+     .help = "Your name, which is shown with the evaluation",
      .offset = offsetof(struct rerun_options, by)},
     SECRETS_ROW(struct rerun_options),
     VERB_TIMEOUT_ROW(
@@ -57,6 +57,8 @@ static const struct opt_row rows[] = {
 static const struct opt_table table = {
     .program = "testmesh rerun",
     .usage = "[options] ID | NAME",
+    .examples = "week-3 --changed late.zip\n"
+                "week-3 --failed\n",
     .about = "Runs an evaluation again, as a new one with the same options and instructor's tests. "
              "Modules that do not run again keep their results, so the marks are those of the "
              "whole class. The "
@@ -110,7 +112,8 @@ static int run(const void *options, const struct opt_list *operands, const struc
 }
 
 const struct cli_verb rerun_verb = {.name = "rerun",
-                                    .summary = "Run an evaluation again, or what has changed",
+                                    .summary =
+                                        "Repeat an evaluation, or only its failed or changed parts",
                                     .table = &table,
                                     .target_size = sizeof(struct rerun_options),
                                     .operands_min = 1,

@@ -21,7 +21,7 @@ static int wrong(const struct place *at, const char *key, const char *what, stru
         if (parts[i] != NULL)
             buf_printf(&text, "%.60s.", parts[i]);
     }
-    return err_set(err, ERR_CORRUPT, "unexpected answer from the node: %s%s is not %s",
+    return err_set(err, ERR_CORRUPT, "unexpected response from the node: %s%s is not %s",
                    buf_str(&text), key, what);
 }
 
@@ -107,7 +107,7 @@ static int read_modules(struct result *self, size_t project, const json_t *modul
     json_object_foreach((json_t *)(uintptr_t)modules, path, value)
     {
         if (self->module_count == RESULT_MODULES_MAX)
-            return err_set(err, ERR_CORRUPT, "the node's answer has too many modules");
+            return err_set(err, ERR_CORRUPT, "the node's response has too many modules");
         struct place at = {"module_results", owner->name, path};
         struct result_module *module = &self->modules[self->module_count];
         int rc = read_module(value, &at, module, err);
@@ -334,7 +334,7 @@ int result_read_answer(struct result *out, const char *json, size_t len, struct 
 {
     owned_json *root = json_in_parse(json, len, err);
     if (root == NULL) {
-        err_wrap(err, "the node's answer is not JSON");
+        err_wrap(err, "the node's response is not JSON");
         err->code = ERR_CORRUPT;
         return ERR_CORRUPT;
     }

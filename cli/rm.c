@@ -17,8 +17,10 @@ static const struct opt_row rows[] = {VERB_NODE_ROW(struct rm_options)};
 static const struct opt_table table = {
     .program = "testmesh rm",
     .usage = "[options] ID…",
-    .about = "Permanently deletes evaluations and searches with their results, sources and outputs "
-             "on all nodes, including nodes that are down now. Running ones are stopped first.",
+    .examples = "5746267231806955\n",
+    .about = "Permanently deletes evaluations and stress tests with their results, sources and "
+             "outputs on all nodes, including nodes that are down now. Running ones are "
+             "stopped first.",
     .rows = rows,
     .row_count = countof(rows),
 };

@@ -4,6 +4,7 @@
 #include "cli/pack.h"
 #include "cli/repositories.h"
 #include "cli/secrets.h"
+#include "cli/stray.h"
 #include "cli/text.h"
 #include "cli/verb.h"
 #include "proto/base/json.h"
@@ -53,16 +54,16 @@ static const struct opt_row rows[] = {
     {.flag = "by",
      .type = OPT_STRING,
      .metavar = "NAME",
-     .help = "Who asks for it, for lists",
+     .help = "Your name, which is shown with the evaluation",
      .offset = offsetof(struct run_options, by)},
-    {.flag = "tests",
-     .type = OPT_STRING,
-     .metavar = "ZIP|FOLDER",
-     .help = "Your tests: they run in every project and decide its mark, instead of the project's "
-             "own tests",
-     .offset = offsetof(struct run_options, tests)},
-    INSTRUCTOR_SOLUTION_ROW(struct run_options),
-    {.flag = "keyword",
+    {.flag = "layout",
+     .type = OPT_CHOICE,
+     .choices = "auto one class",
+     .fallback = "auto",
+     .help = "Whether the folders are parts of one project or a class with one project each",
+     .offset = offsetof(struct run_options, layout)},
+    {.section = "Selecting tests",
+     .flag = "keyword",
      .short_flag = 'k',
      .type = OPT_STRING,
      .metavar = "EXPRESSION",
@@ -77,8 +78,16 @@ static const struct opt_row rows[] = {
     {.flag = "path",
      .type = OPT_LIST,
      .metavar = "PATH",
-     .help = "Only this test module or folder of a project; can be repeated",
+     .help = "Only this test module or folder of a project",
      .offset = offsetof(struct run_options, paths)},
+    {.section = "Grading",
+     .flag = "tests",
+     .type = OPT_STRING,
+     .metavar = "ZIP|FOLDER",
+     .help = "Your tests: they run in every project and decide its mark, instead of the project's "
+             "own tests",
+     .offset = offsetof(struct run_options, tests)},
+    INSTRUCTOR_SOLUTION_ROW(struct run_options),
     {.flag = "own-tests",
      .type = OPT_CHOICE,
      .choices = "skip count keep",
@@ -88,13 +97,8 @@ static const struct opt_row rows[] = {
      .offset = offsetof(struct run_options, own_tests)},
     INSTRUCTOR_TEST_TIMEOUT_ROW(struct run_options, "With --tests: time limit of one test"),
     INSTRUCTOR_SCALE_ROW(struct run_options),
-    {.flag = "layout",
-     .type = OPT_CHOICE,
-     .choices = "auto one class",
-     .fallback = "auto",
-     .help = "Whether the folders are parts of one project or a class with one project each",
-     .offset = offsetof(struct run_options, layout)},
-    {.flag = "strict-requirements",
+    {.section = "How the tests run",
+     .flag = "strict-requirements",
      .type = OPT_BOOL,
      .help = "Fail a project if one of its required packages cannot be installed; by default the "
              "package is left out, with a note",
@@ -108,31 +112,42 @@ static const struct opt_row rows[] = {
      .type = OPT_CHOICE,
      .choices = "auto loadfile load no",
      .fallback = "auto",
-     .help = "How a suite is divided among slots: by files (loadfile), with long files in parts "
-             "(load), or not at all (no). auto is loadfile unless testmesh.ini says dist = load",
+     .help = "How a suite is divided among slots: by modules (loadfile), with long modules in "
+             "parts (load), or not at all (no). auto is loadfile unless testmesh.ini says "
+             "dist = load",
      .offset = offsetof(struct run_options, dist)},
     {.flag = "cov",
      .type = OPT_BOOL,
      .help = "Measure and show the coverage of each project; each suite runs in one process",
      .offset = offsetof(struct run_options, cov)},
+    {.flag = "module-timeout",
+     .type = OPT_DURATION,
+     .fallback = "0",
+     .zero_word = "the node's limit",
+     .min = 1000,
+     .max = 86400000,
+     .help = "Time limit of one module",
+     .offset = offsetof(struct run_options, module_timeout_ms)},
     SECRETS_ROW(struct run_options),
     INSTRUCTOR_PYTHON_ROW(struct run_options),
     {.flag = "extra",
      .type = OPT_LIST,
      .metavar = "NAME",
-     .help = "Also install this extra of the project; can be repeated",
+     .help = "Also install this extra of the project",
      .offset = offsetof(struct run_options, extras)},
     {.flag = "group",
      .type = OPT_LIST,
      .metavar = "NAME",
-     .help = "Also install this dependency group of the project; can be repeated",
+     .help = "Also install this dependency group of the project",
      .offset = offsetof(struct run_options, groups)},
     {.flag = "service",
      .type = OPT_LIST,
      .metavar = "NAME",
-     .help = "Start this server beside the tests, such as postgresql or redis; can be repeated",
+     .help = "Start this server beside the tests, such as postgresql or redis",
      .offset = offsetof(struct run_options, services)},
-    {.flag = "token-file",
+    {.section = "Repositories",
+     .flag = "git-token-file",
+     .alias = "token-file",
      .type = OPT_STRING,
      .metavar = "PATH",
      .help = "File with the token for private repositories, readable only by you; by default "
@@ -142,25 +157,19 @@ static const struct opt_row rows[] = {
      .type = OPT_BOOL,
      .help = "Post the results as commit statuses on the git host (needs a token)",
      .offset = offsetof(struct run_options, statuses)},
-    VERB_TIMEOUT_ROW(
-        struct run_options,
-        "Stop waiting after this time and show partial results; the evaluation continues"),
-    {.flag = "module-timeout",
-     .type = OPT_DURATION,
-     .fallback = "0",
-     .zero_word = "the node's limit",
-     .min = 1000,
-     .max = 86400000,
-     .help = "Time limit of one module",
-     .offset = offsetof(struct run_options, module_timeout_ms)},
-    {.flag = "fail-under",
+    {.section = "Result",
+     .flag = "fail-under",
      .type = OPT_INT,
      .min = -1,
      .max = 100,
      .fallback = "-1",
      .metavar = "PERCENT",
-     .help = "Exit with 0 if at least this share of the tests passed; -1: all",
+     .help = "Exit with 0 if at least this share of the tests passed; by default all must",
+     .is_explained = true,
      .offset = offsetof(struct run_options, fail_under)},
+    VERB_TIMEOUT_ROW(
+        struct run_options,
+        "Stop waiting after this time and show partial results; the evaluation continues"),
     {.flag = "wait",
      .short_flag = 'w',
      .type = OPT_BOOL,
@@ -173,15 +182,28 @@ static const struct opt_row rows[] = {
 static const struct opt_table table = {
     .program = "testmesh run",
     .usage = "[options] FOLDER… | ZIP | URL… | @FILE",
+    .examples = "my-project\n"
+                "my-project --path tests/test_cart.py -k discount\n"
+                "class.zip --tests tests --solution solution\n"
+                "https://github.com/owner/name\n",
     .about =
         "Sends projects to a node, waits for the results and shows the marks. FOLDER is one "
         "project or a folder of projects; version control, virtual environments and caches are not "
         "sent. URL is a repository that the node clones (https://github.com/owner/name, followed "
         "by /tree/BRANCH for a branch). @FILE contains URLs, one per line or in a column of a "
-        "table; @- is standard input. Exit codes: 0 all tests passed, 1 some failed or there is an "
-        "error outside of the tests, 2 the evaluation was cancelled, 3 the node failed, 4 wrong usage or "
-        "tests that give nobody a mark, 5 no tests, 7 requirements "
-        "could not be installed, 8 no node answered, 9 --timeout expired.",
+        "table; @- is standard input.\n\n"
+        "If no node runs on this machine and none is named, a temporary one is started, and other "
+        "commands find its results.\n\n"
+        "Exit codes:\n"
+        "  0 all tests passed\n"
+        "  1 some tests failed, or there is an error outside of the tests\n"
+        "  2 the evaluation was cancelled\n"
+        "  3 the node failed\n"
+        "  4 wrong usage, or tests that give nobody a mark\n"
+        "  5 no tests were found\n"
+        "  7 requirements could not be installed\n"
+        "  8 no node answered\n"
+        "  9 --timeout expired",
     .rows = rows,
     .row_count = countof(rows),
 };
@@ -240,7 +262,7 @@ static int prepare_repositories(const struct run_options *options, const struct 
     if (rc != 0)
         return rc;
     if (options->statuses && repositories->token == NULL)
-        return err_set(err, ERR_INVALID, "--statuses needs --token-file or $GITHUB_TOKEN");
+        return err_set(err, ERR_INVALID, "--statuses needs --git-token-file or $GITHUB_TOKEN");
     union {
         char **in;
         const char *const *out;
@@ -331,6 +353,8 @@ static int collect(struct sources *self, const struct run_options *options,
                    const struct opt_list *operands, struct err *err)
 {
     struct client_upload *upload = &self->upload;
+    if (options->tests == NULL && stray_check(operands->items[0], err) != 0)
+        return err->code;
     int rc = instructor_pack(&self->instructor, options->tests, &options->solution, operands, upload,
                              err);
     if (rc != 0)
@@ -339,7 +363,8 @@ static int collect(struct sources *self, const struct run_options *options,
     if (names_repositories(operands))
         rc = prepare_repositories(options, operands, &self->repositories, upload, err);
     else if (options->token_file != NULL || options->statuses)
-        rc = err_set(err, ERR_INVALID, "--token-file and --statuses work only with repositories");
+        rc = err_set(err, ERR_INVALID,
+                     "--git-token-file and --statuses work only with repositories");
     else
         rc = run_pack(operands, &self->projects, upload, err);
     if (self->projects.path != NULL && operands->count == 1 && upload->name == NULL)

@@ -9,7 +9,7 @@
     {                                                                                              \
         .flag = "env", .type = OPT_LIST, .metavar = "NAME[=VALUE]",                                \
         .help = "A secret environment variable for the tests; without a value, that of this "      \
-                "shell; can be repeated",                                                          \
+                "shell",                                                                           \
         .offset = offsetof(options, env)                                                           \
     }
 

@@ -31,6 +31,8 @@ static const struct opt_row rows[] = {
 static const struct opt_table table = {
     .program = "testmesh show",
     .usage = "[options] [ID | NAME]",
+    .examples = "\n"
+                "week-3 --modules\n",
     .about = "Shows the current marks of an evaluation, or of the latest. Exit codes are those of "
              "`run`.",
     .rows = rows,

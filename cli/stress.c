@@ -46,7 +46,8 @@ static const struct opt_row rows[] = {
      .min = 0,
      .max = INT64_C(1) << 52,
      .fallback = "1",
-     .help = "Seed of the first input",
+     .help = "Seed of the first input, by default 1",
+     .is_explained = true,
      .offset = offsetof(struct stress_options, seed)},
     {.flag = "size",
      .type = OPT_INT,
@@ -60,7 +61,7 @@ static const struct opt_row rows[] = {
      .min = 10,
      .max = 10000,
      .fallback = "2s",
-     .help = "Processor time that a program may take for one input",
+     .help = "CPU time that a program may take for one input",
      .offset = offsetof(struct stress_options, time_limit_ms)},
     {.flag = "memory",
      .type = OPT_BYTES,
@@ -75,9 +76,10 @@ static const struct opt_row rows[] = {
 static const struct opt_table table = {
     .program = "testmesh stress",
     .usage = "[options] GENERATOR REFERENCE TESTED",
-    .about = "Looks for an input for which two programs disagree. GENERATOR SEED SIZE prints an "
-             "input; the other two read it. Each is a file in Python, C or C++. Exits with 1 if "
-             "there is such an input.",
+    .examples = "generator.py slow.py fast.cpp\n",
+    .about = "Runs a stress test, which looks for an input for which two programs disagree. "
+             "GENERATOR SEED SIZE prints an input; the other two read it. Each is a file in "
+             "Python, C or C++. Exits with 1 if there is such an input.",
     .rows = rows,
     .row_count = countof(rows),
 };
@@ -96,7 +98,7 @@ static int put_program(struct json_out *json, const char *name, const char *path
     if (file_read(path, SOURCE_MAX, &bytes, err))
         return err->code;
     if (!saved_decode(bytes.data, bytes.len, &text))
-        return err_set(err, ERR_INVALID, "%.300s: this is no text", path);
+        return err_set(err, ERR_INVALID, "%.300s: this is not a text file", path);
     json_out_key(json, name);
     json_out_open_object(json);
     json_out_key_str(json, "source", buf_str(&text));
@@ -209,8 +211,8 @@ static int follow(struct http_client *http, const char *id, bool is_json)
     if (!follow_interrupted())
         return verb_fail(&err);
     fprintf(stderr,
-            "testmesh: interrupted; search %s continues\n  testmesh cancel %s    to stop it\n", id,
-            id);
+            "testmesh: interrupted; stress test %s continues\n  testmesh cancel %s    to stop it\n",
+            id, id);
     return CLI_INTERRUPTED;
 }
 
@@ -238,10 +240,11 @@ static int run(const void *options, const struct opt_list *operands, const struc
     return follow(http, id, self->shared.json);
 }
 
-const struct cli_verb stress_verb = {.name = "stress",
-                                     .summary = "Look for an input for which two programs disagree",
-                                     .table = &table,
-                                     .target_size = sizeof(struct stress_options),
-                                     .operands_min = 3,
-                                     .operands_max = 3,
-                                     .run = run};
+const struct cli_verb stress_verb = {
+    .name = "stress",
+    .summary = "Stress test: find an input for which two programs disagree",
+    .table = &table,
+    .target_size = sizeof(struct stress_options),
+    .operands_min = 3,
+    .operands_max = 3,
+    .run = run};

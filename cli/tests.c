@@ -38,7 +38,7 @@ static const struct opt_row rows[] = {
      .offset = offsetof(struct tests_options, detail)},
     {.flag = "for-students",
      .type = OPT_BOOL,
-     .help = "Only what students may see: without tests that testmesh.ini hides",
+     .help = "Leave out the tests that testmesh.ini hides from students",
      .offset = offsetof(struct tests_options, for_students)},
     {.flag = "flaky",
      .type = OPT_BOOL,
@@ -63,6 +63,8 @@ static const struct opt_row rows[] = {
 static const struct opt_table table = {
     .program = "testmesh tests",
     .usage = "[options] [ID | NAME]",
+    .examples = "--failed\n"
+                "week-3 --project 'Ana Silva' --failed --detail\n",
     .about = "Lists the tests of an evaluation, or of the latest, with their outcomes.",
     .rows = rows,
     .row_count = countof(rows),
@@ -139,9 +141,9 @@ static void put_item(const struct listing *self, const json_t *item, struct buf 
         buf_puts(out, "  (counts as failed)");
     const char *only = json_in_str(item, "passes_only", "");
     if (strcmp(only, "alone") == 0)
-        buf_puts(out, "  (passes only when its file runs alone)");
+        buf_puts(out, "  (passes only when its module runs alone)");
     else if (strcmp(only, "together") == 0)
-        buf_puts(out, "  (passes only together with other files)");
+        buf_puts(out, "  (passes only together with other modules)");
     buf_putc(out, '\n');
     if ((bad || self->options->detail) && json_in_str(item, "message", NULL) != NULL) {
         buf_puts(out, "         ");

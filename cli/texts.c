@@ -1,6 +1,6 @@
 /* Texts that are made from the option tables: shell completion, the manual page, docs/options.md.
  */
-#include "cli/verb.h"
+#include "cli/help.h"
 #include "proto/base/mem.h"
 
 #include <string.h>
@@ -9,17 +9,16 @@ struct texts_options {
     char unused;
 };
 
-#define TABLES_MAX 32
+#define TABLES_MAX 64
 
 /* Fills `tables` with those of all verbs that people type. */
 static struct opt_program describe(const struct cli_parts *parts, const struct opt_table **tables)
 {
     size_t count = 0;
-    if (parts->node != NULL)
-        tables[count++] = parts->node;
     for (size_t i = 0; verb_at(i) != NULL && count < TABLES_MAX; i++) {
-        if (!verb_at(i)->hidden)
-            tables[count++] = verb_at(i)->table;
+        const struct opt_table *table = verb_at(i) == &node_verb ? parts->node : verb_at(i)->table;
+        if (table != NULL && !verb_at(i)->hidden)
+            tables[count++] = table;
     }
     return (struct opt_program){.name = "testmesh",
                                 .about = "run the tests of Python projects on one machine or many",
@@ -30,6 +29,7 @@ static struct opt_program describe(const struct cli_parts *parts, const struct o
 static const struct opt_table completion_table = {
     .program = "testmesh completion",
     .usage = "[bash | zsh | fish]",
+    .examples = "zsh\n",
     .about = "Prints a completion script, for bash by default: eval \"$(testmesh completion)\"",
 };
 

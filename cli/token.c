@@ -29,7 +29,7 @@ static const struct opt_row rows[] = {
      .type = OPT_LIST,
      .metavar = "SCOPE",
      .help = "A right of the token: submit (its own evaluations), read (everything, read-only), "
-             "metrics, run (scripts and searches) or evaluate (staff)",
+             "metrics, run (scripts and stress tests) or evaluate (staff)",
      .offset = offsetof(struct token_options, scopes)},
     {.flag = "name",
      .type = OPT_STRING,
@@ -48,6 +48,7 @@ static const struct opt_row rows[] = {
 static const struct opt_table table = {
     .program = "testmesh token",
     .usage = "new --scope SCOPE --token-file PATH [options]",
+    .examples = "new --scope evaluate --name staff --token-file tokens\n",
     .about = "Adds a new token to a token file, and prints it. Nodes read the file when they "
              "start.",
     .rows = rows,

@@ -45,16 +45,18 @@ static char *name_of(const char *path)
     return mem_strndup(base, is_zip ? len - 4 : len);
 }
 
-static int find(struct unpack *self, const char *zip, const char *name, const char *layout,
-                struct err *err)
+static int find(struct unpack *self, const char *zip, const char *name,
+                const struct unpack_spec *spec, struct err *err)
 {
     owned_mem char *out = mem_printf("%s/bundles", self->folder);
     const char *argv[12] = {"/proc/self/exe", "--helper", "intake", "--name", name};
     size_t count = 5;
-    if (strcmp(layout, "auto") != 0) {
+    if (strcmp(spec->layout, "auto") != 0) {
         argv[count++] = "--layout";
-        argv[count++] = layout;
+        argv[count++] = spec->layout;
     }
+    if (spec->is_tests || spec->has_tests)
+        argv[count++] = spec->is_tests ? "--overlay" : "--has-tests";
     argv[count++] = "--";
     argv[count++] = zip;
     argv[count] = out;
@@ -62,7 +64,8 @@ static int find(struct unpack *self, const char *zip, const char *name, const ch
     return self->found != NULL ? 0 : err->code;
 }
 
-int unpack_find(struct unpack *self, const char *path, const char *layout, struct err *err)
+int unpack_find(struct unpack *self, const char *path, const struct unpack_spec *spec,
+                struct err *err)
 {
     const char *tmp = getenv("TMPDIR");
     struct stat stat_;
@@ -79,14 +82,14 @@ int unpack_find(struct unpack *self, const char *path, const char *layout, struc
     self->folder = folder;
     owned_mem char *name = name_of(real);
     if (!S_ISDIR(stat_.st_mode))
-        return find(self, real, name, layout, err);
-    owned_pack pack = {0};
+        return find(self, real, name, spec, err);
+    owned_pack pack = {.omit = spec->omit};
     int rc = pack_folders(&pack, &real, 1, err);
     if (rc == ERR_INVALID) { /* nothing in it is nothing wrong */
         self->found = json_object();
         return 0;
     }
-    return rc != 0 ? rc : find(self, pack.path, name, layout, err);
+    return rc != 0 ? rc : find(self, pack.path, name, spec, err);
 }
 
 int unpack_project(struct unpack *self, const json_t *project, struct err *err)

@@ -5,6 +5,7 @@
 #include "proto/base/buf.h"
 #include "proto/base/err.h"
 #include "proto/base/json.h"
+#include "proto/base/opt.h"
 
 struct unpack {
     char *folder; /* temporary; everything below lies in it */
@@ -12,11 +13,19 @@ struct unpack {
     json_t *found;
 };
 
-/* Reads a zip, or a folder as it would be sent. `layout` is auto, one or class. On success `found`
- * is what `--helper intake` answers (runner/intake/manifest.h): "projects", "remarks" and
- * "ignored". Errors: those of packing, ERR_UNPROCESSABLE with what a node would refuse it for. To
- * be ended by unpack_fini() in any case. */
-int unpack_find(struct unpack *self, const char *path, const char *layout,
+struct unpack_spec {
+    const char *layout;          /* auto, one or class */
+    bool is_tests;               /* an instructor's tests, as pack_tests() makes them */
+    bool has_tests;              /* submissions that come with such tests */
+    const struct opt_list *omit; /* of a folder, as in struct pack */
+};
+
+/* Reads a zip, or a folder as it would be sent. On success `found` is what `--helper intake`
+ * answers (runner/intake/manifest.h): "projects", "remarks" and "ignored". Errors: those of
+ * packing, ERR_UNPROCESSABLE with what a node would refuse it for. To be ended by unpack_fini() in
+ * any case.
+ */
+int unpack_find(struct unpack *self, const char *path, const struct unpack_spec *spec,
                 struct err *err) ERR_CHECKED;
 
 /* Puts the files of one of the projects into `tree`, in the place of those before. */

@@ -20,7 +20,7 @@ struct cli_verb {
     bool hidden;
 };
 
-/* The verbs, one file each; cli.c has the list. */
+/* The verbs, one file each; help.c has the list. */
 extern const struct cli_verb run_verb, rerun_verb, repro_verb, show_verb, ls_verb, watch_verb,
     tests_verb, logs_verb, cancel_verb, rm_verb, exec_verb, eval_verb, stress_verb, mesh_verb,
     join_verb, drain_verb, leave_verb, inspect_verb, doctor_verb, dev_verb, matrix_verb,
@@ -46,8 +46,8 @@ struct verb_shared {
     {                                                                                              \
         .flag = "node", .short_flag = 'n', .env = "TESTMESH_NODE", .type = OPT_STRING,             \
         .metavar = "URL[,URL…]",                                                                   \
-        .help = "Any node of the mesh, by default " OWN_DEFAULT_URL "; if one does not answer, "   \
-                "the next is tried. If a token is required, set $TESTMESH_TOKEN",                  \
+        .help = "Any node of the mesh. A token comes from $TESTMESH_TOKEN. If a node does not "    \
+                "answer, the next is tried; the default is " OWN_DEFAULT_URL,                      \
         .offset = offsetof(type_, shared.node)                                                     \
     }
 

@@ -7,7 +7,11 @@ struct version_options {
 };
 
 static const struct opt_table table = {
-    .program = "testmesh version", .usage = "", .about = "Prints the version of this program."};
+    .program = "testmesh version",
+    .usage = "",
+    .examples = "\n",
+    .about = "Prints the version of this program.",
+};
 
 static int run(const void *options, const struct opt_list *operands, const struct cli_parts *parts)
 {

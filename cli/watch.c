@@ -18,6 +18,8 @@ static const struct opt_row rows[] = {
 static const struct opt_table table = {
     .program = "testmesh watch",
     .usage = "[options] [ID | NAME]",
+    .examples = "\n"
+                "week-3 --timeout 5m\n",
     .about = "Follows an evaluation, or the latest, until it ends, and shows the marks. Exit codes "
              "are those of `run`.",
     .rows = rows,

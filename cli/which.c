@@ -159,7 +159,7 @@ char *which_assignment(struct http_client *http, const char *text, struct err *e
     owned_json *list = client_get_json(http, "/assignments", err);
     const char *id = list != NULL ? which_pick(json_object_get(list, "items"), text, err) : NULL;
     if (id == NULL && err->code == ERR_NOT_FOUND && list == NULL)
-        err_set(err, ERR_INVALID, "%s has no assignments: it runs an older release of testmesh",
+        err_set(err, ERR_INVALID, "%s has no assignments: it runs an older version of testmesh",
                 http_url(http));
     else if (id == NULL && err->code == ERR_NOT_FOUND)
         err_set(err, ERR_NOT_FOUND,

@@ -219,20 +219,21 @@ static int fill(struct http_client *http, const struct worksheet_options *self,
     return 0;
 }
 
-static int read_input(const char *file, struct buf *out, struct err *err)
+static int read_input(const char *flag, const char *file, struct buf *out, struct err *err)
 {
-    return file == NULL || file_read(file, INPUT_BYTES_MAX, out, err) == 0
-               ? 0
-               : (err->code = ERR_INVALID);
+    if (file == NULL || file_read(file, INPUT_BYTES_MAX, out, err) == 0)
+        return 0;
+    err->code = ERR_INVALID;
+    return err_wrap(err, "%s", flag);
 }
 
 int worksheet_into(struct http_client *http, const char *id, const struct worksheet_options *self,
                    struct buf *out_of, struct err *err)
 {
     struct inputs inputs = {.id = id};
-    int rc = read_input(self->file, &inputs.table, err);
+    int rc = read_input("--into", self->file, &inputs.table, err);
     if (rc == 0)
-        rc = read_input(self->groups, &inputs.groups, err);
+        rc = read_input("--groups", self->groups, &inputs.groups, err);
     if (rc == 0)
         rc = fill(http, self, &inputs, out_of, err);
     buf_fini(&inputs.table);

@@ -65,6 +65,12 @@ static int check_exposure(const struct node *self, struct err *err)
                        "--listen %s is reachable from other machines: set --token-file PATH, "
                        "or --open to serve everybody",
                        exposed);
+    const char *tokens = self->options.token_file;
+    if (tokens && access(tokens, F_OK) != 0 && errno == ENOENT)
+        return err_set(err, ERR_NOT_FOUND,
+                       "--token-file %.150s does not exist. To create it:\n"
+                       "  testmesh token new --scope evaluate --token-file %.150s",
+                       tokens, tokens);
     return 0;
 }
 

@@ -17,7 +17,7 @@
 #define EXIT_USAGE     4
 #define EXIT_TRY_AGAIN 75
 #define EXIT_CONFIG    78
-#define HELP_WIDTH     100
+#define HELP_WIDTH     80
 
 /* ---- running --------------------------------------------------------------------------------- */
 
@@ -164,6 +164,18 @@ static void print_slots(const struct pace *pace)
     printf("\n");
 }
 
+/* "Every address" is nothing to connect to. */
+static void print_next(const char *address)
+{
+    static const char *const hosts[][2] = {
+        {"0.0.0.0:", "127.0.0.1:"}, {":", "127.0.0.1:"}, {"[::]:", "[::1]:"}, {"", ""}};
+    size_t i = 0;
+    while (strncmp(address, hosts[i][0], strlen(hosts[i][0])) != 0)
+        i++;
+    printf("  next       testmesh run PATH --node http://%s%s\n", hosts[i][1],
+           address + strlen(hosts[i][0]));
+}
+
 static void print_banner(const struct node *self)
 {
     const char *warning = env_store_warning(self->envs);
@@ -183,7 +195,7 @@ static void print_banner(const struct node *self)
     if (self->options.worker)
         printf("  role       worker: send evaluations to a full node\n");
     else
-        printf("  next       testmesh run PATH --node http://%s\n", self->address);
+        print_next(self->address);
     fflush(stdout);
 }
 

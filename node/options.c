@@ -199,6 +199,9 @@ const struct opt_table node_option_table = {
     .about = "Runs a node. It accepts projects over HTTP, runs their tests in sandboxes and "
              "reports the results. Every option can also be set in the environment or in a "
              "configuration file.",
+    .examples = "\n"
+                "--data my-node --slots 4\n"
+                "--listen 0.0.0.0:5001 --token-file tokens\n",
     .config_flag = "config",
     .rows = rows,
     .row_count = countof(rows),

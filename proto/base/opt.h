@@ -57,6 +57,7 @@ static inline const char *opt_list_at(const struct opt_list *self, size_t index)
 struct opt_row {
     const char *section; /* heading above this row in help; NULL: same section as the row before */
     const char *flag;    /* long name without the dashes */
+    const char *alias;   /* an earlier long name that still works; NULL: none */
     char short_flag;     /* 0: none */
     const char *env;     /* environment name; NULL: not read from there */
     const char *key;     /* configuration key; NULL: not read from there */
@@ -68,13 +69,15 @@ struct opt_row {
     const char *zero_word; /* what 0 means, for help: "automatic", "no limit"; NULL: nothing
                               special; with it 0 is allowed beside min..max */
     const char *help;      /* one sentence without a final stop */
+    bool is_explained;     /* `help` states the values and the default itself */
     size_t offset;         /* offsetof(the caller's struct, member) */
 };
 
 struct opt_table {
     const char *program;     /* "testmesh node" */
     const char *usage;       /* what follows the program in the usage line: "[options] PATH…" */
-    const char *about;       /* one or two sentences for the top of the help */
+    const char *about;       /* for the top of the help; \n starts a line */
+    const char *examples;    /* arguments for `program`, each line ended by \n; NULL: none */
     bool ends_at_operand;    /* what follows the first operand is no option of ours */
     const char *config_flag; /* the OPT_STRING row that names the configuration file; NULL: none */
     const struct opt_row *rows;

@@ -48,6 +48,13 @@ static void put_verb(const struct opt_table *table, struct buf *out)
             buf_printf(out, ".PP\n%s:\n", table->rows[i].section);
         put_option(&table->rows[i], out);
     }
+    owned_buf examples = BUF_INIT;
+    opt_show_examples(table, &examples);
+    if (examples.len == 0)
+        return;
+    buf_puts(out, ".PP\nExamples:\n.nf\n");
+    put_text(buf_str(&examples), out);
+    buf_puts(out, ".fi\n");
 }
 
 void opt_manual(const struct opt_program *program, const char *version, struct buf *out)
@@ -55,7 +62,7 @@ void opt_manual(const struct opt_program *program, const char *version, struct b
     buf_printf(out, ".TH %s 1 \"\" \"%s %s\" \"User Commands\"\n.SH NAME\n%s \\- ", program->name,
                program->name, version, program->name);
     put_text(program->about, out);
-    buf_printf(out, "\n.SH SYNOPSIS\n.B %s\nVERB [options] ...\n.SH VERBS\n", program->name);
+    buf_printf(out, "\n.SH SYNOPSIS\n.B %s\nCOMMAND [options] ...\n.SH COMMANDS\n", program->name);
     for (size_t i = 0; i < program->table_count; i++)
         put_verb(program->tables[i], out);
 }

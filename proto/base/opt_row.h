@@ -33,4 +33,7 @@ void opt_show_flag(const struct opt_row *row, struct buf *out);
  */
 void opt_describe(const struct opt_row *row, struct buf *out);
 
+/* Appends the table's examples as whole command lines, indented. */
+void opt_show_examples(const struct opt_table *table, struct buf *out);
+
 #endif

@@ -32,10 +32,10 @@ static void put_help(const struct opt_row *row, const char *escaped, struct buf 
 /* What a verb does, without the details that follow a colon. */
 static void put_about(const struct opt_table *table, const char *escaped, struct buf *out)
 {
-    const char *stop = strstr(table->about, ". ");
-    const char *colon = strstr(table->about, ": ");
-    put_until(table->about, colon != NULL && (stop == NULL || colon < stop) ? colon : stop, escaped,
-              out);
+    const char *end = table->about;
+    while (*end != '\0' && !((*end == '.' || *end == ':') && (end[1] == ' ' || end[1] == '\n')))
+        end++;
+    put_until(table->about, end, escaped, out);
 }
 
 /* ---- bash ------------------------------------------------------------------------------------ */
@@ -90,13 +90,13 @@ static void put_zsh_option(const struct opt_row *row, struct buf *out)
 void opt_zsh(const struct opt_program *program, struct buf *out)
 {
     const char *name = program->name;
-    buf_printf(out, "#compdef %s\n_%s() {\n    local -a verbs=(\n", name, name);
+    buf_printf(out, "#compdef %s\n_%s() {\n    local -a names=(\n", name, name);
     for (size_t i = 0; i < program->table_count; i++) {
         buf_printf(out, "        '%s:", verb_of(program->tables[i]));
         put_about(program->tables[i], ":\\", out);
         buf_puts(out, "'\n");
     }
-    buf_puts(out, "    )\n    if (( CURRENT == 2 )); then\n        _describe verb verbs\n"
+    buf_puts(out, "    )\n    if (( CURRENT == 2 )); then\n        _describe command names\n"
                   "        return\n    fi\n    shift words\n    (( CURRENT-- ))\n"
                   "    case $words[1] in\n");
     for (size_t i = 0; i < program->table_count; i++) {

@@ -67,7 +67,8 @@ static void show_range(const struct opt_row *row, struct buf *out)
         if (row->max == 0 && row->min == 0)
             return;
         opt_show_bounds(row, out);
-        if (row->zero_word != NULL)
+        bool is_default = row->fallback != NULL && strcmp(row->fallback, "0") == 0;
+        if (row->zero_word != NULL && !is_default)
             buf_printf(out, ", 0: %s", row->zero_word);
     } else if (row->type == OPT_LIST) {
         buf_puts(out, "may be repeated");
@@ -78,8 +79,9 @@ void opt_describe(const struct opt_row *row, struct buf *out)
 {
     owned_buf range = BUF_INIT;
     owned_buf fallback = BUF_INIT;
-    show_range(row, &range);
-    if (row->type != OPT_BOOL)
+    if (!row->is_explained)
+        show_range(row, &range);
+    if (!row->is_explained && row->type != OPT_BOOL)
         show_default(row, &fallback);
     buf_puts(out, row->help);
     const char *before = " (";
@@ -93,6 +95,10 @@ void opt_describe(const struct opt_row *row, struct buf *out)
     }
     if (row->env != NULL) {
         buf_printf(out, "%s$%s", before, row->env);
+        before = "; ";
+    }
+    if (row->alias != NULL) {
+        buf_printf(out, "%salso --%s", before, row->alias);
         before = "; ";
     }
     if (strcmp(before, "; ") == 0)
@@ -113,7 +119,15 @@ static void wrap(const char *text, size_t at, size_t indent, size_t width, struc
 {
     bool first = true;
     while (*text != '\0') {
-        size_t len = strcspn(text, " ");
+        if (*text == '\n') { /* a line of its own, whose spaces stay */
+            size_t len = 1 + strspn(text + 1, " ");
+            buf_append(out, text, len);
+            at = len - 1;
+            first = true;
+            text += len;
+            continue;
+        }
+        size_t len = strcspn(text, " \n");
         size_t wide = columns(text, len);
         if (!first && at + 1 + wide > width) {
             buf_printf(out, "\n%*s", (int)indent, "");
@@ -147,11 +161,20 @@ static void help_row(const struct opt_row *row, size_t width, struct buf *out)
     wrap(buf_str(&text), HELP_COLUMN, HELP_COLUMN, width, out);
 }
 
+void opt_show_examples(const struct opt_table *table, struct buf *out)
+{
+    for (const char *line = table->examples; line != NULL && *line != '\0';) {
+        size_t len = strcspn(line, "\n");
+        buf_printf(out, "  %s%s%.*s\n", table->program, len > 0 ? " " : "", (int)len, line);
+        line += len + (line[len] == '\n');
+    }
+}
+
 void opt_help(const struct opt_table *table, unsigned width, struct buf *out)
 {
     if (width < WIDTH_MIN)
         width = WIDTH_MIN;
-    buf_printf(out, "Usage: %s %s\n\n", table->program, table->usage);
+    buf_printf(out, "Usage: %s%s%s\n\n", table->program, *table->usage ? " " : "", table->usage);
     wrap(table->about, 0, 0, width, out);
     for (size_t i = 0; i < table->row_count; i++) {
         const struct opt_row *row = &table->rows[i];
@@ -161,6 +184,9 @@ void opt_help(const struct opt_table *table, unsigned width, struct buf *out)
     }
     buf_printf(out, "%s  -h, --help%*sShow this text\n",
                table->row_count == 0 ? "\nOptions:\n" : "", HELP_COLUMN - 12, "");
+    if (table->examples != NULL) /* last: they stay on the screen */
+        buf_puts(out, "\nExamples:\n");
+    opt_show_examples(table, out);
 }
 
 /* A cell's text: `|` would end it. */

@@ -138,6 +138,16 @@ static size_t distance(const char *a, size_t a_len, const char *b, size_t b_len)
     return row[b_len];
 }
 
+/* Typing two neighbouring letters in the wrong order is one mistake. */
+static bool is_swapped(const char *a, const char *b, size_t len)
+{
+    size_t i = 0;
+    while (i < len && a[i] == b[i])
+        i++;
+    return i + 1 < len && a[i] == b[i + 1] && a[i + 1] == b[i] &&
+           memcmp(a + i + 2, b + i + 2, len - i - 2) == 0;
+}
+
 const char *opt_nearest(const char *word, const char *words, size_t *len)
 {
     size_t word_len = strlen(word);
@@ -148,7 +158,9 @@ const char *opt_nearest(const char *word, const char *words, size_t *len)
     while (*words != '\0') {
         size_t next = strcspn(words, " ");
         if (next > 0 && next <= NEAR_WORD_MAX) {
-            size_t d = distance(word, word_len, words, next);
+            size_t d = next == word_len && is_swapped(word, words, next)
+                           ? 1
+                           : distance(word, word_len, words, next);
             if (d < best_distance && d < next) {
                 best = words;
                 best_distance = d;

@@ -189,13 +189,16 @@ def describe_folder(project, args, packages, keys):
 
 
 def name_formats(root):
-    """Of an instructor's tests, which are in the only folder of `root`."""
+    """Of an instructor's tests, which are in `root` or in its only folder."""
     from testmesh_formats import _survey
 
-    whole, inner = Project(root), Project(root, os.listdir(root)[0])
+    whole, entries = Project(root), os.listdir(root)
+    is_inside = len(entries) == 1 and os.path.isdir(os.path.join(root, entries[0]))
+    inner = Project(root, entries[0]) if is_inside else whole
     rows = [(section, key, value, 0) for section, keys in Reader(inner).rows().items() for key, value in keys.items()]
     modules = find_candidates(whole, pytest_settings(whole))[0]
-    return clean(_survey.name_formats(root, {"modules": modules, "rows": rows, "settings_path": "testmesh.ini"}))
+    found = _survey.name_formats(root, {"modules": modules, "rows": rows, "settings_path": "testmesh.ini"})
+    return clean(dict(found, modules=modules))
 
 
 def main(args):

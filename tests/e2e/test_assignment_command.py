@@ -139,7 +139,7 @@ def test_an_extension_into_summer_time_and_a_mark_without_an_attempt(desk: Desk)
     (["extend", "rules", "Ana Silva"], "usage:"),
     (["show", "exam"], "no assignment has"),
     (["new", "exam", "--tests", "tests"], "--roster"),
-    (["open"], "no such command")])
+    (["open"], "no such subcommand")])
 def test_mistakes_are_named(desk: Desk, words: list[str], message: str) -> None:
     done = desk.run("assignment", *words)
     assert done.returncode == 4 and message in done.stderr, done

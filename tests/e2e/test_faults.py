@@ -410,6 +410,7 @@ def test_open_to_all(tmp_path):
     node = Node(tmp_path, "--listen", "0.0.0.0:0", "--open", is_warm=True)
     try:
         assert node.get("/healthz").status == 200
+        assert "--node http://127.0.0.1:" in node.tail(100_000)
     finally:
         node.stop()
 

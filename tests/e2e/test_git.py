@@ -422,11 +422,11 @@ def test_the_client_sends_repositories(node, server, tmp_path):
     token.write_text(server.token + "\n")
     token.chmod(0o600)
     by_file = client(node, "--token-file", str(token), server.url("private/calc"))
-    assert by_file.returncode == 1 and "with the token of --token-file" in by_file.stdout, by_file
+    assert by_file.returncode == 1 and "with the token of --git-token-file" in by_file.stdout, by_file
     by_variable = client(node, server.url("private/calc"), GITHUB_TOKEN=server.token)
     assert by_variable.returncode == 1 and "the token in $GITHUB_TOKEN" in by_variable.stdout
     token.chmod(0o640)
-    refused = client(node, "--token-file", str(token), server.url("private/calc"))
+    refused = client(node, "--git-token-file", str(token), server.url("private/calc"))
     assert refused.returncode == 4 and "other users can read it (mode 0640)" in refused.stderr, refused
     for done in (by_file, by_variable, refused):
         assert server.token not in done.stdout + done.stderr
@@ -451,6 +451,6 @@ def test_what_the_client_does_not_mix(node, server, tmp_path):
             (["@/nowhere"], "/nowhere"),
             (["@-"], "the URL of a repository is missing"),
             ([str(tmp_path), "--statuses"], "work only with repositories"),
-            ([server.url("o/calc"), "--statuses"], "--statuses needs --token-file or $GITHUB_TOKEN")]:
+            ([server.url("o/calc"), "--statuses"], "--statuses needs --git-token-file or $GITHUB_TOKEN")]:
         done = client(node, *words)
         assert done.returncode == 4 and said in done.stderr, (words, done)

@@ -210,7 +210,7 @@ def test_another_cluster_is_named_and_harmless(start):
     stranger = start("x", "--cluster", "two", "--join", a.address)
     a.wait_until(lambda: "mesh_refused" in a.tail(100000), "the log names it", 60)
     assert sees(a, a.address) and sees(stranger, stranger.address)
-    assert "another cluster" in mesh_table(a)
+    assert "another mesh" in mesh_table(a)
 
 
 def test_another_cluster_with_the_same_key(tmp_path, start):
@@ -219,7 +219,7 @@ def test_another_cluster_with_the_same_key(tmp_path, start):
     stranger = start("x", "--key-file", key, "--cluster", "two", "--join", a.address)
     a.wait_until(lambda: "mesh_refused" in a.tail(100000), "the log names it", 60)
     assert sees(a, a.address) and sees(stranger, stranger.address)
-    assert "another cluster" in mesh_table(a)
+    assert "another mesh" in mesh_table(a)
 
 
 def test_a_data_folder_of_another_cluster_is_refused(tmp_path):

@@ -254,7 +254,7 @@ def test_flaky_tests_are_named(node: Node, tmp_path) -> None:
     assert node.get_json(f"/evaluation/{first}/flaky") == {"items": [alone], "missing": 0}
     gate.open(node)
     ran = subprocess.run([PROGRAM, "rerun", first, "--node", f"http://{node.address}"], capture_output=True, text=True)
-    assert ran.returncode == 1 and "failed, but passed in the earlier run" in ran.stdout, ran.stdout
+    assert ran.returncode == 1 and "failed, but passed in the earlier evaluation" in ran.stdout, ran.stdout
     listed = subprocess.run([PROGRAM, "tests", "--flaky", "--json", "--node", f"http://{node.address}"],
                             capture_output=True, text=True)
     found = [json.loads(line) for line in listed.stdout.splitlines()]

@@ -7,6 +7,7 @@ import os
 import pathlib
 import pty
 import re
+import shlex
 import signal
 import stat
 import subprocess
@@ -301,8 +302,95 @@ def test_wrong_use_ends_with_4(words):
     assert done.stderr or not words
 
 
-def test_an_unknown_verb_names_the_nearest():
-    assert "did you mean watch?" in client("wathc").stderr
+@pytest.mark.parametrize("words, said", [
+    (["wathc"], "did you mean watch?"), (["rnu"], "did you mean run?"), (["grade"], "--tests FOLDER"),
+    (["login"], "TESTMESH_TOKEN"), (["/usr"], "testmesh run /usr"), (["--json"], "the command is missing"),
+    (["--slots", "1", "node"], "behind `testmesh node`"), (["run"], "FOLDER… | ZIP | URL… | @FILE is missing"),
+    (["logs", "calc"], ": MODULE is missing"), (["stress"], ": GENERATOR, REFERENCE and TESTED are missing"),
+    (["drain", "--data", "/nonexistent"], "with --data"),
+])
+def test_a_mistake_gets_advice(words: "list[str]", said: str) -> None:
+    done = client(*words, TESTMESH_NODE="http://127.0.0.1:1")
+    assert done.returncode == 4 and said in done.stderr, done
+
+
+def test_options_may_stand_before_the_command() -> None:
+    with FakeNode(answers=listed(("42", "week"))) as node:
+        assert json.loads(client("--node", node.url, "--json", "ls").stdout)["items"][0]["id"] == "42"
+    assert client("-v").stdout == client("version").stdout
+
+
+def test_a_module_is_not_sent_without_its_project(project: pathlib.Path, tmp_path: pathlib.Path) -> None:
+    alone = tmp_path / "test_alone.py"
+    alone.write_text("def test(): pass\n")
+    with FakeNode([document(GOOD)]) as node:
+        done = client("run", f"{project}/tests/test_a.py::test", node=node)
+        assert done.returncode == 4 and not node.requests
+        advised = shlex.split(done.stderr.splitlines()[-1])
+        assert client(*advised[1:], node=node).returncode == 0
+        assert json.loads(node.parts["options"][1]) == {"pytest_args": ["-ktest"], "paths": ["tests/test_a.py"]}
+        assert "calc/calc.py" in sent_zip(node).namelist()
+        assert client("run", str(alone), node=node).returncode == 0
+        (tmp_path / "calc.py").touch()
+        assert "--path test_alone.py" in client("run", str(alone), node=node).stderr
+
+
+def test_a_refused_token_is_told_from_a_missing_one() -> None:
+    refusal = {"code": "unauthorized", "detail": "send a token: Authorization: Bearer …", "hint": "Send a Bearer"}
+    with FakeNode(answers={"/evaluation": (401, refusal)}) as node:
+        missing, wrong = client("ls", node=node), client("ls", node=node, TESTMESH_TOKEN="a-secret-token")
+    assert missing.returncode == wrong.returncode == 4 and "Bearer" not in missing.stderr + wrong.stderr
+    assert "TESTMESH_TOKEN is not set" in missing.stderr
+    assert "does not accept the token in TESTMESH_TOKEN" in wrong.stderr and "a-secret" not in wrong.stderr
+
+
+@pytest.mark.parametrize("code, detail, said", [
+    ("bad-query", "out_of: must be a number", "--out-of: must be a number"),
+    ("bad-option", "out_of: is unknown", "testmesh: out_of: is unknown"),
+    ("repo-url", "put a token into auth_token", "put a token into --git-token-file or GITHUB_TOKEN"),
+])
+def test_a_refusal_names_the_flag(code: str, detail: str, said: str) -> None:
+    with FakeNode(answers={"/evaluation": (400, {"code": code, "detail": detail})}) as node:
+        assert said in client("ls", node=node).stderr
+
+
+def test_no_problem_is_explained_in_terms_of_http() -> None:
+    rows = re.findall(r'^PROBLEM\("(.*?)", (\d+), ".*?", (?:NULL|"(.*)")\)$',
+                      pathlib.Path(ROOT, "node/http/problems.tbl").read_text(encoding="utf-8"), re.M)
+    answers = {f"/{kind}/{number}": (int(status), {"code": code, "detail": "refused", "hint": hint or None})
+               for number, (code, status, hint) in enumerate(rows, 1) for kind in ("evaluation", "stress")}
+    with FakeNode(answers=answers) as node:
+        node.server.RequestHandlerClass.disable_nagle_algorithm = True
+        said = client("rm", *(str(number + 1) for number in range(len(rows))), node=node).stderr
+    assert said.count("testmesh: ") == len(rows) > 100 and "`testmesh ls` lists the evaluations" in said
+    assert not re.findall(r".*(?:GET|POST|PUT|curl|\?\w+=|[{]|Bearer|Retry-After|auth_token|[Hh]eader|form field).*", said)
+    advised = re.findall(r'^    \{"([a-z-]+)",', pathlib.Path(ROOT, "cli/advice.c").read_text(encoding="utf-8"), re.M)
+    assert advised and set(advised) <= {row[0] for row in rows}
+
+
+def test_each_command_has_a_group_and_examples_that_parse(tmp_path: pathlib.Path) -> None:
+    listing = client("help").stdout
+    groups = re.findall(r"^\w.* \(for example: (.*)\)\n((?:  .*\n)+)", listing, re.M)
+    commands = [line.split()[0] for _, lines in groups for line in lines.splitlines()]
+    texts = {command: client("help", command).stdout for command in commands}
+    assert sorted(re.findall(r"^\.SS testmesh (\w+)", client("manual").stdout, re.M)) == sorted(commands)
+    assert client("node", "--help").stdout == texts["node"]
+    for text in [listing, *texts.values()]:
+        assert max(map(len, text.splitlines())) <= 80, text
+        assert not re.findall(r"(?i)\b(?:verbs?|search(?:es)?|(?<!-)cluster)\b|be repeated \(|\d{11}.*default", text)
+    examples = [example for example, _ in groups if " help " not in example]
+    for command, text in texts.items():
+        own = text.partition("\nExamples:\n")[2].splitlines()
+        assert own and all(line.split()[:2] == ["testmesh", command] for line in own), command
+        examples += own
+    for example in examples:
+        words = [word.replace("https://grader.example.edu", "127.0.0.1:1") for word in shlex.split(example)[1:]]
+        if words[0] in ("node", "dev", "doctor", "backup", "restore"):  # these would act; the last word stops them
+            assert "--zzzz: unknown option" in client(*words, "--zzzz").stderr, example
+            continue
+        said = subprocess.run([PROGRAM, *words], stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=120,
+                              cwd=tmp_path, env=environment(TESTMESH_NODE="http://127.0.0.1:1")).stderr
+        assert not re.search(rf"^testmesh {words[0]}:|usage:|takes no|needs --", said), (example, said)
 
 
 PROBLEM = {"type": "/problems/archive-escape", "status": 422, "detail": "entry ../x leaves it",
@@ -328,7 +416,7 @@ def test_an_answer_that_makes_no_sense_is_refused(body):
     with FakeNode(answers={"/evaluation/42": (200, body)}) as node:
         done = client("show", "42", node=node)
     assert done.returncode == 3
-    assert "unexpected answer" in done.stderr or "not JSON" in done.stderr
+    assert "unexpected response" in done.stderr or "not JSON" in done.stderr
 
 
 def test_strangers_words_cannot_drive_a_terminal(project):
@@ -424,7 +512,7 @@ def test_ls_tests_logs_and_cancel():
         gone = client("cancel", "43", node=node)
         search = client("cancel", "44", node=node)
         cancelled = client("cancel", "42", node=node)
-    assert search.stdout == "search 44 is being stopped\n"
+    assert search.stdout == "stress test 44 is being stopped\n"
     assert listed == ["42", "done", "2026-11-21", "14:07:00", "2", "3", "17.14", "week", "3"]
     assert failed.stdout.count("test_sum") == 1 and "assert 1 == 2" in failed.stdout
     assert log.stdout == "hello\n"
@@ -540,8 +628,9 @@ def test_tables_fit_80_columns() -> None:
 
 @pytest.mark.parametrize("words", [["-n", "4"], ["-n4"], ["--node=4"], ["-n", "auto"]])
 def test_a_number_is_no_node(project: pathlib.Path, words: "list[str]") -> None:
-    done = client("run", str(project), *words)
-    assert (done.returncode, done.stdout) == (4, "") and "pytest-xdist" in done.stderr
+    with FakeNode([document(GOOD)]) as proxy:
+        done = client("run", str(project), *words, http_proxy=proxy.url, no_proxy="", NO_PROXY="")
+    assert (done.returncode, done.stdout, proxy.requests) == (4, "", []) and "pytest-xdist" in done.stderr
 
 
 def test_a_pasted_link_names_the_node_and_the_evaluation() -> None:
@@ -599,7 +688,7 @@ def test_inspect_says_what_is_understood_of_a_zip(tmp_path: pathlib.Path) -> Non
     auto = client("inspect", str(path))
     assert auto.returncode == 0, auto.stderr
     assert "one project; if each of its folders is a project, set layout to class" in auto.stdout
-    several = client("inspect", "--layout", "class", str(path)).stdout
+    several = client("inspect", "--all", "--layout", "class", str(path)).stdout
     assert "2 projects: one per folder" in several and "ana/r.pdf: beside the code, left out" in several
     assert "tests: the instructor's tests; they run in every project" in several
     assert several.count("  tests         the instructor's\n") == 2 and "no tests found" not in several
@@ -616,6 +705,23 @@ def test_inspect_says_what_is_understood_of_a_zip(tmp_path: pathlib.Path) -> Non
     assert refused.returncode == 4 and "zip" in refused.stderr
 
 
+def test_inspect_previews_a_class(tmp_path: pathlib.Path) -> None:
+    files = {**{f"class/s{n}/calc.py": "" for n in range(3)}, "class/s3/report.pdf": "",
+             "tests/test_calc.py": "def test(): pass\n", "tests/testmesh.ini": "", "empty/helper.py": ""}
+    for name, text in files.items():
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).write_text(text)
+    words = ["inspect", "--layout", "class", str(tmp_path / "class"), "--tests"]
+    done = client(*words, str(tmp_path / "tests"))
+    lines = done.stdout.splitlines()
+    assert done.returncode == 0 and len(lines) < 14 and "no tests found" not in done.stdout, done
+    assert [line.split() for line in lines[3:5]] == [["s2", "1", "1", "0"], ["s3", "1", "0", "0"]]
+    assert lines[-2].startswith("4 projects, 1 without Python files")
+    assert lines[-1] == "your tests run in each project: tests/test_calc.py"
+    assert "no file of your tests looks like" in client(*words, str(tmp_path / "empty")).stdout
+    assert client(*words, str(tmp_path / "nowhere")).returncode == 4
+
+
 def test_doctor_names_each_thing_and_how_to_get_it():
     with FakeNode(answers={"/healthz": (200, b"ok")}) as node:
         done = client("doctor", node=node)
@@ -624,6 +730,13 @@ def test_doctor_names_each_thing_and_how_to_get_it():
         assert re.search(rf"^(ok|note|missing) +{name} ", done.stdout, re.M), name
     missing = client("doctor", "--python", "/nonexistent/python")
     assert missing.returncode == 7 and "apt install python3" in missing.stdout
+
+
+def test_a_missing_token_file_comes_with_the_command_that_makes_it(tmp_path: pathlib.Path) -> None:
+    tokens = tmp_path / "tokens"
+    done = client("node", "--listen", "127.0.0.1:0", "--data", str(tmp_path / "data"), "--token-file", str(tokens))
+    assert done.returncode == 1 and not (tmp_path / "data").exists()
+    assert client(*done.stderr.splitlines()[-1].split()[1:]).returncode == 0 and tokens.exists()
 
 
 def test_help_version_and_completion():

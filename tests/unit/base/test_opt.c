@@ -319,6 +319,7 @@ static void the_nearest_word_is_near(void **unused)
     const char *words = "run show ls watch";
     assert_int_equal(opt_nearest("wtach", words, &len) - words, 12);
     assert_int_equal(len, 5);
+    assert_ptr_equal(opt_nearest("rnu", words, &len), words);
     assert_null(opt_nearest("evaluate", words, &len));
     assert_null(opt_nearest("", words, &len));
 }

@@ -1,0 +1,116 @@
+#include "cli/advice.h"
+
+#include "cli/text.h"
+#include "proto/base/mem.h"
+
+#include <string.h>
+
+#define WORDS_MAX 300 /* bytes of a detail or a hint; an error has room for both */
+
+#define GIT_TOKEN "--git-token-file or GITHUB_TOKEN"
+
+/* By the codes of node/http/problems.tbl. */
+static const struct {
+    const char *code;
+    const char *hint;
+} advices[] = {
+    {"evaluation-not-found", "`testmesh ls` lists the evaluations"},
+    {"project-not-found", "`testmesh show` lists the projects"},
+    {"module-not-found", "`testmesh show --modules` lists the modules"},
+    {"assignment-not-found", "`testmesh assignment ls` lists the assignments"},
+    {"student-not-found", "`testmesh assignment show` lists the students"},
+    {"report-too-large", "select one project with --project NAME"},
+    {"matrix-too-large", "`testmesh tests --failed` lists the failed tests"},
+    {"worksheet-column", "name the column with --column TITLE"},
+    {"bad-adjustment", "`testmesh show` has the scale in the title of the marks"},
+    {"bad-option", "`testmesh help run` lists the options"},
+    {"env-missing", "set the variables of the earlier evaluation again with --env NAME"},
+    {"repo-not-found", "check the URL; a private repository needs " GIT_TOKEN},
+    {"bad-token", "copy the token exactly as the git host shows it"},
+    {"statuses-token", "the token needs the permission to write statuses"},
+    {"host-not-allowed", "the operator must start the node with --host NAME for this name"},
+    {"node-route", "name the node itself with --node, not its reverse proxy"},
+    {"operator-route", "name the node itself with --node, not its reverse proxy"},
+    {"worker", "name a full node with --node"},
+    {"no-node-answers", "`testmesh ls` shows later whether an upload was accepted"},
+    {"node-too-slow", "`testmesh ls` shows whether an upload was accepted"},
+};
+
+/* Any other hint is passed on, unless only a user of the API can follow it. */
+static const char *filter_hint(const char *hint)
+{
+    static const char *const marks[] = {"GET /",  "POST /",   "PUT /",    "curl ",
+                                        "Send {", "header",   "Content-", "Idempotency",
+                                        "field",  "Percent-", "HTTP"};
+    if (hint != NULL && strstr(hint, "Retry-After") != NULL)
+        return "try again later";
+    for (size_t i = 0; hint != NULL && i < countof(marks); i++)
+        if (strstr(hint, marks[i]) != NULL)
+            return NULL;
+    return hint;
+}
+
+/* A query parameter has the name of its flag, and stands first in a detail. */
+static void put_detail(const char *code, const char *detail, struct buf *out)
+{
+    static const char field[] = "auth_token";
+    owned_buf words = BUF_INIT;
+    size_t name = strspn(detail, "abcdefghijklmnopqrstuvwxyz_");
+    if (strcmp(code, "bad-query") == 0 && name > 0 && detail[name] == ':')
+        for (buf_puts(&words, "--"); *detail != ':'; detail++)
+            buf_putc(&words, *detail == '_' ? '-' : *detail);
+    for (const char *at; (at = strstr(detail, field)) != NULL; detail = at + strlen(field))
+        buf_printf(&words, "%.*s" GIT_TOKEN, (int)(at - detail), detail);
+    buf_puts(&words, detail);
+    text_safe(buf_str(&words), WORDS_MAX, out);
+}
+
+/* A reverse proxy may refuse a token too, so the status counts, not the code. */
+static bool put_token(const struct advice_refusal *refusal, const char *code, struct buf *out)
+{
+    bool is_forbidden = refusal->status == 403 && strcmp(code, "forbidden") == 0;
+    if (refusal->token == ADVICE_OPERATOR_TOKEN && (refusal->status == 401 || is_forbidden))
+        buf_printf(out,
+                   "%.200s has another operator token\n  hint: name its data folder with --data, "
+                   "or its token with --operator-token-file",
+                   refusal->url);
+    else if (refusal->status != 401)
+        return false;
+    else if (refusal->token == ADVICE_NO_TOKEN)
+        buf_printf(out,
+                   "%.200s needs a token, and TESTMESH_TOKEN is not set\n  hint: the operator "
+                   "creates one with `testmesh token new`",
+                   refusal->url);
+    else
+        buf_printf(out,
+                   "%.200s does not accept the token in TESTMESH_TOKEN\n  hint: it is mistyped or "
+                   "has expired, or the node has not been restarted since it was created",
+                   refusal->url);
+    return true;
+}
+
+void advice_put(const struct advice_refusal *refusal, struct buf *out)
+{
+    const json_t *problem = refusal->problem;
+    const char *code = json_in_str(problem, "code", "");
+    const char *detail = json_in_str(problem, "detail", json_in_str(problem, "error", NULL));
+    const char *hint = filter_hint(json_in_str(problem, "hint", NULL));
+    if (put_token(refusal, code, out))
+        return;
+    for (size_t i = 0; i < countof(advices); i++)
+        if (strcmp(advices[i].code, code) == 0)
+            hint = advices[i].hint;
+    if (strcmp(code, "forbidden") == 0 && refusal->token == ADVICE_USER_TOKEN)
+        hint = "the token is that of TESTMESH_TOKEN";
+    if (detail == NULL) {
+        buf_printf(out, "%.200s refused the request without an explanation (status %ld)",
+                   refusal->url, refusal->status);
+        hint = refusal->status < 500 ? "check the address in --node or TESTMESH_NODE" : NULL;
+    } else {
+        put_detail(code, detail, out);
+    }
+    if (hint != NULL) {
+        buf_puts(out, "\n  hint: ");
+        text_safe(hint, WORDS_MAX, out);
+    }
+}

@@ -1,0 +1,60 @@
+#include "cli/stray.h"
+
+#include "proto/base/file.h"
+#include "proto/base/mem.h"
+#include "proto/base/shell.h"
+
+#include <dirent.h>
+#include <fnmatch.h>
+#include <string.h>
+
+/* Returns where "tests/…" or "test/…" begins in `path`, or NULL. */
+static const char *find_tests(const char *path)
+{
+    const char *found = NULL;
+    for (const char *at = path; *at != '\0'; at++)
+        if ((at == path || at[-1] == '/') &&
+            (strncmp(at, "tests/", 6) == 0 || strncmp(at, "test/", 5) == 0))
+            found = at;
+    return found;
+}
+
+static bool has_neighbours(const char *folder)
+{
+    DIR *dir = opendir(folder);
+    size_t count = 0;
+    if (dir == NULL)
+        return false;
+    for (const struct dirent *entry; (entry = readdir(dir)) != NULL;)
+        count += fnmatch("*.py", entry->d_name, 0) == 0;
+    closedir(dir);
+    return count > 1;
+}
+
+int stray_check(const char *argument, struct err *err)
+{
+    const char *test = strstr(argument, "::");
+    owned_mem char *path =
+        mem_strndup(argument, test != NULL ? (size_t)(test - argument) : strlen(argument));
+    const char *slash = strrchr(path, '/'), *name = slash != NULL ? slash + 1 : path;
+    if ((fnmatch("test_*.py", name, 0) != 0 && fnmatch("*_test.py", name, 0) != 0) ||
+        !file_exists(path))
+        return 0;
+    const char *tests = find_tests(path), *module = tests != NULL ? tests : name;
+    owned_mem char *root =
+        module > path ? mem_strndup(path, (size_t)(module - path)) : mem_strdup(".");
+    if (tests == NULL && test == NULL && !has_neighbours(root))
+        return 0;
+    owned_buf command = BUF_INIT;
+    shell_put_word(root, &command);
+    buf_puts(&command, " --path ");
+    shell_put_word(module, &command);
+    if (test != NULL) {
+        buf_puts(&command, " -k ");
+        shell_put_word(strrchr(test, ':') + 1, &command);
+    }
+    return err_set(err, ERR_INVALID,
+                   "%.100s is a test module; run it as a part of its project:\n"
+                   "  testmesh run %s",
+                   name, buf_str(&command));
+}
