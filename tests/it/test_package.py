@@ -31,7 +31,7 @@ def test_all_is_there_and_nothing_else(installed: pathlib.Path) -> None:
     there = {str(path.relative_to(installed)) for path in installed.rglob("*") if path.is_file()}
     assert there == set(FILES)
     assert run(str(installed / "bin/testmesh"), "version").startswith("testmesh ")
-    assert ".SH VERBS" in (installed / "share/man/man1/testmesh.1").read_text()
+    assert ".SH COMMANDS" in (installed / "share/man/man1/testmesh.1").read_text()
 
 
 def test_the_service_starts_what_was_installed(installed: pathlib.Path) -> None:
