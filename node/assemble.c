@@ -69,7 +69,7 @@ static int check_exposure(const struct node *self, struct err *err)
     if (tokens && access(tokens, F_OK) != 0 && errno == ENOENT)
         return err_set(err, ERR_NOT_FOUND,
                        "--token-file %.150s does not exist. To create it:\n"
-                       "  testmesh token new --scope evaluate --token-file %.150s",
+                       "  testmesh token new --scope evaluate --scope run --token-file %.150s",
                        tokens, tokens);
     return 0;
 }

@@ -347,6 +347,7 @@ def test_a_refused_token_is_told_from_a_missing_one() -> None:
 @pytest.mark.parametrize("code, detail, said", [
     ("bad-query", "out_of: must be a number", "--out-of: must be a number"),
     ("bad-option", "out_of: is unknown", "testmesh: out_of: is unknown"),
+    ("not-found", "/mesh/evaluation does not exist", "--node or TESTMESH_NODE has a wrong path"),
     ("repo-url", "put a token into auth_token", "put a token into --git-token-file or GITHUB_TOKEN"),
 ])
 def test_a_refusal_names_the_flag(code: str, detail: str, said: str) -> None:
