@@ -22,7 +22,6 @@ static const struct {
     {"report-too-large", "select one project with --project NAME"},
     {"matrix-too-large", "`testmesh tests --failed` lists the failed tests"},
     {"worksheet-column", "name the column with --column TITLE"},
-    {"bad-adjustment", "`testmesh show` has the scale in the title of the marks"},
     {"bad-option", "`testmesh help run` lists the options"},
     {"env-missing", "set the variables of the earlier evaluation again with --env NAME"},
     {"repo-not-found", "check the URL; a private repository needs " GIT_TOKEN},

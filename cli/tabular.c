@@ -40,6 +40,7 @@ void tabular_fini(struct tabular *self)
 
 struct layout {
     size_t screen; /* 0: none */
+    bool colour;
     size_t widths[TABULAR_COLUMNS_MAX];
     bool is_dropped[TABULAR_COLUMNS_MAX];
 };
@@ -113,7 +114,7 @@ static void put_note_below(const char *note, size_t screen, struct buf *out)
 
 /* `spaces` are due before the next text; a line does not end with any. */
 static void put_cell(const struct tabular *self, const struct layout *layout, size_t at,
-                     const struct tabular_cell *cell, bool colour, size_t *spaces, struct buf *out)
+                     const struct tabular_cell *cell, size_t *spaces, struct buf *out)
 {
     enum tabular_kind kind = self->columns[at].kind;
     const char *text = buf_str(&cell->text);
@@ -133,25 +134,24 @@ static void put_cell(const struct tabular *self, const struct layout *layout, si
     *spaces += gap_before(self, at) + (kind == TABULAR_NUMBER ? fill : 0);
     if (shown.len > 0) {
         buf_printf(out, "%*s", (int)*spaces, "");
-        text_styled(cell->style, buf_str(&shown), colour, out);
+        text_styled(cell->style, buf_str(&shown), layout->colour, out);
         *spaces = 0;
     }
     *spaces += kind == TABULAR_NUMBER ? 0 : fill;
 }
 
 static void put_row(const struct tabular *self, const struct layout *layout,
-                    const struct tabular_cell *cells, bool colour, struct buf *out)
+                    const struct tabular_cell *cells, struct buf *out)
 {
     size_t spaces = 0;
     for (size_t i = 0; i < self->column_count; i++)
         if (!layout->is_dropped[i])
-            put_cell(self, layout, i, &cells[i], colour, &spaces, out);
+            put_cell(self, layout, i, &cells[i], &spaces, out);
     buf_putc(out, '\n');
 }
 
 /* On a screen, notes have a title only if one of them stands under it. */
-static void put_titles(const struct tabular *self, const struct layout *layout, bool colour,
-                       struct buf *out)
+static void put_titles(const struct tabular *self, const struct layout *layout, struct buf *out)
 {
     owned_tabular titles = {0};
     size_t room = note_room(self, layout);
@@ -161,19 +161,19 @@ static void put_titles(const struct tabular *self, const struct layout *layout, 
                        (widest_cell(self, i, room) == 0 || text_columns(title) > room);
         tabular_add(&titles, TEXT_BOLD, "%s", is_idle ? "" : title);
     }
-    put_row(self, layout, titles.cells, colour, out);
+    put_row(self, layout, titles.cells, out);
 }
 
 void tabular_put(const struct tabular *self, size_t width, bool colour, struct buf *out)
 {
-    struct layout layout = {.screen = width};
+    struct layout layout = {.screen = width, .colour = colour};
     assert(self->column_count > 0 && self->column_count <= TABULAR_COLUMNS_MAX);
     assert(self->count % self->column_count == 0);
     for (size_t i = 0; i < self->column_count; i++)
         layout.widths[i] = measure(self, i, width > 0);
     if (width > 0)
         fit(self, &layout);
-    put_titles(self, &layout, colour, out);
+    put_titles(self, &layout, out);
     for (size_t i = 0; i < self->count; i += self->column_count)
-        put_row(self, &layout, self->cells + i, colour, out);
+        put_row(self, &layout, self->cells + i, out);
 }

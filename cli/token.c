@@ -48,7 +48,7 @@ static const struct opt_row rows[] = {
 static const struct opt_table table = {
     .program = "testmesh token",
     .usage = "new --scope SCOPE --token-file PATH [options]",
-    .examples = "new --scope evaluate --scope run --name staff --token-file tokens\n",
+    .examples = "new --scope evaluate --scope run --token-file tokens\n",
     .about = "Adds a new token to a token file, and prints it. Nodes read the file when they "
              "start.",
     .rows = rows,
