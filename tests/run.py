@@ -393,7 +393,7 @@ TOGETHER = [["test_api.py", "test_bad_input.py", "test_diff.py", "test_events.py
             ["test_controls.py", "test_rerun.py", "test_stress_tester.py"],
             ["test_credit.py", "test_formats.py"],
             ["test_built_packages.py", "test_first_start.py", "test_pure_wheel.py"],
-            ["test_commands.py", "test_doctests.py", "test_gradescope.py", "test_notebooks.py"],
+            ["test_commands.py", "test_doctests.py", "test_gradescope.py", "test_manual.py", "test_notebooks.py"],
             ["test_calls.py", "test_operator.py", "test_own_node.py", "test_saved_files.py", "test_words.py"],
             ["test_cli.py", "test_cli_exec.py", "test_cli_mesh.py", "test_intake_names.py", "test_package.py",
              "test_rounds.py", "test_tls.py"],
