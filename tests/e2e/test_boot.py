@@ -13,6 +13,7 @@ import urllib.error
 import urllib.request
 
 import pytest
+import transcript
 from front import find_nginx
 from mesh import new_key
 from netns import Network, NoNamespaces
@@ -89,7 +90,9 @@ def boot(tmp_path_factory):
 @needs_nginx
 def test_four_nodes_behind_nginx_run_the_examples(boot):
     assert boot.url in boot.said
-    assert re.search(r"^calculator +13 +0 +0 +0 +20\.00 ", boot.said, re.M), boot.said
+    with open(os.path.join(ROOT, "README.md"), encoding="utf-8") as file:
+        [shown] = re.findall(r"^```text\n(==> .*?)^```", file.read(), re.M | re.S)
+    assert not transcript.differences(shown, boot.said), boot.said
     assert re.search(r"^all together .* mean mark ", boot.said, re.M)
     assert sorted(boot.pids()) == ["front", *(f"node-{n}" for n in range(1, NODES + 1))]
     homes = {f"127.0.0.1:{boot.first + n}" for n in range(NODES)}
