@@ -149,7 +149,7 @@ def test_extend_withdraw_and_delete(chromium: Browser, guarded: Node, tmp_path: 
     page.get_by_label("Extended deadline").fill("2099-07-08T12:00")
     press(page, "Save the deadline")
     ana.get_by_text("Deadline: 8 Jul 2099, 12:00 (Asia/Tokyo)").wait_for()
-    write(tmp_path, {"week 1/calc.py": calculators.GOOD, "week 1/notes/todo.txt": ""})
+    write(tmp_path, {"week 1/calc.py": calculators.GOOD, "week 1/notes/plan.txt": ""})
     drop(ana.locator(".drop"), tmp_path / "week 1")
     press(ana, "Hand in")
     wait_in_row(page, "Ana", "20.00")

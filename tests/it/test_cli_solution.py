@@ -88,4 +88,4 @@ def test_a_check_leaves_no_evaluation(tmp_path: pathlib.Path) -> None:
     assert set(node.parts) == {"tests", "options"} and deletions(node) == [("/evaluation/42", {"purge": "1"})]
     with FakeNode(answers={"/check": (404, {"detail": "no such route"})}) as node:
         done = client(node, tmp_path, "check hw")
-    assert done.returncode == 4 and "older release" in done.stderr
+    assert done.returncode == 4 and "older version" in done.stderr
