@@ -75,6 +75,9 @@ static int start(struct own *self, struct err *err)
     if (err->code == ERR_CANCELLED || needs_stored(self))
         return err->code;
     nodes_stop(&self->nodes); /* another run has that folder, or it cannot be written */
+    fprintf(stderr,
+            "warning: these results will not be stored: %s is in use or cannot be written\n",
+            self->data);
     self->nodes.data = NULL;
     *err = (struct err)ERR_INIT;
     return nodes_start(&self->nodes, NULL, err);

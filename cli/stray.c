@@ -6,6 +6,7 @@
 
 #include <dirent.h>
 #include <fnmatch.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* Returns where "tests/…" or "test/…" begins in `path`, or NULL. */
@@ -31,6 +32,18 @@ static bool has_neighbours(const char *folder)
     return count > 1;
 }
 
+/* Advice to send such a folder would upload all of the user's files. */
+static bool holds_home(const char *folder)
+{
+    const char *variable = getenv("HOME");
+    owned_mem char *home = variable != NULL ? realpath(variable, NULL) : NULL;
+    owned_mem char *real = realpath(folder, NULL);
+    if (home == NULL || real == NULL)
+        return false;
+    size_t len = strcmp(real, "/") == 0 ? 0 : strlen(real);
+    return strncmp(home, real, len) == 0 && (home[len] == '/' || home[len] == '\0');
+}
+
 int stray_check(const char *argument, struct err *err)
 {
     const char *test = strstr(argument, "::");
@@ -43,7 +56,7 @@ int stray_check(const char *argument, struct err *err)
     const char *tests = find_tests(path), *module = tests != NULL ? tests : name;
     owned_mem char *root =
         module > path ? mem_strndup(path, (size_t)(module - path)) : mem_strdup(".");
-    if (tests == NULL && test == NULL && !has_neighbours(root))
+    if (holds_home(root) || (tests == NULL && test == NULL && !has_neighbours(root)))
         return 0;
     owned_buf command = BUF_INIT;
     shell_put_word(root, &command);

@@ -191,9 +191,11 @@ class Rounds:
             ended, status, usage = os.wait4(pid, os.WNOHANG)
             if ended:
                 break
-            if signal.sigtimedwait([signal.SIGCHLD], LOOK_S):
+            has_signal = signal.sigtimedwait([signal.SIGCHLD], LOOK_S)
+            now = time.monotonic()
+            if has_signal and now - last < LOOK_S:  # orphans of the program can signal without end
                 continue
-            now, (is_runnable, tree_s) = time.monotonic(), look_at(pid)
+            is_runnable, tree_s = look_at(pid)
             slept_s += 0 if is_runnable else min(now - last, PAUSE_S)
             last = now
             is_over = slept_s + tree_s > wall_s or now - begin > SLOWEST * wall_s

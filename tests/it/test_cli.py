@@ -333,6 +333,7 @@ def test_a_module_is_not_sent_without_its_project(project: pathlib.Path, tmp_pat
         assert client("run", str(alone), node=node).returncode == 0
         (tmp_path / "calc.py").touch()
         assert "--path test_alone.py" in client("run", str(alone), node=node).stderr
+        assert client("run", str(alone), node=node, HOME=str(tmp_path)).returncode == 0  # never all of it
 
 
 def test_a_refused_token_is_told_from_a_missing_one() -> None:
