@@ -10,7 +10,7 @@
 
 #define OWN_DEFAULT_URL "http://127.0.0.1:5001"
 
-/* What a command does if no node answers at the default address. */
+/* A command's behaviour if no node answers at the default address. */
 enum own_use {
     OWN_NEVER,   /* it fails */
     OWN_READS,   /* it opens the stored evaluations, and runs no tests */

@@ -70,7 +70,7 @@ struct verb_shared {
     }
 
 /* Prepares for requests to the node of --node, or to one that is started as `without_node` allows.
- * Returns owned, or NULL. Errors: those of own_open(). */
+ * Returns an owned client, or NULL with an error of own_open(). */
 static inline struct http_client *verb_connect(const struct verb_shared *shared, struct err *err)
 {
     return own_open(shared->own, shared->node, err);

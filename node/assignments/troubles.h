@@ -1,5 +1,4 @@
-/* troubles: what keeps an attempt from its mark, in words for the student and for the staff. Pure.
- */
+/* troubles: messages that tell students and staff why an attempt has no mark. Pure. */
 #ifndef NODE_ASSIGNMENTS_TROUBLES_H
 #define NODE_ASSIGNMENTS_TROUBLES_H
 

@@ -1,4 +1,4 @@
-/* jail_advice: what an operator can do when no sandbox can be created. Pure. */
+/* jail_advice: remedies for the operator when no sandbox can be created. Pure. */
 #ifndef RUNNER_JAIL_JAIL_ADVICE_H
 #define RUNNER_JAIL_JAIL_ADVICE_H
 

@@ -1,4 +1,4 @@
-"""The wheel without the program: what users of macOS and Windows install."""
+"""The wheel without the program, for macOS and Windows."""
 
 import http.server
 import pathlib

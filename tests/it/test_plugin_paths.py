@@ -34,7 +34,7 @@ def test_a_backslash_is_a_letter_on_posix() -> None:
     assert relative(join(Posix("/shop"), r"a\b"), Posix("/shop")) == r"a\b"
 
 
-@pytest.mark.parametrize(("top", "rules"), [(TOP, ntpath), (Posix("/work/shop"), posixpath)])
+@pytest.mark.parametrize(("top", "rules"), [(TOP, ntpath), (Posix("/srv/shop"), posixpath)])
 def test_names_agree_with_the_standard_library_and_lead_back(top: pathlib.PurePath, rules: object) -> None:
     chance = random.Random(43)
     for _ in range(500):
