@@ -127,11 +127,11 @@ void accept_moves(struct own *self, uint64_t id)
     }
 }
 
-static void doubt_silent(struct own *self, const struct eval *eval, const struct doc *doc)
+/* The link to a node that was not chosen may be broken too, and the next submission must know. */
+static void doubt_all(struct own *self)
 {
-    for (size_t i = 0; doc && doc->fence && i < doc->fence->rep_count; i++)
-        if (!(eval->round.acked >> i & 1))
-            peers_doubt(self, id_node_short(&doc->fence->reps[i]));
+    for (size_t i = 0; i < self->peer_count; i++)
+        peers_doubt(self, self->peers[i]->id);
 }
 
 /* Returns the only replica that has not answered, or -1. */
@@ -169,7 +169,9 @@ static bool replace_silent(struct own *self, struct eval *eval, const struct doc
     for (size_t i = 0; i < doc->fence->rep_count; i++)
         if ((int)i != silent)
             reps[count++] = doc->fence->reps[i];
-    count += peers_best(self, &what, &reps[count], 1);
+    if (peers_best(self, &what, &reps[count], 1) == 1 &&
+        (!own_is_cut(self, id_node_short(&reps[count])) || !is_enough(self, count)))
+        count++;
     if (!is_enough(self, count))
         return false;
     struct doc_fence fence = {.ballot = {.epoch = OWN_REPLACED_EPOCH, .owner = self->self},
@@ -190,7 +192,7 @@ void accept_look(struct own *self, struct eval *eval, const struct doc *doc)
     if (eval->is_refused)
         return;
     if (self->now_ms >= eval->accept_ms + REFUSE_AFTER) {
-        doubt_silent(self, eval, doc);
+        doubt_all(self);
         accept_refuse(self, eval, OWN_TOO_LATE);
         if (eval->stage == STAGE_CLAIMING)
             eval_look(self, eval);

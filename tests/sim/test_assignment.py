@@ -9,6 +9,7 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from simulator import FULL, seeds
 
 
-@pytest.mark.parametrize("seed", range(2, 102 if FULL else 6))
-def test_all_nodes_agree(seed: int) -> None:
-    assert seeds("--scenario", "assignment", "--seed", seed)[0] == 1
+@pytest.mark.parametrize("workers", [0, 3])  # they reach both sides, so no node is declared dead
+def test_all_nodes_agree(workers: int) -> None:
+    count = 100 if FULL else 4
+    assert seeds("--scenario", "assignment", "--workers", workers, "--count", count)[0] == count

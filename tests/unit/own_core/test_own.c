@@ -116,6 +116,7 @@ static void only_the_moves_of_its_replicas_delay_a_refusal(void **unused)
     assert_int_equal(last(one, OWN_REFUSED)->why, OWN_TOO_LATE);
     pass(one, 2001);
     assert_true(own_is_cut(one->own, short_k(B)) && own_is_cut(one->own, short_k(C)));
+    assert_true(own_is_cut(one->own, short_k(D))); /* no replica, but probed as well */
 }
 
 static void a_peer_behind_a_broken_link_is_the_last_choice(void **unused)
@@ -139,6 +140,24 @@ static void a_peer_behind_a_broken_link_is_the_last_choice(void **unused)
         one_free(one);
         one = one_new();
     }
+}
+
+/* Workers that reach both sides of a partition keep every node alive. */
+static void no_broken_link_replaces_another(void **unused)
+{
+    (void)unused;
+    start_with_peers(A, OWN_SOUND);
+    member(one, D, 1, OWN_ALIVE);
+    tell(one, (struct own_event){.kind = OWN_DOUBT, .peer = short_k(C)});
+    tell(one, (struct own_event){.kind = OWN_DOUBT, .peer = short_k(D)});
+    pass(one, 2001);
+    submit(one);
+    durable(one);
+    says_ok(one, B, none);
+    pass(one, 2001);
+    durable(one);
+    says_ok(one, B, none);
+    assert_int_equal(last(one, OWN_ACCEPTED)->replicas, 2);
 }
 
 static void two_silent_ones_are_too_many(void **unused)
@@ -414,6 +433,7 @@ int main(void)
         STORY(a_replica_that_fetches_is_waited_for),
         STORY(only_the_moves_of_its_replicas_delay_a_refusal),
         STORY(a_peer_behind_a_broken_link_is_the_last_choice),
+        STORY(no_broken_link_replaces_another),
         STORY(two_silent_ones_are_too_many),
         STORY(alone_among_others_is_too_few),
         STORY(an_id_that_is_another_ones_is_refused),
