@@ -50,12 +50,20 @@ static bool needs_stored(const struct own *self)
     return self->use == OWN_READS || self->use == OWN_RESUMES;
 }
 
-/* Only one node can use the folder, so commands take turns. Those that can do without it do not
- * wait. */
+static char *stored_folder(const struct own *self)
+{
+    return self->data_dir != NULL ? mem_printf("%s-run", self->data_dir) : NULL;
+}
+
+/* Only one node can use the folder, so commands take turns. One that leaves no evaluation can do
+ * without it, and does not wait. */
 static void take_turn(struct own *self)
 {
-    self->lock_fd = open(self->data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (self->lock_fd < 0 || flock(self->lock_fd, LOCK_EX | LOCK_NB) == 0 || !needs_stored(self))
+    struct err err = ERR_INIT;
+    bool exists = file_make_dirs(self->data, 0700, &err) == 0; /* else the node fails, too */
+    self->lock_fd = exists ? open(self->data, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+    if (self->lock_fd < 0 || flock(self->lock_fd, LOCK_EX | LOCK_NB) == 0 ||
+        self->use == OWN_CHECKS)
         return;
     fprintf(stderr, "waiting for another command that uses the stored evaluations\n");
     (void)flock(self->lock_fd, LOCK_EX);
@@ -68,16 +76,16 @@ static int start(struct own *self, struct err *err)
     self->nodes.folder = self->folder;
     self->nodes.data = self->data;
     self->nodes.wanted = 1;
-    take_turn(self);
     follow_catch_signals();
     if (nodes_start(&self->nodes, &more, err) == 0)
         return 0;
     if (err->code == ERR_CANCELLED || needs_stored(self))
         return err->code;
-    nodes_stop(&self->nodes); /* another run has that folder, or it cannot be written */
-    fprintf(stderr,
-            "warning: these results will not be stored: %s is in use or cannot be written\n",
-            self->data);
+    nodes_stop(&self->nodes);
+    if (self->use == OWN_STORES)
+        fprintf(stderr,
+                "warning: these results will not be stored: %s is in use or cannot be written\n",
+                self->data);
     self->nodes.data = NULL;
     *err = (struct err)ERR_INIT;
     return nodes_start(&self->nodes, NULL, err);
@@ -98,14 +106,15 @@ struct http_client *own_open(struct own *self, const char *url, struct err *err)
     if (http == NULL || self->use == OWN_NEVER || strcmp(url, OWN_DEFAULT_URL) != 0 ||
         self->data_dir == NULL)
         return http;
-    owned_mem char *data = mem_printf("%s-run", self->data_dir);
+    owned_mem char *data = stored_folder(self);
     if ((needs_stored(self) && (!means_stored(self) || !is_used(data))) || is_there(http))
         return http;
     http_close(http);
+    self->data = mem_strdup(data);
+    take_turn(self);
     self->folder = nodes_new_folder(err);
     if (self->folder == NULL)
         return NULL;
-    self->data = mem_strdup(data);
     if (!needs_stored(self))
         fprintf(stderr, "no node runs at %s: starting a temporary one\n", url);
     if (start(self, err) != 0) {
@@ -146,7 +155,7 @@ static void tell_results(const struct own *self, int code)
 /* For a user who has both a node that is down, and evaluations of `run`. */
 static void tell_stored(const struct own *self)
 {
-    owned_mem char *folder = self->data_dir != NULL ? mem_printf("%s-run", self->data_dir) : NULL;
+    owned_mem char *folder = stored_folder(self);
     owned_buf data = BUF_INIT;
     if (!is_used(folder))
         return;
@@ -160,7 +169,7 @@ static void tell_stored(const struct own *self)
 void own_close(struct own *self, int code)
 {
     struct err err = ERR_INIT;
-    if (self->folder == NULL) {
+    if (self->data == NULL) {
         if (code == CLI_NO_NODE && needs_stored(self) && !self->is_named)
             tell_stored(self);
         return;
@@ -171,7 +180,7 @@ void own_close(struct own *self, int code)
     nodes_stop(&self->nodes);
     if (self->lock_fd >= 0)
         close(self->lock_fd);
-    if (file_remove_tree(self->folder, &err) != 0)
+    if (self->folder != NULL && file_remove_tree(self->folder, &err) != 0)
         fprintf(stderr, "testmesh: %s\n", err.text);
     free(self->folder);
     free(self->data);

@@ -28,14 +28,14 @@ struct own {
     struct nodes nodes;
     char *folder; /* temporary; NULL: no node was started */
     char *data;
-    int lock_fd; /* of `data`; -1: none. Valid with `folder` */
+    int lock_fd; /* of `data`; -1: none. Valid with `data` */
 };
 
 /* Prepares for requests to `url`. If that is the default address and nobody answers there, a node
  * is started that ends in own_close(). OWN_READS and OWN_RESUMES start one only if `run` has stored
- * evaluations and the user cannot mean others: no node is named, and none has used `data_dir`. They
- * wait while another command uses the folder. Returns owned, or NULL. Errors: those of http_open()
- * and nodes_start(). */
+ * evaluations and the user cannot mean others: no node is named, and none has used `data_dir`. All
+ * but OWN_CHECKS wait while another command uses the folder. Returns owned, or NULL. Errors: those
+ * of http_open() and nodes_start(). */
 struct http_client *own_open(struct own *self, const char *url, struct err *err) ERR_CHECKED;
 
 static inline bool own_is_started(const struct own *self) { return self->folder != NULL; }

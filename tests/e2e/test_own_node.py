@@ -39,22 +39,26 @@ def test_a_class_is_graded_without_a_node(place: netns.Place, tmp_path: pathlib.
         out, errors = process.communicate(timeout=300)
         return process.returncode, out, errors
 
+    def after_another(*words: str) -> "tuple[int, str, str]":
+        lock = os.open(tmp_path / "testmesh-run", os.O_RDONLY)
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        process = start(place, tmp_path, *words)
+        assert process.stderr is not None and "waiting for another command" in process.stderr.readline()
+        os.close(lock)
+        out, errors = process.communicate(timeout=300)
+        return process.returncode, out, errors
+
     tmp_path.chmod(0o755)
     shutil.copytree(os.path.join(zips.EXAMPLES, "class"), tmp_path / "class")
     assert client("export")[0] == 8 and not (tmp_path / "testmesh-run").exists()
     warm.plant(str(tmp_path / "testmesh-run"), PROGRAM, build_environment)
     (tmp_path / "testmesh").mkdir()  # as a package leaves it
-    code, out, errors = client("run", "submissions", "--tests", "tests", "--name", "week 3")
+    code, out, errors = after_another("run", "submissions", "--tests", "tests", "--name", "week 3")
     assert code == 1 and "starting a temporary one" in errors and "the results are stored" in errors, out + errors
     assert client("adjust", "week", "Rui Costa", "3.5", "--comment", "copied")[0] == 0
 
-    lock = os.open(tmp_path / "testmesh-run", os.O_RDONLY)
-    fcntl.flock(lock, fcntl.LOCK_EX)
-    export = start(place, tmp_path, "export", "--into", "grades.csv", "--as", "feedback")
-    assert export.stderr is not None and "waiting for another command" in export.stderr.readline()
-    os.close(lock)
-    _, errors = export.communicate(timeout=300)
-    assert export.returncode == 0, errors
+    code, _, errors = after_another("export", "--into", "grades.csv", "--as", "feedback")
+    assert code == 0, errors
     assert re.search(r'^using the stored evaluation "week 3" of 2\d{3}-\d\d-\d\d \d\d:\d\d$', errors, re.M)
     assert "17.50" in (tmp_path / "class" / "grades.csv").read_text(encoding="utf-8")
 
@@ -65,3 +69,13 @@ def test_a_class_is_graded_without_a_node(place: netns.Place, tmp_path: pathlib.
     assert client("export")[0] == 8
     code, out, errors = client("run", os.path.join(zips.EXAMPLES, "calculator"))
     assert code == 0 and "20.00" in out and "testmesh node --data /var/lib/testmesh-run" in errors, out + errors
+
+
+def test_results_that_cannot_be_stored(place: netns.Place, tmp_path: pathlib.Path) -> None:
+    tmp_path.chmod(0o755)
+    (tmp_path / "class").mkdir()
+    (tmp_path / "class" / "test_a.py").write_text("def test_a():\n    pass\n")
+    (tmp_path / "testmesh-run").touch()
+    out, errors = start(place, tmp_path, "run", ".").communicate(timeout=300)
+    assert "20.00" in out and "will not be stored: /var/lib/testmesh-run" in errors, out + errors
+    assert "the results are not stored" in errors
