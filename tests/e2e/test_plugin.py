@@ -198,6 +198,7 @@ def test_only_changes_are_sent(node, tmp_path):
     shutil.rmtree(folder / ".pytest_cache")
     whole = run(folder, "--mesh", node.address)
     assert mesh_line(changed)[1] < 100 and mesh_line(whole)[1] > 2000
+    assert {node.get_json(f"/evaluation/{mesh_line(done)[0]}")["name"] for done in (changed, whole)} == {folder.name}
     assert said(changed) == said(whole)
     sources = [node.get(f"/evaluation/{mesh_line(done)[0]}/sources/project").body for done in (changed, whole)]
     assert len(sources[0]) > 2_000_000 and sources[0] == sources[1]

@@ -20,7 +20,8 @@ SERVER_ERROR = 500
 PAGE = 1000
 TOLD_S = 10  # between two lines about the progress, where no line can be written over
 GRACE_S = 0.2  # before a run is cancelled for a failure: one that is nearly over ends with all its results
-NAME = "project.zip"
+ZIP_NAME = "project.zip"
+NAME_MAX = 100  # bytes of the name of an evaluation
 FIRST = "TESTMESH_FIRST"  # node/store/first.h
 FIRST_MAX = 2000          # bytes of its value
 
@@ -87,6 +88,8 @@ class Evaluation:
     def __init__(self, config: pytest.Config, node: Node, files: dict[str, str], secrets: dict[str, str]) -> None:
         self.node, self.files = node, files
         self.secrets = {"env": json.dumps(secrets)} if secrets else {}  # a field of the form
+        name = config.rootpath.name
+        self.naming = {"name": name} if name.isprintable() and 0 < len(name.encode()) <= NAME_MAX else {}
         self.progress = Progress(config)
         self.memory = Memory(config)
         self.patterns = [pattern.rpartition("/")[2] for pattern in config.getini("python_files")]
@@ -115,7 +118,7 @@ class Evaluation:
     def _send_all(self, options: dict[str, Any]) -> str:
         self.progress.show(f"sending {len(self.files)} files")
         with tree.pack(self.files) as archive:
-            return self._send("/evaluation", json.dumps(options), archive)
+            return self._send("/evaluation", json.dumps(options), archive, **self.naming)
 
     def _send_changes(self, options: dict[str, Any]) -> str | None:
         """The mesh has the files of the last run. None: not any more, or too much is new."""
@@ -143,8 +146,8 @@ class Evaluation:
             if archive:
                 archive.close()
 
-    def _send(self, path: str, options: str, archive: IO[bytes] | None) -> str:
-        form = Form({"options": options, **self.secrets}, archive, NAME)
+    def _send(self, path: str, options: str, archive: IO[bytes] | None, **fields: str) -> str:
+        form = Form({"options": options, **self.secrets, **fields}, archive, ZIP_NAME)
         return str(self.node.insist("POST", path, form, self.progress.show)["id"])
 
     def follow(self, enough: int, early: Early, waits: bool) -> bool:
