@@ -395,7 +395,7 @@ static void show_faults(struct follow *self)
     grid_put_failures(&grid, FAULTS_SHOWN, terminal_width(&self->terminal), self->terminal.colour,
                       &lines);
     if (grid.failure_count > 0)
-        buf_printf(&lines, "  who fails what: testmesh matrix %s\n", self->options->id);
+        buf_printf(&lines, "  failures by test: testmesh matrix %s\n", self->options->id);
     terminal_print(&self->terminal, &lines);
 }
 

@@ -238,8 +238,8 @@ static void put_project(struct json_out *out, const struct view *view,
         owned_mem char *note = mem_printf("tests ran again because %s", project->repeated);
         json_out_str(out, note);
     }
-    put_only(out, project->only_alone, "with other files and passed when their file ran alone");
-    put_only(out, project->only_together, "without other files and passed together with them");
+    put_only(out, project->only_alone, "with other modules and passed when their module ran alone");
+    put_only(out, project->only_together, "without other modules and passed together with them");
     json_out_close_array(out);
     put_faults(out, project);
     if (project->coverage > 0)

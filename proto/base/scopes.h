@@ -1,4 +1,4 @@
-/* scopes: the rights of a token or an account, as a set of bits. Pure. docs/accounts.md says what
+/* scopes: the rights of a token or an account, as a set of bits. Pure. docs/access.md says what
  * each allows. */
 #ifndef BASE_SCOPES_H
 #define BASE_SCOPES_H

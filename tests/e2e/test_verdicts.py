@@ -177,7 +177,7 @@ def test_only_the_default_mode_counts_a_pass_alone(node: Node, tmp_path: pathlib
     project = write(tmp_path, SPOILED)
     lenient = run(node, project)
     assert (lenient.code, lenient.counts) == (0, (2, 0, 0)), lenient.text
-    assert "passed when their file ran alone: 1" in lenient.project["notes"][0] and "runs alone" in lenient.text
+    assert "passed when their module ran alone: 1" in lenient.project["notes"][0] and "runs alone" in lenient.text
     assert b'name="passes_only"' in node.get(f"/evaluation/{lenient.id}/junit.xml").body
     strict = run(node, project, "--strict")
     assert (strict.code, strict.counts) == (1, (1, 1, 0)), strict.text
