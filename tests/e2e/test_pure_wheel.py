@@ -24,11 +24,12 @@ for name in ("SIGALRM", "SIGHUP", "SIGKILL", "SIGPIPE", "alarm"):
     delattr(signal, name)
 sys.exit(pytest.main())
 """
+PINS = pathlib.Path(ROOT, "deps", "python-package.txt").as_uri()  # of the build's tools; pip splits a path at spaces
 
 
 def pip(*words: object, **variables: str) -> None:
     subprocess.run([sys.executable, "-m", "pip", "--quiet", "--disable-pip-version-check", *map(str, words)],
-                   env={**environment(), "PIP_COMPILE": "0", **variables}, check=True)
+                   env={**environment(), "PIP_COMPILE": "0", "PIP_CONSTRAINT": PINS, **variables}, check=True)
 
 
 def python(site: pathlib.Path, folder: pathlib.Path, *words: str) -> subprocess.CompletedProcess[str]:

@@ -48,6 +48,12 @@ def test_only_its_own_time_counts(monkeypatch: pytest.MonkeyPatch, is_runnable: 
     assert judge(monkeypatch, is_runnable, step_s, looks, cpu_s).words == words
 
 
+def test_a_flood_of_signals_does_not_suspend_the_limit(monkeypatch: pytest.MonkeyPatch) -> None:
+    flood = iter([True] * 1000)  # a wait that outlasts it raises StopIteration
+    monkeypatch.setattr(signal, "sigtimedwait", lambda *unused: next(flood))
+    assert judge(monkeypatch, False, 0.1, 50).words == "ran for more than 4 s"
+
+
 def test_a_look_includes_the_children() -> None:
     with subprocess.Popen(["sh", "-c", "read go; (while :; do :; done); exit"], stdin=subprocess.PIPE,
                           start_new_session=True) as shell:
