@@ -48,6 +48,13 @@ bool address_is_loopback(const char *address)
     return inet_pton(AF_INET, host, &ip) == 1 && ntohl(ip.s_addr) >> 24 == IN_LOOPBACKNET;
 }
 
+bool address_is_wildcard(const char *address)
+{
+    uint16_t port = 0;
+    owned_mem char *host = split(address, &port);
+    return host[0] == 0 || strcmp(host, "0.0.0.0") == 0 || strcmp(host, "::") == 0;
+}
+
 static void to_wire(const struct sockaddr *from, uint16_t port, struct wire_addr *out)
 {
     if (from->sa_family == AF_INET)
@@ -83,7 +90,7 @@ static struct wire_addr own_address(int family, uint16_t port)
 int address_resolve(const char *address, uint16_t port, struct wire_addr *out, struct err *err)
 {
     owned_mem char *host = split(address, &port);
-    if (host[0] == 0 || strcmp(host, "0.0.0.0") == 0 || strcmp(host, "::") == 0) {
+    if (address_is_wildcard(address)) {
         *out = own_address(strcmp(host, "::") == 0 ? AF_INET6 : AF_INET, port);
         return 0;
     }

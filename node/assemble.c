@@ -460,6 +460,11 @@ static int open_mesh(struct node *self, struct err *err)
         !options->mesh && options->advertise && options->key_file ? options->advertise : listen;
     if (address_resolve(reached, port, &addr, err))
         return err->code;
+    if (address_is_wildcard(self->address) && !wire_addr_is_loopback(&addr)) {
+        struct wire_addr http = addr; /* or the nodes of all machines would have one name */
+        http.port = self->port;
+        (void)wire_addr_format(&http, self->address);
+    }
     return host_start(self->host, self->address, &addr, self->port, err);
 }
 

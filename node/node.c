@@ -1,6 +1,7 @@
 /* node: a node's life, from its options to its exit code. */
 #include "node/node.h"
 
+#include "node/address.h"
 #include "node/machine.h"
 #include "node/node_inner.h"
 #include "proto/base/clock.h"
@@ -164,16 +165,13 @@ static void print_slots(const struct pace *pace)
     printf("\n");
 }
 
-/* "Every address" is nothing to connect to. */
-static void print_next(const char *address)
+/* For a user on this machine, from which the advertised address may be unreachable. */
+static void print_next(const char *listen, uint16_t port)
 {
-    static const char *const hosts[][2] = {
-        {"0.0.0.0:", "127.0.0.1:"}, {":", "127.0.0.1:"}, {"[::]:", "[::1]:"}, {"", ""}};
-    size_t i = 0;
-    while (strncmp(address, hosts[i][0], strlen(hosts[i][0])) != 0)
-        i++;
-    printf("  next       testmesh run PATH --node http://%s%s\n", hosts[i][1],
-           address + strlen(hosts[i][0]));
+    const char *loopback = listen[0] == '[' ? "[::1]:" : "127.0.0.1:";
+    owned_mem char *address =
+        address_with_port(address_is_wildcard(listen) ? loopback : listen, port);
+    printf("  next       testmesh run PATH --node http://%s\n", address);
 }
 
 static void print_banner(const struct node *self)
@@ -195,7 +193,7 @@ static void print_banner(const struct node *self)
     if (self->options.worker)
         printf("  role       worker: send evaluations to a full node\n");
     else
-        print_next(self->address);
+        print_next(self->options.listen.items[0], self->port);
     fflush(stdout);
 }
 

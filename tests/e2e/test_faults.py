@@ -407,7 +407,9 @@ def test_other_machines_are_served_only_when_told_to(tmp_path, address):
 
 
 def test_open_to_all(tmp_path):
-    node = Node(tmp_path, "--listen", "0.0.0.0:0", "--open", is_warm=True)
+    node = Node(tmp_path, "--open", start=False, is_warm=True)
+    node.address = "0.0.0.0:0"
+    node.start()
     try:
         assert node.get("/healthz").status == 200
         assert "--node http://127.0.0.1:" in node.tail(100_000)

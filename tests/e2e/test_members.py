@@ -8,6 +8,7 @@ import signal
 import subprocess
 import time
 
+import netns
 import pytest
 from mesh import Mesh, new_key
 from node import PROGRAM, UID_BASE, Node, NodeFailed, environment
@@ -265,6 +266,20 @@ def test_without_a_key_nobody_from_elsewhere(tmp_path):
     node.address = "0.0.0.0:0"  # where it serves HTTP
     with node.start():
         assert node.get_json("/nodes")["nodes"][0]["mesh"].startswith("127.0.0.1:")
+
+
+def test_nodes_that_listen_on_every_address_have_different_names(tmp_path):
+    try:
+        network = netns.Network(2)
+    except netns.NoNamespaces as error:
+        pytest.skip(str(error))
+    with network, Mesh(tmp_path, 2, network=network, start=False) as mesh:
+        for node in mesh.nodes:
+            netns.run(network.ip, "-n", node.place.name, "route", "add", "default", "dev", "eth0")
+            node.address = "0.0.0.0:5001"
+            node.start()
+        homes = {node.home for node in mesh.nodes}
+        mesh.wait(lambda: all(node.members() == homes for node in mesh.nodes), "each is named by its machine", AGREE_S)
 
 
 @pytest.mark.parametrize("listen", ["192.0.2.1:0", "203.0.113.9:5001"])
