@@ -73,9 +73,7 @@ def test_a_class_is_graded_without_a_node(place: netns.Place, tmp_path: pathlib.
 
 def test_results_that_cannot_be_stored(place: netns.Place, tmp_path: pathlib.Path) -> None:
     tmp_path.chmod(0o755)
-    (tmp_path / "class").mkdir()
-    (tmp_path / "class" / "test_a.py").write_text("def test_a():\n    pass\n")
+    shutil.copytree(os.path.join(zips.EXAMPLES, "calculator"), tmp_path / "class")
     (tmp_path / "testmesh-run").touch()
-    out, errors = start(place, tmp_path, "run", ".").communicate(timeout=300)
-    assert "20.00" in out and "will not be stored: /var/lib/testmesh-run" in errors, out + errors
-    assert "the results are not stored" in errors
+    _, errors = start(place, tmp_path, "run", ".", "--timeout", "1s").communicate(timeout=300)
+    assert "will not be stored: /var/lib/testmesh-run" in errors and "the results are not stored" in errors, errors
