@@ -123,6 +123,11 @@ bool blame_has_retries(const char *output)
            strstr(output, "Transient request failure") != NULL;
 }
 
+static bool starts_with(const char *text, const char *start)
+{
+    return strncmp(text, start, strlen(start)) == 0;
+}
+
 /* Lines that carry an installer's reason, rather than its progress. */
 static bool tells_why(const char *line, size_t len)
 {
@@ -179,9 +184,11 @@ struct diagnosis blame_read(const char *output, struct buf *message)
     if (!blame.is_cluster && blame_has_index_error(output))
         blame = (struct diagnosis){true, false, "index-unreachable"};
     size_t before = message->len;
+    bool is_log = false; /* uv's log of retries, whose causes would crowd out the error */
     for (const char *at = output; *at != '\0'; at += *at == '\n') {
         size_t line = strcspn(at, "\n");
-        if (tells_why(at, line))
+        is_log = starts_with(at, "DEBUG ") || (is_log && starts_with(at, "  Caused by:"));
+        if (!is_log && tells_why(at, line))
             add_line(message, before, at, line);
         at += line;
     }

@@ -142,6 +142,17 @@ static void installers_words_tell_whose_fault_it_is(void **unused)
     }
 }
 
+static void the_log_of_retries_is_not_the_message(void **unused)
+{
+    (void)unused;
+    owned_buf message = BUF_INIT;
+    (void)blame_read("DEBUG Transient request failure\n  Caused by: one\n  Caused by: two\n"
+                     "error: Request failed after 3 retries\n  Caused by: three\n",
+                     &message);
+    assert_string_equal(buf_str(&message),
+                        "error: Request failed after 3 retries\n  Caused by: three");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -150,6 +161,7 @@ int main(void)
         cmocka_unit_test(junk_is_refused),
         cmocka_unit_test(the_program_is_embedded),
         cmocka_unit_test(installers_words_tell_whose_fault_it_is),
+        cmocka_unit_test(the_log_of_retries_is_not_the_message),
     };
     return cmocka_run_group_tests_name("describe", tests, NULL, NULL);
 }
