@@ -36,7 +36,9 @@ def build(commit: str, folder: str) -> None:
     archive = subprocess.run(["git", "-C", ROOT, "archive", commit], stdout=subprocess.PIPE, check=True)
     subprocess.run(["tar", "-x", "-C", folder], input=archive.stdout, check=True)
     # Nobody waits for this program: the cheapest build will do, and its warnings are history.
-    for command in (["cmake", "-G", "Ninja", "-B", "build", "-DTESTMESH_TESTS=OFF", "-DCMAKE_C_FLAGS=-O0 -w"],
+    # Debian 13's msgpack-c names a relative include folder, which the oldest release does not expect.
+    for command in (["cmake", "-G", "Ninja", "-B", "build", "-DTESTMESH_TESTS=OFF", "-DCMAKE_C_FLAGS=-O0 -w",
+                     "-DPKG_CONFIG_ARGN=--define-variable=includedir=/usr/include"],
                     ["cmake", "--build", "build", "--target", "testmesh"]):
         made = subprocess.run(command, cwd=folder, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                               stderr=subprocess.STDOUT, text=True, timeout=BUILD_S)
