@@ -754,7 +754,7 @@ def test_help_version_and_completion():
 
 @pytest.mark.parametrize("shell, asked", [
     ("zsh", "autoload -Uz compinit; compinit -u -D\n{}\n(( $+functions[_testmesh] )) && echo --name"),
-    ("fish", "{}\ncomplete -C 'testmesh run --na' | string split -f1 \\t"),
+    ("fish", "{}\ncomplete -C 'testmesh run --nam' | string split -f1 \\t"),
 ])
 def test_completion_in_other_shells(tmp_path: pathlib.Path, shell: str, asked: str) -> None:
     (tmp_path / "script").write_text(client("completion", shell).stdout)
