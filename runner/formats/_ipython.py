@@ -207,7 +207,8 @@ def summarise(error: BaseException, root: str, otherwise: str) -> str:
             text = str(error).strip() or (frames[-1].line or "" if frames else "")
         except Exception:  # the project's exception may fail to describe itself
             text = ""
-    line = ": ".join(filter(None, (place, type(error).__name__, text.split("\n")[0][:200])))
+    kind = type(error).__name__.replace("_IncompleteInputError", "SyntaxError")  # a private subclass since 3.13
+    line = ": ".join(filter(None, (place, kind, text.split("\n")[0][:200])))
     return line.replace(root + os.sep, "")
 
 
