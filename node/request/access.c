@@ -11,20 +11,21 @@ static const struct rule {
     unsigned own;      /* scopes that grant it for the viewer's own evaluations */
     bool for_students; /* is possible in the student's view */
 } rules[ACCESS_ACTIONS] = {
-    [ACCESS_SIGN_UP] = {"create accounts", SCOPE_EVALUATE},
-    [ACCESS_RUN] = {"run programs", SCOPE_RUN},
-    [ACCESS_READ_SEARCH] = {"read stress tests", SCOPE_RUN | SCOPE_READ},
-    [ACCESS_SUBMIT] = {"run test suites", SCOPE_EVALUATE, SCOPE_SUBMIT},
-    [ACCESS_PRIORITIZE] = {"raise the priority", SCOPE_EVALUATE},
-    [ACCESS_READ] = {"read evaluations", READERS, SCOPE_SUBMIT | SCOPE_LINK, .for_students = true},
-    [ACCESS_INSPECT] = {"read evaluations", READERS, SCOPE_SUBMIT},
-    [ACCESS_CHANGE] = {"change this evaluation", SCOPE_EVALUATE, SCOPE_SUBMIT},
-    [ACCESS_ADJUST] = {"adjust marks", SCOPE_EVALUATE},
-    [ACCESS_READ_ASSIGNMENTS] = {"read assignments", READERS},
-    [ACCESS_TEACH] = {"manage assignments", SCOPE_EVALUATE},
-    [ACCESS_HAND_IN] = {"hand in", SCOPE_LINK, .for_students = true},
-    [ACCESS_MESH] = {"see the mesh", READERS},
-    [ACCESS_METRICS] = {"read metrics", READERS | SCOPE_METRICS},
+    [ACCESS_SIGN_UP] = {"create accounts", .any = SCOPE_EVALUATE},
+    [ACCESS_RUN] = {"run programs", .any = SCOPE_RUN},
+    [ACCESS_READ_SEARCH] = {"read stress tests", .any = SCOPE_RUN | SCOPE_READ},
+    [ACCESS_SUBMIT] = {"run test suites", .any = SCOPE_EVALUATE, .own = SCOPE_SUBMIT},
+    [ACCESS_PRIORITIZE] = {"raise the priority", .any = SCOPE_EVALUATE},
+    [ACCESS_READ] = {"read evaluations", .any = READERS, .own = SCOPE_SUBMIT | SCOPE_LINK,
+                     .for_students = true},
+    [ACCESS_INSPECT] = {"read evaluations", .any = READERS, .own = SCOPE_SUBMIT},
+    [ACCESS_CHANGE] = {"change this evaluation", .any = SCOPE_EVALUATE, .own = SCOPE_SUBMIT},
+    [ACCESS_ADJUST] = {"adjust marks", .any = SCOPE_EVALUATE},
+    [ACCESS_READ_ASSIGNMENTS] = {"read assignments", .any = READERS},
+    [ACCESS_TEACH] = {"manage assignments", .any = SCOPE_EVALUATE},
+    [ACCESS_HAND_IN] = {"hand in", .any = SCOPE_LINK, .for_students = true},
+    [ACCESS_MESH] = {"see the mesh", .any = READERS},
+    [ACCESS_METRICS] = {"read metrics", .any = READERS | SCOPE_METRICS},
 };
 
 struct access_subject access_subject_of(const struct doc *doc)

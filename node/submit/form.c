@@ -13,12 +13,12 @@ static const struct {
     size_t max_bytes;
     bool is_secret; /* never hashed into the stored digest, and never moved in memory */
 } fields[FORM_UNKNOWN] = {
-    [FORM_NAME] = {"name", TEXT_MAX},
-    [FORM_BY] = {"by", TEXT_MAX},
-    [FORM_OPTIONS] = {"options", SUBMIT_OPTIONS_MAX},
-    [FORM_ENV] = {"env", (size_t)2 * VARIABLES_BYTES, .is_secret = true},
-    [FORM_LAYOUT] = {"layout", TEXT_MAX},
-    [FORM_JSON] = {FORM_JSON_FIELD, GIT_REQUEST_MAX - 1, .is_secret = true},
+    [FORM_NAME] = {"name", .max_bytes = TEXT_MAX},
+    [FORM_BY] = {"by", .max_bytes = TEXT_MAX},
+    [FORM_OPTIONS] = {"options", .max_bytes = SUBMIT_OPTIONS_MAX},
+    [FORM_ENV] = {"env", .max_bytes = (size_t)2 * VARIABLES_BYTES, .is_secret = true},
+    [FORM_LAYOUT] = {"layout", .max_bytes = TEXT_MAX},
+    [FORM_JSON] = {FORM_JSON_FIELD, .max_bytes = GIT_REQUEST_MAX - 1, .is_secret = true},
 };
 
 static const char *name_of(unsigned field)
