@@ -21,7 +21,7 @@ from processes import Processes
 SLOTS = 3
 WALL_MS = 60000
 LEFT_S = 15
-BATCH_S = 600
+BATCH_S = 3600 if FULL else 600  # a slow attack computes for 120 s, with a small share of a busy machine
 ANY_UID = 54321
 
 MODES = {"warm": [], "cold": ["--no-fork-server"], "user": [], "services": []}
@@ -162,6 +162,7 @@ def batches(request):
 
     def batch(mode):
         if mode not in done:
+            done[mode] = None  # a batch that fails does not run again for each of its tests
             # Environments are built once: the second node goes on with the first one's folder.
             kind = "user" if mode == "user" else "own"
             if kind not in folders:
@@ -171,6 +172,7 @@ def batches(request):
                 done[mode] = Batch(node, wanted.get(mode) or some(mode), SERVICES if mode == "services" else [])
             finally:
                 assert node.stop() == 0, node.tail()
+        assert done[mode], "the batch failed in an earlier test"
         return done[mode]
 
     yield batch
