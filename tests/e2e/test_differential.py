@@ -30,11 +30,12 @@ DEPENDS = ("state.seen.append(1)", "assert not state.seen", "assert state.seen",
            "warnings.warn('old', DeprecationWarning)")
 ENDS = ("os.abort()", "os.kill(os.getpid(), 11)", "os._exit(3)", "pytest.exit('enough', 6)", "raise KeyboardInterrupt")
 MARKS = ("skip", "xfail", "xfail(strict=True)", "slow", "slow", "parametrize('value', [1, 2])")
+BREAKS_TEARDOWN = "def pytest_runtest_teardown(item):\n    assert item.name != 'test_2'\n"  # and the next test's set-up
 HOOKS = (
     "def pytest_collection_modifyitems(items):\n    items.reverse()\n",
     "def pytest_collection_modifyitems(items):\n    items[:] = [item for item in items if '_1' not in item.name]\n",
     "def pytest_runtest_setup(item):\n    if item.name == 'test_0':\n        pytest.skip('by a hook')\n",
-    "def pytest_runtest_teardown(item):\n    assert item.name != 'test_2'\n",
+    BREAKS_TEARDOWN,
     "def pytest_sessionfinish(session):\n    session.exitstatus = session.exitstatus or 1\n",
     "def pytest_collection_modifyitems():\n    raise pytest.UsageError('no')\n",
     "collect_ignore_glob = ['*_1.py']\n",
@@ -115,6 +116,7 @@ class IndependentSuite(Suite):
     def __init__(self, seed: int) -> None:
         super().__init__(seed)
         self.words = [word for word in self.words if word not in ("-x", "--maxfail=2")]
+        self.files = {path: text.replace(BREAKS_TEARDOWN, "") for path, text in self.files.items()}
 
     def _action(self, quiet: int) -> str:
         return self.dice.choice(self.dice.choices((("pass",), FAILS, LEAVES), (quiet, 1, 1))[0])
