@@ -89,6 +89,7 @@ static const char *const index_errors[] = {
     "error: incomplete-download",
     /* uv */
     "Indexes search failed because of status code", /* needs RUST_LOG */
+    "could not be fetched from the network",        /* the same, if an older version will do */
     "returned a 403 Forbidden error",
     "could not be queried due to a lack of valid authentication",
     "Request failed after ",

@@ -171,7 +171,7 @@ def failed_by_cluster(node, requirement, reason):
     """Waits for the reason. What is the cluster's is tried again some seconds later, and only then
     said: to see that is for those who have the time. The project as it is then, or None."""
     id = node.submit(of_projects({"a": requirement}))
-    node.wait_until(lambda: f"reason={reason}" in node.tail(1 << 20), reason)
+    node.wait_until(lambda: re.search(f'"env_failed".*reason={reason}', node.tail(1 << 20)), reason)
     if not FULL:
         (project,) = node.evaluation(id)["projects"].values()
         assert project["status"] != "done", project

@@ -18,6 +18,7 @@ from packages import Index
 UV = os.environ.get("TESTMESH_UV") or shutil.which("uv")
 PATHS = {"pip": "/usr/bin:/bin", **({"uv": os.path.dirname(UV) + ":/usr/bin:/bin"} if UV else {})}
 SILENCE = 0
+RESULTS_S = 1800 if FULL else 300
 
 Projects = Dict[str, Tuple[str, str]]  # name, which the test imports: requirements, expected result
 
@@ -54,6 +55,10 @@ def fill(main: Index, extra: Index) -> Projects:
     main.add_wheel("older")  # an installer could avoid the error with this version
     main.add_wheel("older", "2.0", requires=["denied"])
     projects["older"] = ("older", "no mark")
+    extra.add_wheel("newer", "0.5")  # the same, where a 403 for a page is no error
+    extra.add_wheel("newer")
+    extra.faults[file("newer")] = extra.faults[file("newer") + ".metadata"] = itertools.repeat(403)
+    projects["newer"] = ("newer", "no mark")
     main.add("built", build_requires=["denied"])
     projects["built"] = ("built", "no mark")
     for status in (401, 403, 429, 500, 502, SILENCE) if FULL else ():
@@ -71,7 +76,7 @@ def results(node: Node, projects: Projects) -> Dict[str, str]:
         files.update(zips.project(name, test_it=f"def test_it():\n    import {name}\n"))
         files[f"{name}/requirements.txt"] = requirements + "\n"
     found = {}
-    for name, row in node.wait_done(node.submit(zips.of_files(files)))["projects"].items():
+    for name, row in node.wait_done(node.submit(zips.of_files(files)), RESULTS_S)["projects"].items():
         if row["passed"] == 1:
             found[name] = "passed"
         elif row["blame"] == "cluster" and "the package index failed in 3 tries" in str(row):
