@@ -48,8 +48,9 @@ def outcomes_of_node(node, id):
     return found
 
 
-def compare(project, expected, got):
-    """[(kind, line)] of what differs in one project."""
+def compare(project, expected, got, uncollected):
+    """[(kind, line)] of what differs in one project. A class in `uncollected` is an error in a run of the whole
+    project; on a node that depends on the modules that share its process."""
     lines = []
     for module in sorted(set(expected) | set(got)):
         if module not in got:
@@ -60,6 +61,8 @@ def compare(project, expected, got):
             continue
         for test in sorted(set(expected[module]) | set(got[module])):
             hand, ours = expected[module].get(test), got[module].get(test)
+            if hand is None and ours == "error" and test in uncollected:
+                continue
             if hand is None or ours is None:
                 kind = "test too many" if hand is None else "test missing"
                 lines.append((kind, f"{test} ({ours or hand})"))
@@ -119,9 +122,10 @@ def run(node, id, projects, python):
     got = outcomes_of_node(node, id)
     lines, tests = [], 0
     for project in projects:
-        expected = reference.expected(reference.reference(project, python))
+        by_hand = reference.reference(project, python)
+        expected = reference.expected(by_hand)
         ours = got.get(project.folder, {})
-        found = compare(project, expected, ours) + check_totals(document, project, ours)
+        found = compare(project, expected, ours, by_hand["uncollected"]) + check_totals(document, project, ours)
         tests += sum(len(rows) for rows in expected.values())
         print(f"{project.folder}: {len(expected)} modules, "
               f"{sum(len(rows) for rows in expected.values())} tests, {len(found)} differences",

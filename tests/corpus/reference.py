@@ -100,10 +100,10 @@ def outcomes_of(module, record, code):
 
 
 def run_together(project, python):
-    """{test: outcome} of the whole project in one run."""
+    """{"together": {test: outcome}, "uncollected": [file or class]} of the whole project in one run."""
     with Runner(project, python) as runner:
         record, _, _ = runner.pytest(["--continue-on-collection-errors"])
-    return record["tests"] if record else {}
+    return {"together": record["tests"] if record else {}, "uncollected": record["collect_errors"] if record else []}
 
 
 def share(tests):
@@ -126,7 +126,7 @@ def expected(result):
 
 
 def run_project(project, python):
-    """{"modules": {module: {test: outcome}}, "together": {test: outcome}, "seconds": {module: s}} for one
+    """{"modules": {module: {test: outcome}}, "seconds": {module: s}} and the result of run_together() for one
     project, by hand."""
     modules, seconds, exits = {}, {}, {}
     with Runner(project, python) as runner:
@@ -140,7 +140,7 @@ def run_project(project, python):
     # one that was skipped whole is one (its run says 5 too, so only the empty-handed ones go).
     if any(modules.values()):
         modules = {name: tests for name, tests in modules.items() if tests}
-    return {"modules": modules, "together": run_together(project, python), "seconds": seconds, "exits": exits}
+    return {"modules": modules, "seconds": seconds, "exits": exits, **run_together(project, python)}
 
 
 def path_of(project, python):
@@ -156,10 +156,10 @@ def reference(project, python, again=False):
     """The kept result of a project; run by hand first where there is none."""
     path = path_of(project, python)
     result = None if again else read_record(path)
-    if result and "together" in result:
+    if result and "uncollected" in result:
         return result
     if result:
-        result["together"] = run_together(project, python)
+        result.update(run_together(project, python))
     else:
         result = run_project(project, python)
     os.makedirs(os.path.dirname(path), exist_ok=True)
