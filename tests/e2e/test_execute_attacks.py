@@ -13,7 +13,7 @@ from attacks import ATTACKS, NAMES, read
 from node import FULL, Node
 from scripts import ran
 
-LIMIT_MS = 60000  # where an attack asks for no other
+LIMIT_MS = 60000  # the most that a script can get; used where an attack asks for no less
 ANY_END_MS = 5000  # the same where it may run out of time
 ENDED = {"passed", "failed", "crashed", "timeout", "oom", "output_limit"}
 # Without pytest a module that fails is a script that fails.
@@ -46,7 +46,8 @@ def wanted() -> list[str]:
 
 def attacked(node: Node, name: str) -> dict:
     limit_ms = read(name).get("limits", {}).get("wall_ms", ANY_END_MS if is_about_pytest(name) else LIMIT_MS)
-    return ran(node, source_of(name).encode(errors="surrogateescape"), timeout_s=str(limit_ms // 1000), timeout=280)
+    timeout_s = str(min(limit_ms, LIMIT_MS) // 1000)
+    return ran(node, source_of(name).encode(errors="surrogateescape"), timeout_s=timeout_s, timeout=280)
 
 
 @pytest.fixture(scope="module")

@@ -100,12 +100,11 @@ def test_a_python_below_tmp_is_refused_or_skipped(public: pathlib.Path, tmp_path
         assert reason in node.tail() and re.search(rf"^  python +[\d.]+ \({PYTHON}\)", node.tail(), re.M)
 
 
-def test_a_relative_path_of_uv(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_relative_path_of_uv(tmp_path: pathlib.Path) -> None:
     uv = shutil.which("uv")
     if not uv:
         pytest.skip("uv is not installed")
-    monkeypatch.chdir(tmp_path)
-    with Node(tmp_path, "--uv", os.path.relpath(uv), env={"PATH": "/usr/bin"}) as node:
+    with Node(tmp_path, "--uv", os.path.relpath(uv, "/"), env={"PATH": "/usr/bin"}) as node:  # it starts in /
         assert re.search(r"^  installer +uv ", node.tail(), re.M)
         if FULL:  # the sandbox of the installer gets the file too
             assert node.wait_done(node.submit(zips.of_examples("calculator")))["projects"]["calculator"]["passed"] == 13
