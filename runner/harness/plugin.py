@@ -408,8 +408,7 @@ class Recorder:
 
     def _take_known(self, text):
         """A test of that id, as earlier processes left it; each once."""
-        from _blake2 import blake2b  # the built-in part: a project may have a hashlib.py
-
+        blake2b = globals()["blake2b"]  # server.py hands it over
         key = blake2b(text.encode("utf-8", "backslashreplace"), digest_size=16).digest()[:8]  # verdict_write_known()
         left = self.known.get(key)
         return left.pop(0) if left else None

@@ -12,8 +12,7 @@ from __future__ import annotations
 import functools
 import os
 import sys
-from _blake2 import blake2b  # the built-in parts: a project may have a hashlib.py or a threading.py
-from _thread import get_ident
+from _thread import get_ident  # the built-in part: a project may have a threading.py
 from importlib.machinery import SourceFileLoader
 from types import FrameType
 from typing import Any, Callable, Dict, Generator, Iterator, NamedTuple
@@ -21,7 +20,7 @@ from typing import Any, Callable, Dict, Generator, Iterator, NamedTuple
 import pytest
 from _pytest.assertion.rewrite import AssertionRewritingHook
 
-plugin = globals()["plugin"]  # server.py hands it over
+plugin, blake2b = globals()["plugin"], globals()["blake2b"]  # server.py hands them over
 
 States = Dict[str, Any]  # of the generators that the instructor has seeded, by library
 RANDOMLY = "pytest_randomly"

@@ -128,11 +128,12 @@ def load_parts():
 
 
 def load_plugin(parts, will_serve):
-    parts["plugin"] = load("plugin")
+    blake2b = parts["compiler"].blake2b  # an import from here on may find a file of the project
+    parts["plugin"] = load("plugin", blake2b=blake2b)
     parts["ending"] = load("ending")
-    parts["plugin"].setup(parts["records"], parts["cause"], parts["ending"], lambda: load("slices"))
+    parts["plugin"].setup(parts["records"], parts["cause"], parts["ending"], lambda: load("slices", blake2b=blake2b))
     parts["together"] = load("together", **parts)
-    parts["seeds"] = load("seeds", plugin=parts["plugin"])
+    parts["seeds"] = load("seeds", plugin=parts["plugin"], blake2b=blake2b)
     parts["given"] = load("given", late=load("late"), watch=load("watch"), **parts)
     load("names").look_at_fewer([parts[name] for name in ("plugin", "ending", "together", "given", "seeds")], will_serve)
     load("excerpt").parse_less()

@@ -6,10 +6,11 @@ node, which compares it between the parts of a file.
 from __future__ import annotations
 
 import time
-from _blake2 import blake2b  # the built-in part: a project may have a hashlib.py
 from typing import Any, Callable, Iterator, Sequence
 
 import pytest
+
+blake2b = globals()["blake2b"]  # server.py hands it over
 
 SLICES = 64
 TEST_US = 300  # pytest's own time for a test

@@ -199,7 +199,7 @@ def test_a_module_that_pytest_needs_is_named(jail):
 def test_any_name_of_the_library_is_as_under_plain_pytest(env, tmp_path, folder):
     names = subprocess.check_output([str(env / "bin/python"), "-c", LISTED], text=True).split()
     tmp_path.chmod(0o755)
-    for name in names if FULL else random.Random(3).sample(names, 6):
+    for name in names if FULL else ["_blake2", *random.Random(3).sample(names, 5)]:  # the harness needs the first
         place = tmp_path / name
         place.mkdir()
         here = Runner(env, place, shutil.which("bwrap") is not None, True)

@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
+import hashlib
 import pathlib
 import random
 import runpy
 
 import pytest
 
-SLICES = runpy.run_path(str(pathlib.Path(__file__).parents[2] / "runner/harness/slices.py"))
+SLICES = runpy.run_path(str(pathlib.Path(__file__).parents[2] / "runner/harness/slices.py"),
+                        {"blake2b": hashlib.blake2b})
 assign = SLICES["assign"]
 Test = tuple[str, str, list[str]]
 
