@@ -212,7 +212,8 @@ static void choose_folder(const struct archive *archive, const struct nested *ne
         snprintf(out, (size_t)2 * ARCHIVE_PATH_MAX, "%.*s", (int)nested->folder_len, path);
         return;
     }
-    bool is_other = nested->has_twin || is_taken(archive, nested, name, stem);
+    bool is_dots = strspn(name, ".") >= stem; /* as in "...zip": no name for a folder */
+    bool is_other = is_dots || nested->has_twin || is_taken(archive, nested, name, stem);
     snprintf(out, (size_t)2 * ARCHIVE_PATH_MAX, "%.*s%.*s/", (int)nested->folder_len, path,
              (int)(is_other ? strlen(name) : stem), name);
 }

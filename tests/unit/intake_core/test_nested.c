@@ -84,6 +84,8 @@ static void nothing_is_lost_where_names_meet(void **unused)
         "ana/report.pdf ana/tp/report.pdf rui/report.pdf ");
     assert_string_equal(opened("ana/tp/x.pdf|ana/tp.zip|rui/x.zip", INTAKE_LAYOUT_AUTO, "tp/a.py"),
                         "ana/tp/x.pdf ana/tp.zip/tp/a.py rui/tp/a.py ");
+    assert_string_equal(opened("...zip|..zip|ana.zip", INTAKE_LAYOUT_AUTO, "a.py"),
+                        "...zip/a.py ..zip/a.py ana/a.py ");
 }
 
 static void several_become_a_folder_each(void **unused)
