@@ -103,7 +103,7 @@ void advice_put(const struct advice_refusal *refusal, struct buf *out)
         hint = "the token is that of TESTMESH_TOKEN";
     if (strcmp(code, "not-found") == 0 && detail != NULL && detail[0] == '/') /* no such route */
         hint = "the address in --node or TESTMESH_NODE has a wrong path, or the node is too old";
-    if (detail == NULL) {
+    if (detail == NULL || detail[0] == '\0') {
         buf_printf(out, "%.200s refused the request without an explanation (status %ld)",
                    refusal->url, refusal->status);
         hint = refusal->status < 500 ? "check the address in --node or TESTMESH_NODE" : NULL;
