@@ -1,5 +1,6 @@
 """Runs watched live: what the events say is what the document says, for any number of clients."""
 
+import socket
 import time
 
 import events
@@ -67,13 +68,16 @@ def test_a_slow_client_gets_a_new_state_and_the_end(node):
     """It reads nothing until all is over; nothing was kept for it but what it had begun."""
     names = [f"test_{number:03}" + "x" * 150 for number in range(700)]  # more than sockets hold
     files = zips.project("wide", **{name: "def test():\n    pass\n" for name in names})
-    files.update(zips.project("last", test_a=zips.sleeping(1, 2)))
+    gate = Gate()  # the client connects late: the node waits only 30 s for it to read
+    files.update(zips.project("last", test_a=gate.module))
     id = node.submit(zips.of_files(files))
-    node.wait_until(lambda: node.evaluation(id)["module_results"]["wide"], "plan")
+    node.wait_until(lambda: node.evaluation(id)["projects"]["wide"]["status"] == "done", "all but one module", 300)
     slow = node.connection(120)
     slow.connect()
-    slow.sock.setsockopt(1, 8, 4096)  # SO_RCVBUF
+    slow.sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
     slow.request("GET", f"/evaluation/{id}/events")
+    slow.sock.recv(1, socket.MSG_PEEK)
+    gate.open(node)
     document = node.wait_done(id)
     time.sleep(1)
     seen = list(events.read(slow.getresponse()))
