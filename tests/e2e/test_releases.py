@@ -9,7 +9,7 @@ import tempfile
 from collections.abc import Iterator
 
 import pytest
-from node import FULL, ROOT, UID_BASE
+from node import FULL, ROOT, SANITIZED, UID_BASE
 from ports import free_ports, ports_in_a_row
 
 OTHER = {"bookworm": "trixie", "trixie": "bookworm"}
@@ -110,6 +110,8 @@ class Machine:
 def machine() -> Iterator[Machine]:
     if not FULL:
         pytest.skip("a whole Debian is made for it: only with --full")
+    if SANITIZED:
+        pytest.skip("builds its own program, without sanitizers")
     if os.geteuid() != 0:
         pytest.skip("only root can make a Debian in a folder")
     if missing("debootstrap"):
