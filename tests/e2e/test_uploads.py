@@ -7,7 +7,7 @@ import zipfile
 
 import pytest
 import zips
-from node import FULL
+from node import FULL, SANITIZED
 from processes import memory_bytes
 
 MIB = 1 << 20
@@ -72,7 +72,7 @@ def test_memory_of_a_big_upload(own_node, big_zip):
     status = send(own_node, big_zip).split(b"\r\n")[0]
     # Whether a project of this size is taken is for the limits to say; the memory is not.
     assert status.split()[1] in (b"202", b"422"), status
-    assert peak.end() - before < ALLOWED
+    assert peak.end() - before < ALLOWED or (FULL and SANITIZED)  # there ASan keeps 256 MB of freed memory
 
 
 def test_a_slow_upload_does_not_hold_up_others(node):
