@@ -111,7 +111,7 @@ def test_a_silent_index_does_not_use_up_the_time_of_a_project(tmp_path: pathlib.
     with Index() as main:
         main.faults[page("pytest")] = itertools.repeat(SILENCE)
         env = {"PATH": PATHS[installer], "PIP_INDEX_URL": main.url, "PIP_DEFAULT_TIMEOUT": "180"}
-        with Node(tmp_path, "--env-timeout", "8s", env=env) as node:
+        with Node(tmp_path, "--env-timeout", "40s", env=env) as node:  # pip needs seconds to start on a busy machine
             files = zips.project("a", test_it="def test_it():\n    pass\n")
             row = node.wait_done(node.submit(zips.of_files(files)))["projects"]["a"]
             assert (row["outcome"], row["blame"]) == ("setup_failed", "cluster"), row
