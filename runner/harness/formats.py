@@ -12,7 +12,7 @@ import sys
 from typing import Any, Sequence
 
 # server.py hands these over.
-grades, r, source, started = (globals()[name] for name in ("grades", "records", "source", "started"))
+grades, r, source = (globals()[name] for name in ("grades", "records", "source"))
 
 PACKAGE = "testmesh_formats"
 # With these, a project could have pytest load its code.
@@ -43,17 +43,13 @@ def begin(job: dict[str, Any], root: str, modules: Sequence[str], more: Sequence
     jobs.prepare(root, state)
 
 
-def take_up(job: dict[str, Any], root: str, is_fresh: bool) -> None:
-    """In the interpreter that runs the tests, before the project is on its path. A fresh one forgets what the formats
-    import, as the project may have modules of these names."""
+def take_up(job: dict[str, Any], root: str) -> None:
+    """In the interpreter that runs the tests, before the project is on its path."""
     jobs, state = load("_job"), job["formats"]
     if state["own"]:
         jobs.close_memory()
     for name in state["formats"]:
         load(name)
-    for name in set(sys.modules) - started if is_fresh else ():
-        if not name.startswith(PACKAGE):
-            del sys.modules[name]
     job["sources"] = {path: Source(None if path in state["own"] else each.tree, state, path)
                       for path, each in job["sources"].items()}
 

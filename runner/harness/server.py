@@ -51,7 +51,8 @@ FOR_SCRIPTS = ("bisect collections copy csv dataclasses datetime decimal enum fr
                "json math operator pathlib pprint random re shutil statistics string subprocess tempfile textwrap "
                "threading time traceback typing").split()
 
-SURVEY = "testmesh_formats._survey"
+FORMATS = "testmesh_formats"
+SURVEY = FORMATS + "._survey"
 READ = {}  # modules by name: see read_archive()
 CODES = {}  # of the files that were compiled here, by name: a job in an interpreter of its own need not do it again
 
@@ -117,8 +118,7 @@ def load_parts():
     parts["hidden"] = lambda: load("hidden", source=parts["source"])
     parts["describe"] = lambda: load_archive("describe")
     parts["survey"] = lambda: load_archive(SURVEY)
-    parts["formats"] = lambda: load("formats", grades=load("grades"), started=STARTED, **{
-        name: parts[name] for name in ("records", "source")})
+    parts["formats"] = lambda: load("formats", grades=load("grades"), records=parts["records"], source=parts["source"])
     for name in ("installer", "build", "rounds", "run_main"):
         parts[name] = lambda name=name: load(name, services=parts["services"])
     parts["started"] = STARTED
@@ -154,7 +154,10 @@ def pytests_modules():
 
 def import_pytest_anew(parts):
     """With the project's folder on the path: what fails here would fail in pytest, where it is only
-    printed."""
+    printed. What we have imported is forgotten first, as the project may have modules of these names."""
+    for name in set(sys.modules) - STARTED:
+        if not name.startswith(FORMATS):
+            del sys.modules[name]
     importlib.import_module("pytest")
     for name in pytests_modules():
         importlib.import_module(name)
@@ -420,8 +423,6 @@ def run_anew():
     os.set_inheritable(fds[0], False)
     CODES.update(codes)
     parts = load_parts()
-    for name in set(sys.modules) - STARTED:
-        del sys.modules[name]  # what we hold we keep; the project may have its own
     parts["payload"].run(job, fds, root, parts)
 
 

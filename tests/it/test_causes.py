@@ -199,13 +199,16 @@ def test_a_module_that_pytest_needs_is_named(jail):
 def test_any_name_of_the_library_is_as_under_plain_pytest(env, tmp_path, folder):
     names = subprocess.check_output([str(env / "bin/python"), "-c", LISTED], text=True).split()
     tmp_path.chmod(0o755)
-    for name in names if FULL else ["_blake2", *random.Random(3).sample(names, 5)]:  # the harness needs the first
+    different = {}
+    for name in names if FULL else ["_blake2", "_json", *random.Random(3).sample(names, 4)]:  # the harness needs two
         place = tmp_path / name
         place.mkdir()
         here = Runner(env, place, shutil.which("bwrap") is not None, True)
         result = own_module(here, name, folder)
-        assert (result["outcome"] == "passed") == plain_pytest_passes(env, here.tree, place), (name, result)
+        if (result["outcome"] == "passed") != plain_pytest_passes(env, here.tree, place):
+            different[name] = (result["outcome"], result.get("message"))
         shutil.rmtree(place)
+    assert not different, str(different)
 
 
 def test_names_inside_a_package_start_nothing_anew(jail):
