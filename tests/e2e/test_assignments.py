@@ -91,11 +91,13 @@ def test_hidden_results_appear_when_the_marks_are_published(course: Course) -> N
 
     def results(document: Any) -> Any:
         (project,), (modules,) = document["projects"].values(), document["module_results"].values()
-        keys = ("nota", "passed", "failed", "%passed", "outcome", "exit_code", "attempts")
+        keys = ("nota", "passed", "failed", "%passed", "outcome", "exit_code")
         return [[part.get(key) for key in keys] for part in (project, document["_run_info"], *modules.values())]
 
     page, failing, tests, feedback = seen("Ana Silva")
     assert results(failing) == results(seen("Inês Lima")[1]), "only their hidden tests differ"
+    (modules,) = failing["module_results"].values()
+    assert [row["attempts"] for path, row in modules.items() if "closed" in path] == [0]
     assert [item["outcome"] for item in tests] == ["passed"] * 4 and "failed" not in feedback
     assert (page["marks_hidden"], page["mark"], page["attempts_left"]) == (True, None, 0)
     assert [(attempt["mark"], attempt["counts"]) for attempt in page["history"]] == [(None, False), (None, True)]

@@ -11,6 +11,7 @@ import gitserver
 import mesh
 import pytest
 import zips
+from gate import Gate
 
 if gitserver.missing():
     pytest.skip(gitserver.missing(), allow_module_level=True)
@@ -105,25 +106,22 @@ def check_done(nodes, id, commits):
     return document
 
 
-SLEEPS = "import time\n\ntime.sleep(3)\n"  # in a conftest.py: until then there is no plan
-
-
 def test_the_accepting_node_is_killed(nodes, server):
     """Three evaluations at three moments: all repositories still come; some have come; all have come,
     and there is no plan yet."""
-    make = server.repository
+    make, gate = server.repository, Gate()  # in a conftest.py: until it opens there is no plan
     first = {f"early-slow-{n}": make(f"private/early-slow-{n}", slow_files(4)) for n in range(3)}
-    middle = {"mid-slow": make("private/mid-slow", slow_files(5)),
+    middle = {"mid-slow": make("private/mid-slow", slow_files(8)),
               "mid-quick": make("o/mid-quick", {"test_a.py": zips.passing(1)})}
-    last = {f"late-{n}": make(f"private/late-{n}", {"test_a.py": zips.passing(1), "conftest.py": SLEEPS})
+    last = {f"late-{n}": make(f"private/late-{n}", {"test_a.py": zips.passing(1), "conftest.py": gate.script})
             for n in range(2)}
     before = nodes.totals()
     owner = nodes[1]
     others = [node for node in nodes.nodes if node is not owner]
     late = submit(owner, [server.url(f"private/{name}") for name in last], auth_token=server.token)
+    nodes.wait(lambda: cloned(owner, late) == last, "the last one is cloned", 60)
     mid = submit(owner, [server.url("private/mid-slow"), server.url("o/mid-quick")],
                  auth_token=server.token)
-    nodes.wait(lambda: cloned(owner, late) == last, "the last one is cloned", 60, pause=0.01)
     nodes.wait(lambda: list(cloned(owner, mid)) == ["mid-quick"], "the middle one is half cloned", 60,
                pause=0.01)
     early = submit(owner, [server.url(f"private/{name}") for name in first], auth_token=server.token)
@@ -131,6 +129,7 @@ def test_the_accepting_node_is_killed(nodes, server):
         owner.evaluation(late)["module_results"].values()), "there is no plan"
     assert not cloned(owner, early) and list(cloned(owner, mid)) == ["mid-quick"]
     owner.kill()
+    gate.open(*others)
     documents = {id: check_done(nodes, id, commits)
                  for id, commits in ((early, first), (mid, middle), (late, last))}
     after = nodes.same_totals()

@@ -8,6 +8,7 @@ Nodes listen on a free port of loopback and keep everything in their own folder.
 process id, never by name.
 """
 
+import contextlib
 import http.client
 import json
 import os
@@ -246,7 +247,9 @@ class Node:
         """One request on its own connection. `path` goes out as it is."""
         connection = self.connection(timeout)
         try:
-            connection.request(method, path, body=body, headers=headers or {})
+            connection.connect()
+            with contextlib.suppress(BrokenPipeError, ConnectionResetError):  # refused early: the answer is there
+                connection.request(method, path, body=body, headers=headers or {})
             answer = connection.getresponse()
             return Answer(answer.status, answer.getheaders(), answer.read())
         finally:
