@@ -21,7 +21,7 @@ READ_AT_START = ("PYTHON", "LANG", "LC_", "TZ", "LD_", "OPENSSL_")
 def begin_anew(job: Dict[str, Any], fds: Tuple[int, ...], root: str, folders: List[str], parts: Dict[str, Any]) -> None:
     """Becomes `server.py --anew` where that is needed; else returns. `folders` are on the path from the start."""
     if "plugin" not in parts or not (any(name.startswith(READ_AT_START) for name in job["variables"]) or
-                                     has_hidden(root, folders, parts["started"], parts["of_pytest"])):
+                                     has_hidden(root, folders, parts)):
         return
     data = marshal.dumps((job, fds, root, parts["codes"]))
     file = os.memfd_create("job", 0)
@@ -32,22 +32,22 @@ def begin_anew(job: Dict[str, Any], fds: Tuple[int, ...], root: str, folders: Li
     os.execv(sys.executable, [sys.executable, server, str(file), "--anew"])
 
 
-def has_hidden(root: str, first: List[str], started: AbstractSet[str], of_pytest: AbstractSet[str]) -> bool:
-    """Whether a name that an import would find in the tree is taken by a module that is loaded. Any folder may
+def has_hidden(root: str, first: List[str], parts: Dict[str, Any]) -> bool:
+    """Whether the server has imported, or tried to import, a name that an import would find in the tree. Any folder may
     come onto the path, but what is in a package is not imported by its bare name."""
     folders: List[str] = [root]
     while folders:
         folder = folders.pop()
-        taken = started if folder in first else of_pytest
+        taken, missed = (parts["started"], parts["missed"]) if folder in first else (parts["of_pytest"], ())
         for entry in entries_of(folder):
             name = entry.name
             if name.endswith(".py"):
-                if is_loaded(name[:-3], taken):
+                if is_loaded(name[:-3], taken) or name[:-3] in missed:
                     return True
             elif "." not in name and name != "node_modules" and entry.is_dir(follow_symlinks=False):
                 if not os.path.exists(os.path.join(entry.path, "__init__.py")):
                     folders.append(entry.path)
-                elif is_loaded(name, taken):
+                elif is_loaded(name, taken) or name in missed:
                     return True
     return False
 

@@ -53,6 +53,7 @@ FOR_SCRIPTS = ("bisect collections copy csv dataclasses datetime decimal enum fr
 
 FORMATS = "testmesh_formats"
 SURVEY = FORMATS + "._survey"
+MISSED = set()  # modules that pytest's imports looked for in vain, such as msvcrt: a project may have them
 READ = {}  # modules by name: see read_archive()
 CODES = {}  # of the files that were compiled here, by name: a job in an interpreter of its own need not do it again
 
@@ -121,7 +122,7 @@ def load_parts():
     parts["formats"] = lambda: load("formats", grades=load("grades"), records=parts["records"], source=parts["source"])
     for name in ("installer", "build", "rounds", "run_main"):
         parts[name] = lambda name=name: load(name, services=parts["services"])
-    parts["started"] = STARTED
+    parts["started"], parts["missed"] = STARTED, MISSED
     parts["codes"] = CODES
     parts["import_pytest"] = lambda: import_pytest_anew(parts)
     return parts
@@ -167,11 +168,16 @@ def import_pytest_anew(parts):
 def import_pytest(will_serve):
     """pytest and what most runs of it import; returns its version, None where there is none, and the names
     of what is loaded when it begins."""
+    last = types.SimpleNamespace(find_spec=lambda name, path=None, target=None: MISSED.add(name))
+    sys.meta_path.append(last)
     try:
         import pytest
+
+        import_early(pytests_modules())
     except Exception:  # the job imports it again, and reports the error as the project's
         return None, frozenset()
-    import_early(pytests_modules())
+    finally:
+        sys.meta_path.remove(last)
     of_pytest = frozenset(sys.modules)
     if will_serve:
         import_early(EARLY)

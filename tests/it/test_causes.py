@@ -200,12 +200,13 @@ def test_any_name_of_the_library_is_as_under_plain_pytest(env, tmp_path, folder)
     names = subprocess.check_output([str(env / "bin/python"), "-c", LISTED], text=True).split()
     tmp_path.chmod(0o755)
     different = {}
-    for name in names if FULL else ["_blake2", "_json", *random.Random(3).sample(names, 4)]:  # the harness needs two
+    special = ["_blake2", "_json", "json", "msvcrt"]  # the harness needs three, and subprocess looks for the last
+    for name in names if FULL else [*special, *random.Random(3).sample(names, 3)]:
         place = tmp_path / name
         place.mkdir()
         here = Runner(env, place, shutil.which("bwrap") is not None, True)
         result = own_module(here, name, folder)
-        if (result["outcome"] == "passed") != plain_pytest_passes(env, here.tree, place):
+        if (result["outcome"] == "passed" and not result["fault"]) != plain_pytest_passes(env, here.tree, place):
             different[name] = (result["outcome"], result.get("message"))
         shutil.rmtree(place)
     assert not different, str(different)
