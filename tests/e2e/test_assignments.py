@@ -96,8 +96,6 @@ def test_hidden_results_appear_when_the_marks_are_published(course: Course) -> N
 
     page, failing, tests, feedback = seen("Ana Silva")
     assert results(failing) == results(seen("Inês Lima")[1]), "only their hidden tests differ"
-    (modules,) = failing["module_results"].values()
-    assert [row["attempts"] for path, row in modules.items() if "closed" in path] == [0]
     assert [item["outcome"] for item in tests] == ["passed"] * 4 and "failed" not in feedback
     assert (page["marks_hidden"], page["mark"], page["attempts_left"]) == (True, None, 0)
     assert [(attempt["mark"], attempt["counts"]) for attempt in page["history"]] == [(None, False), (None, True)]

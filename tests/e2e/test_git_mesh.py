@@ -109,12 +109,12 @@ def check_done(nodes, id, commits):
 def test_the_accepting_node_is_killed(nodes, server):
     """Three evaluations at three moments: all repositories still come; some have come; all have come,
     and there is no plan yet."""
-    make, gate = server.repository, Gate()  # in a conftest.py: until it opens there is no plan
+    make, gate = server.repository, Gate()
+    held = {"pytest.ini": "[pytest]\n", "conftest.py": gate.script}  # with settings, the plan needs a run of pytest
     first = {f"early-slow-{n}": make(f"private/early-slow-{n}", slow_files(4)) for n in range(3)}
     middle = {"mid-slow": make("private/mid-slow", slow_files(8)),
               "mid-quick": make("o/mid-quick", {"test_a.py": zips.passing(1)})}
-    last = {f"late-{n}": make(f"private/late-{n}", {"test_a.py": zips.passing(1), "conftest.py": gate.script})
-            for n in range(2)}
+    last = {f"late-{n}": make(f"private/late-{n}", {"test_a.py": zips.passing(1), **held}) for n in range(2)}
     before = nodes.totals()
     owner = nodes[1]
     others = [node for node in nodes.nodes if node is not owner]
