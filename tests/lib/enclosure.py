@@ -91,7 +91,9 @@ class Enclosure:
     def __enter__(self) -> Enclosure:
         return self
 
-    def __exit__(self, *unused: object) -> None:
+    def __exit__(self, failure: object, *unused: object) -> None:
+        if failure:
+            print(self.tail())  # the logs of pods end with the enclosure
         self.holder.communicate()  # the first process ends, and the kernel kills the others
         for process in self.started:
             process.wait()
@@ -133,7 +135,7 @@ class Client(Node):
 
     def __init__(self, inside: Enclosure, address: str, token: str) -> None:
         self.inside, self.address, self.token = inside, address, token
-        self.place = netns.Place(f"../../proc/{inside.pid}/ns/net", ADDRESS)
+        self.place = netns.Place(f"/proc/{inside.pid}/ns/net", ADDRESS)
 
     def connection(self, timeout: float) -> http.client.HTTPConnection:
         made = super().connection(timeout)

@@ -59,16 +59,17 @@ def enter(fd):
 
 
 class Place:
-    """One namespace with one address."""
+    """One namespace with one address. `name` is that of `ip netns`, or an absolute path."""
 
     def __init__(self, name, address):
         self.name, self.address = name, address
-        self.prefix = [program("nsenter"), f"--net={FOLDER}/{name}", "--"]
+        self.path = os.path.join(FOLDER, name)
+        self.prefix = [program("nsenter"), f"--net={self.path}", "--"]
 
     def connect(self, address, timeout=None, source_address=None):
         """socket.create_connection() from inside: a socket stays where it was made."""
         outside = os.open("/proc/thread-self/ns/net", os.O_RDONLY | os.O_CLOEXEC)
-        inside = os.open(f"{FOLDER}/{self.name}", os.O_RDONLY | os.O_CLOEXEC)
+        inside = os.open(self.path, os.O_RDONLY | os.O_CLOEXEC)
         try:
             enter(inside)
             try:
