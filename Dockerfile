@@ -41,11 +41,12 @@ ARG JOBS=
 RUN cmake -S /src -B /build -G Ninja -DCMAKE_BUILD_TYPE=RelWithDebInfo -DTESTMESH_TESTS=OFF \
     && cmake --build /build --parallel ${JOBS:-$(nproc)} --target testmesh \
     && cp /build/testmesh /out/bin/ && strip /out/bin/testmesh
-# The Debian packages that have the libraries it loads.
+# The Debian packages that have the libraries it loads, and pip if there is no uv.
 RUN readelf -d /out/bin/testmesh | sed -nE 's/.*NEEDED.*\[(.*)\]/\1/p' \
         | while read -r name; do ldconfig -p | awk -v name="$name" '$1 == name { print $NF; exit }'; done \
         | while read -r file; do dpkg -S "*/$(basename "$(readlink -f "$file")")" | cut -d: -f1; done \
-        | sort -u >/out/packages && cat /out/packages
+        | sort -u >/out/packages \
+    && if [ ! -x /out/bin/uv ]; then echo python3-pip >>/out/packages; fi && cat /out/packages
 
 FROM debian:bookworm-slim
 
