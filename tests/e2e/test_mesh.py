@@ -294,9 +294,13 @@ def test_d1_the_owners_disk_fills(mesh, disk):
     owner, others = mesh[3], mesh.nodes[:3]
     id = owner.submit(work(seconds=0.3))
     wait_executed(mesh, owner, id, 5)
-    small.fill()
+
+    def has_given_up():
+        small.fill()  # again, as the node makes room by deleting its caches
+        return owner.get("/readyz").status == 503
+
     try:
-        mesh.wait(lambda: owner.get("/readyz").status == 503, "its store has given up", 60)
+        mesh.wait(has_given_up, "its store has given up", 60)
         assert owner.post_zip(work(1)).status == 503
         check(mesh, id, before, among=others)
     finally:

@@ -15,7 +15,7 @@ class SmallDisk:
                        check=True)
 
     def fill(self):
-        with open(self.filler, "wb", buffering=0) as file:  # closing has nothing left to write
+        with open(self.filler, "ab", buffering=0) as file:  # closing has nothing left to write
             try:
                 while True:
                     file.write(bytes(1 << 16))
