@@ -33,6 +33,15 @@ static int by_project(const void *a, const void *b)
     return strcmp(((const struct grid_row *)a)->project, ((const struct grid_row *)b)->project);
 }
 
+/* Letters are printed as they are. */
+static bool are_letters(const char *text, size_t count)
+{
+    size_t i = 0;
+    while (text[i] > ' ' && text[i] <= '~')
+        i++;
+    return i == count;
+}
+
 static int read_rows(struct grid *self, struct err *err)
 {
     json_t *projects = json_object_get(self->json, "projects");
@@ -43,7 +52,8 @@ static int read_rows(struct grid *self, struct err *err)
     self->rows = mem_new_array(json_object_size(projects) + 1, sizeof *self->rows);
     json_object_foreach(projects, name, value)
     {
-        if (!json_is_string(value) || json_string_length(value) != self->test_count)
+        if (!json_is_string(value) || json_string_length(value) != self->test_count ||
+            !are_letters(json_string_value(value), self->test_count))
             return wrong("a project does not have one letter for each test", err);
         self->rows[self->row_count++] = (struct grid_row){name, json_string_value(value)};
     }

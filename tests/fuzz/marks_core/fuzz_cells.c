@@ -1,5 +1,5 @@
 /* A list of tests from any bytes, as another node may send it: its letters are pytest's, one a
- * name, and only what failed has words. */
+ * name, and only what failed or was skipped has words. */
 #include "node/marks/cells.h"
 
 #include <assert.h>
@@ -18,7 +18,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     for (uint32_t i = 0; i < cells->names->count; i++) {
         const char *message = cells_message(cells, i);
         assert(strchr(".FEsxX-", cells->letters[i]) && cells->letters[i]);
-        assert(!message || (cell_is_bad(cells->letters[i]) && strlen(message) <= CELL_MESSAGE_MAX));
+        assert(!message || cell_is_bad(cells->letters[i]) || cell_is_skip(cells->letters[i]));
+        assert(!message || strlen(message) <= CELL_MESSAGE_MAX);
     }
     cells_release(shelf, cells);
     cells_shelf_free(shelf);
