@@ -33,7 +33,7 @@ static int by_project(const void *a, const void *b)
     return strcmp(((const struct grid_row *)a)->project, ((const struct grid_row *)b)->project);
 }
 
-/* Letters are printed as they are. */
+/* Whether `text` begins with exactly `count` visible ASCII characters, which are safe to print. */
 static bool are_letters(const char *text, size_t count)
 {
     size_t i = 0;

@@ -63,7 +63,8 @@ def compare(project, expected, got, uncollected):
             hand, ours = expected[module].get(test), got[module].get(test)
             if hand is None and ours == "error" and test in uncollected:
                 continue
-            if {hand, ours} == {"passed", "failed"} and test.startswith(project.timed):
+            if {hand, ours} == {"passed", "failed"} and test in project.timed:
+                print(f"{project.folder}: {test} measures time; ignored: by hand {hand}, node {ours}")
                 continue
             if hand is None or ours is None:
                 kind = "test too many" if hand is None else "test missing"

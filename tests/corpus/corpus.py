@@ -24,8 +24,8 @@ class Project:
         self.shows = row["shows"]
         # Whether one pytest over the whole project gives what its modules give one by one.
         self.alike = row.get("alike", True)
-        # Beginnings of the ids of tests that measure time, and so may fail on a busy machine.
-        self.timed = tuple(row.get("timed", ()))
+        # Ids of tests that measure time, and so may fail on a busy machine.
+        self.timed = row.get("timed", [])
         self.folder = self.file[: -len(".tar.gz")]
 
     @property

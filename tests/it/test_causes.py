@@ -201,7 +201,7 @@ def test_any_name_of_the_library_is_as_under_plain_pytest(env, tmp_path, folder)
     tmp_path.chmod(0o755)
     different = {}
     special = ["_blake2", "_json", "json", "msvcrt"]  # the harness needs three, and subprocess looks for the last
-    for name in names if FULL else [*special, *random.Random(3).sample(names, 3)]:
+    for name in names if FULL else [*special, *random.Random(3).sample(names, 5)]:
         place = tmp_path / name
         place.mkdir()
         here = Runner(env, place, shutil.which("bwrap") is not None, True)

@@ -248,7 +248,7 @@ class Node:
         connection = self.connection(timeout)
         try:
             connection.connect()
-            with contextlib.suppress(BrokenPipeError, ConnectionResetError):  # refused early: the answer is there
+            with contextlib.suppress(BrokenPipeError, ConnectionResetError):  # read an early refusal
                 connection.request(method, path, body=body, headers=headers or {})
             answer = connection.getresponse()
             return Answer(answer.status, answer.getheaders(), answer.read())

@@ -37,7 +37,7 @@ def build(commit: str, folder: str) -> None:
     subprocess.run(["tar", "-x", "-C", folder], input=archive.stdout, check=True)
     # Debian 12's libgit2 has this option only after a security update, and no test of an old release needs it.
     subprocess.run(["sed", "-i", "/GIT_OPT_SET_PACK_MAX_OBJECT_SIZE/d", "runner/git/objects.c"], cwd=folder, check=True)
-    # Those releases give up on a sandbox that needs 5 s to start, as it does on a machine that is busy with tests.
+    # e463c74 and a4f7142 wait only 5 s for a sandbox to start, which is too short on a machine busy with tests.
     subprocess.run(["sed", "-i", "/define PROBE_WALL_MS/s/5000/60000/", "runner/jail/jail_probe.c"], cwd=folder,
                    check=True)
     # Nobody waits for this program: the cheapest build will do, and its warnings are history.
