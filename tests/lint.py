@@ -49,6 +49,16 @@ def git(root: str, *words: str) -> list[str]:
     return [os.fsdecode(name) for name in done.stdout.split(b"\0") if name]
 
 
+def moved_files(root: str) -> dict[str, str]:
+    """The old path of each file in tests/moved.txt, by its path today."""
+    try:
+        with open(os.path.join(root, "tests", "moved.txt"), encoding="utf-8") as file:
+            rows = [line.split() for line in file if line.strip() and not line.startswith("#")]
+    except FileNotFoundError:
+        return {}
+    return {new: old for old, new in rows}
+
+
 def added_files(root: str, since: str) -> list[str]:
     """Files that were not there at a commit, under no other name either."""
     try:
@@ -56,7 +66,9 @@ def added_files(root: str, since: str) -> list[str]:
     except Skipped as error:
         raise Skipped(f"the history up to {since[:7]} is not here: {error}") from error
     added = git(root, "diff", "-z", "--name-only", "--diff-filter=A", "-M", "-l0", "--merge-base", since)
-    return sorted({*added, *git(root, "ls-files", "-z", "--others", "--exclude-standard")})
+    added += git(root, "ls-files", "-z", "--others", "--exclude-standard")
+    old, moved = set(git(root, "ls-tree", "-z", "-r", "--name-only", since)), moved_files(root)
+    return sorted({file for file in added if moved.get(file) not in old})
 
 
 def by_folder(files: Iterable[str]) -> list[list[str]]:

@@ -66,6 +66,17 @@ def test_new_files_are_held_to_the_rules(released: Tuple[pathlib.Path, str]) -> 
     assert not [text for text in said if text.startswith(("old.c", "here.c"))]
 
 
+def test_a_listed_move_keeps_a_rewritten_file_old(released: Tuple[pathlib.Path, str]) -> None:
+    root, since = released
+    git(root, "mv", "moved.c", "here.c")
+    (root / "here.c").write_text("int g( void ){return 2;}\n")
+    os.mkdir(root / "tests")
+    (root / "tests/moved.txt").write_text("never.c here.c\n")
+    assert lint(root, since)[0] == 1
+    (root / "tests/moved.txt").write_text("# old, new\nmoved.c here.c\n")
+    assert lint(root, since) == (0, ["lint: 0 findings in 1 new files"])
+
+
 @pytest.mark.skipif(shutil.which("npm") is None, reason="npm is not here: ./boot.sh lint")
 def test_a_finding_in_javascript_fails_the_lint(released: Tuple[pathlib.Path, str]) -> None:
     root, since = released
