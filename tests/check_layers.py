@@ -21,8 +21,9 @@ MAY_INCLUDE = [
     ("cli/", ["proto/base/", "cli/"]),
 ]
 # The folders of node/, and the one file that they share. Each may include only those before it.
-NODE_ORDER = ["pool.h", "http", "store", "marks", "accounts", "assignments", "swim", "own", "sync", "mesh", "net",
-              "eval", "host", "space", "slots", "calls", "parcels", "request", "report", "submit", "metrics", "api"]
+NODE_ORDER = ["pool.h", "http", "doc", "score", "store", "marks", "accounts", "assignments", "swim", "own", "sync",
+              "mesh", "net", "prepare", "eval", "host", "space", "slots", "calls", "parcels", "request", "report",
+              "submit", "metrics", "api"]
 ROOMS = ("proto", "loadbalance", "runner", "node", "cli")
 OURS = re.compile(r'^\s*#\s*include\s+"([^"]+)"', re.M)
 

@@ -1,4 +1,4 @@
-/* account: a person's document: what its facts (node/store/doc_facts.h) say. Pure.
+/* account: a person's document: what its facts (node/doc/doc_facts.h) say. Pure.
  *
  *   fact        value
  *   account     JSON: who it is, the password's hash, what it may do
@@ -11,7 +11,7 @@
 #ifndef NODE_ACCOUNTS_ACCOUNT_H
 #define NODE_ACCOUNTS_ACCOUNT_H
 
-#include "node/store/doc.h"
+#include "node/doc/doc.h"
 #include "proto/base/json.h"
 #include "proto/base/scopes.h"
 

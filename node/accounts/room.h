@@ -8,7 +8,7 @@
 #ifndef NODE_ACCOUNTS_ROOM_H
 #define NODE_ACCOUNTS_ROOM_H
 
-#include "node/store/doc.h"
+#include "node/doc/doc.h"
 #include "proto/base/json.h"
 
 #define ROOM_PROGRAMS     ((size_t)4) /* generator, reference, tested, checker */

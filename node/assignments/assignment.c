@@ -1,6 +1,6 @@
 #include "node/assignments/assignment.h"
 
-#include "node/store/arena.h"
+#include "node/doc/arena.h"
 #include "proto/base/mem.h"
 
 #include <inttypes.h>

@@ -1,4 +1,4 @@
-/* assignment: reads an assignment from the facts (node/store/doc_facts.h) of its document. Pure.
+/* assignment: reads an assignment from the facts (node/doc/doc_facts.h) of its document. Pure.
  *
  *   fact           value (JSON)
  *   assignment     who created it, and when
@@ -15,7 +15,7 @@
 #define NODE_ASSIGNMENTS_ASSIGNMENT_H
 
 #include "node/assignments/settings.h"
-#include "node/store/doc.h"
+#include "node/doc/doc.h"
 #include "proto/base/opt.h"
 
 #define ASSIGNMENT_FACT      "assignment"

@@ -1,8 +1,8 @@
 #include "node/assignments/class_doc.h"
 
 #include "node/assignments/graft.h"
+#include "node/doc/arena.h"
 #include "node/marks/review.h"
-#include "node/store/arena.h"
 #include "proto/base/mem.h"
 
 #include <assert.h>

@@ -1,7 +1,7 @@
 #include "node/assignments/edits.h"
 
+#include "node/doc/put.h"
 #include "node/marks/table.h"
-#include "node/store/put.h"
 #include "proto/base/mem.h"
 #include "runner/intake/layout.h"
 

@@ -1,7 +1,7 @@
 #include "node/assignments/enrolment.h"
 
+#include "node/doc/arena.h"
 #include "node/marks/columns.h"
-#include "node/store/arena.h"
 #include "proto/base/mem.h"
 #include "proto/base/saved.h"
 #include "runner/intake/fold.h"

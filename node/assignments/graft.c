@@ -1,6 +1,6 @@
 #include "node/assignments/graft.h"
 
-#include "node/store/doc_copy.h"
+#include "node/doc/doc_copy.h"
 #include "proto/base/mem.h"
 
 #include <assert.h>

@@ -9,7 +9,7 @@
 #define NODE_ASSIGNMENTS_LEDGER_H
 
 #include "node/assignments/assignment.h"
-#include "node/store/marking.h"
+#include "node/score/marking.h"
 
 #define LEDGER_FAULTS_MAX 30 /* then an attempt is MARKING_STALLED; they take about a day */
 

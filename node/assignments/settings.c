@@ -1,6 +1,6 @@
 #include "node/assignments/settings.h"
 
-#include "node/store/doc_grading.h"
+#include "node/doc/doc_grading.h"
 #include "proto/base/mem.h"
 
 #include <ctype.h>

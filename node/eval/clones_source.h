@@ -2,7 +2,7 @@
 #ifndef NODE_EVAL_CLONES_SOURCE_H
 #define NODE_EVAL_CLONES_SOURCE_H
 
-#include "node/store/doc.h"
+#include "node/doc/doc.h"
 #include "runner/intake/intake.h"
 
 struct found {

@@ -1,7 +1,7 @@
 #include "node/eval/divide.h"
 
-#include "node/store/lineage.h"
-#include "node/store/parts.h"
+#include "node/score/lineage.h"
+#include "node/score/parts.h"
 #include "proto/base/mem.h"
 
 #define GUESS_MS_PER_KIB 4

@@ -1,4 +1,4 @@
-/* divide: which files of a plan run in parts (node/store/parts.h), and how long each module takes.
+/* divide: which files of a plan run in parts (node/score/parts.h), and how long each module takes.
  *
  * A node remembers the time of each slice of a long file beside the time of the file. Without
  * these, the slices count as equal. */

@@ -1,7 +1,7 @@
 #include "node/eval/divide.h"
 #include "node/eval/internal.h"
 
-#include "node/store/lineage.h"
+#include "node/score/lineage.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 

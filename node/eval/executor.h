@@ -15,7 +15,7 @@
 #ifndef NODE_EVAL_EXECUTOR_H
 #define NODE_EVAL_EXECUTOR_H
 
-#include "node/eval/prepare.h"
+#include "node/prepare/prepare.h"
 #include "node/store/store.h"
 #include "proto/wire/work.h"
 

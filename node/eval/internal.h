@@ -4,7 +4,7 @@
 #define NODE_EVAL_INTERNAL_H
 
 #include "node/eval/executor.h"
-#include "node/eval/search_report.h"
+#include "node/prepare/search_report.h"
 
 struct event;
 struct shift;

@@ -1,5 +1,5 @@
 /* project: from a bundle to a tree, an environment and a plan. */
-#include "node/eval/asked.h"
+#include "node/prepare/asked.h"
 #include "node/eval/divide.h"
 #include "node/eval/internal.h"
 #include "node/eval/packages.h"

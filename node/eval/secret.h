@@ -17,7 +17,7 @@
 #ifndef NODE_EVAL_SECRET_H
 #define NODE_EVAL_SECRET_H
 
-#include "node/eval/variables.h"
+#include "node/prepare/variables.h"
 #include "node/store/store.h"
 #include "proto/wire/keys.h"
 

@@ -5,10 +5,10 @@
  */
 #include "node/eval/internal.h"
 
-#include "node/eval/asked.h"
 #include "node/eval/divide.h"
 #include "node/eval/early.h"
 #include "node/eval/suite.h"
+#include "node/prepare/asked.h"
 #include "proto/base/clock.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"

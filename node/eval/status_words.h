@@ -2,7 +2,7 @@
 #ifndef NODE_EVAL_STATUS_WORDS_H
 #define NODE_EVAL_STATUS_WORDS_H
 
-#include "node/store/summary.h"
+#include "node/score/summary.h"
 #include "runner/git/status.h"
 
 /* How a project stands: nothing more is to come of it, or somebody called it off. */

@@ -2,7 +2,7 @@
 #ifndef NODE_EVAL_SUITE_H
 #define NODE_EVAL_SUITE_H
 
-#include "node/store/doc_grading.h"
+#include "node/doc/doc_grading.h"
 #include "runner/job/engine.h"
 
 /* The three kinds, and larger numbers for their groups: modules that are no Python files, whose

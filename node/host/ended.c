@@ -2,8 +2,8 @@
  * at once. */
 #include "node/host/host_inner.h"
 
+#include "node/doc/doc_copy.h"
 #include "node/mesh/evidence.h"
-#include "node/store/doc_copy.h"
 #include "proto/base/mem.h"
 
 struct ended {

@@ -4,7 +4,7 @@
 
 #include "node/host/host.h"
 #include "node/net/blobs.h"
-#include "node/store/docs.h"
+#include "node/doc/docs.h"
 
 struct blob_wish;
 struct event;

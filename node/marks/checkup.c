@@ -2,7 +2,7 @@
 
 #include "node/marks/mark.h"
 #include "node/marks/sight.h"
-#include "node/store/weights.h"
+#include "node/score/weights.h"
 #include "proto/base/mem.h"
 
 #include <assert.h>

@@ -3,7 +3,7 @@
 #ifndef NODE_MARKS_CHECKUP_H
 #define NODE_MARKS_CHECKUP_H
 
-#include "node/store/summary.h"
+#include "node/score/summary.h"
 #include "proto/base/json.h"
 
 /* Writes the fields "ok", "problems", "points", "empty", "solution" and "tests" of

@@ -6,7 +6,7 @@
 #ifndef NODE_MARKS_EXPLAIN_H
 #define NODE_MARKS_EXPLAIN_H
 
-#include "node/store/doc_grading.h"
+#include "node/doc/doc_grading.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -2,7 +2,7 @@
 #ifndef NODE_MARKS_MARK_H
 #define NODE_MARKS_MARK_H
 
-#include "node/store/summary.h"
+#include "node/score/summary.h"
 #include "proto/base/buf.h"
 
 #define MARK_OUT_OF_MAX 1000000

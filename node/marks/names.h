@@ -6,7 +6,7 @@
 #ifndef NODE_MARKS_NAMES_H
 #define NODE_MARKS_NAMES_H
 
-#include "node/store/summary.h"
+#include "node/score/summary.h"
 #include "proto/base/json.h"
 
 enum names_kind { NAMES_PROJECTS, NAMES_MODULES };

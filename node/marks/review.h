@@ -1,6 +1,6 @@
 /* review: the staff's manual changes to an evaluation: adjusted marks, and its name. Pure.
  *
- * A review is a document of facts (node/store/doc_facts.h), so it is replicated and backed up like
+ * A review is a document of facts (node/doc/doc_facts.h), so it is replicated and backed up like
  * an account. Its subject is an evaluation with all of its reruns (doc_origin()), or an assignment.
  *
  *   fact         value; "" after its removal
@@ -12,7 +12,7 @@
 #ifndef NODE_MARKS_REVIEW_H
 #define NODE_MARKS_REVIEW_H
 
-#include "node/store/summary.h"
+#include "node/score/summary.h"
 #include "proto/base/json.h"
 
 #define REVIEW_VERSION     4    /* the first version of the protocol whose nodes apply reviews */

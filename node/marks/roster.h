@@ -14,7 +14,7 @@
 
 #include "node/marks/columns.h"
 #include "node/marks/groups.h"
-#include "node/store/summary.h"
+#include "node/score/summary.h"
 
 #define ROSTER_NONE SIZE_MAX
 

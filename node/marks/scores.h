@@ -2,7 +2,7 @@
 #ifndef NODE_MARKS_SCORES_H
 #define NODE_MARKS_SCORES_H
 
-#include "node/store/weights.h"
+#include "node/score/weights.h"
 #include "proto/base/json.h"
 
 struct scores {

@@ -5,7 +5,7 @@
 #ifndef NODE_MARKS_SIGHT_H
 #define NODE_MARKS_SIGHT_H
 
-#include "node/store/summary.h"
+#include "node/score/summary.h"
 #include "proto/base/json.h"
 
 #define SIGHT_HIDDEN_TEST "hidden test" /* replaces a name that students may not know */

@@ -3,7 +3,7 @@
 #ifndef NODE_MARKS_STUDENT_H
 #define NODE_MARKS_STUDENT_H
 
-#include "node/store/summary.h"
+#include "node/score/summary.h"
 #include "runner/intake/layout_platform.h"
 
 #define STUDENT_TEXT (STUDENT_FACT_MAX + 1)

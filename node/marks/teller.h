@@ -3,7 +3,7 @@
 #ifndef NODE_MARKS_TELLER_H
 #define NODE_MARKS_TELLER_H
 
-#include "node/store/summary.h"
+#include "node/score/summary.h"
 
 #include <jansson.h>
 

@@ -1,5 +1,6 @@
 #include "node/mesh/changes.h"
 
+#include "node/doc/doc_copy.h"
 #include "node/mesh/clone.h"
 #include "node/mesh/copies.h"
 #include "node/mesh/ending.h"
@@ -13,7 +14,6 @@
 #include "node/mesh/step.h"
 #include "node/mesh/tree.h"
 #include "node/mesh/worker.h"
-#include "node/store/doc_copy.h"
 #include "proto/base/mem.h"
 
 static void append_fini(void *what)

@@ -3,7 +3,7 @@
 #ifndef NODE_MESH_EVIDENCE_H
 #define NODE_MESH_EVIDENCE_H
 
-#include "node/store/doc.h"
+#include "node/doc/doc.h"
 
 struct evidence {
     struct hash blobs[3];

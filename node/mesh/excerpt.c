@@ -1,8 +1,8 @@
 #include "node/mesh/excerpt.h"
 
+#include "node/doc/doc_sketch.h"
 #include "node/mesh/step.h"
 #include "node/own/packed.h"
-#include "node/store/doc_sketch.h"
 #include "proto/base/mem.h"
 
 /* ---- a full node responds -------------------------------------------------------------------- */

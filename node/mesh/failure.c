@@ -1,6 +1,6 @@
 #include "node/mesh/failure.h"
 
-#include "node/store/doc_copy.h"
+#include "node/doc/doc_copy.h"
 #include "proto/base/mem.h"
 
 struct failure *failure_find(const struct mesh *self, uint64_t eval, uint32_t p)

@@ -1,11 +1,11 @@
 #include "node/mesh/led.h"
 
+#include "node/doc/first.h"
 #include "node/mesh/needs.h"
 #include "node/mesh/progress.h"
 #include "node/mesh/search.h"
 #include "node/mesh/step.h"
-#include "node/store/first.h"
-#include "node/store/lineage.h"
+#include "node/score/lineage.h"
 #include "proto/base/byid.h"
 #include "proto/base/mem.h"
 

@@ -31,7 +31,7 @@
 
 #include "loadbalance/faults.h"
 #include "node/own/own.h"
-#include "node/store/docs.h"
+#include "node/doc/docs.h"
 #include "node/swim/swim.h"
 #include "proto/wire/wire.h"
 #include "proto/wire/work.h"

@@ -1,7 +1,7 @@
 #include "node/mesh/pending.h"
 
+#include "node/doc/doc_copy.h"
 #include "node/mesh/step.h"
-#include "node/store/doc_copy.h"
 #include "proto/base/mem.h"
 
 /* ---- appends --------------------------------------------------------------------------------- */

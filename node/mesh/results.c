@@ -1,5 +1,7 @@
 #include "node/mesh/results.h"
 
+#include "node/doc/doc_copy.h"
+#include "node/doc/doc_json.h"
 #include "node/mesh/ending.h"
 #include "node/mesh/evidence.h"
 #include "node/mesh/failure.h"
@@ -8,8 +10,6 @@
 #include "node/mesh/replicas.h"
 #include "node/mesh/share.h"
 #include "node/mesh/step.h"
-#include "node/store/doc_copy.h"
-#include "node/store/doc_json.h"
 #include "proto/base/mem.h"
 
 static bool is_result_of(const struct delta *delta, uint64_t eval)

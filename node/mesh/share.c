@@ -1,11 +1,11 @@
 #include "node/mesh/share.h"
 
+#include "node/doc/doc_copy.h"
+#include "node/doc/doc_json.h"
 #include "node/mesh/ending.h"
 #include "node/mesh/pending.h"
 #include "node/mesh/replicas.h"
 #include "node/mesh/step.h"
-#include "node/store/doc_copy.h"
-#include "node/store/doc_json.h"
 #include "proto/base/mem.h"
 
 struct share {

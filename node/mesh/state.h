@@ -21,8 +21,8 @@
 
 #include "loadbalance/agent.h"
 #include "loadbalance/queue.h"
+#include "node/doc/arena.h"
 #include "node/mesh/mesh.h"
-#include "node/store/arena.h"
 #include "node/sync/sync.h"
 
 #include <string.h>

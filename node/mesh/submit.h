@@ -5,7 +5,7 @@
  * may have left.
  *
  * A home that others see elsewhere costs no safety: the replicas of both have a node in common, and
- * an id has one request (node/store/doc.h). */
+ * an id has one request (node/doc/doc.h). */
 #ifndef NODE_MESH_SUBMIT_H
 #define NODE_MESH_SUBMIT_H
 

@@ -1,5 +1,6 @@
 #include "node/mesh/worker.h"
 
+#include "node/doc/doc_json.h"
 #include "node/mesh/ending.h"
 #include "node/mesh/evidence.h"
 #include "node/mesh/excerpt.h"
@@ -11,7 +12,6 @@
 #include "node/mesh/share.h"
 #include "node/mesh/step.h"
 #include "node/mesh/tree.h"
-#include "node/store/doc_json.h"
 #include "proto/base/mem.h"
 
 #define PLAN_MAX (8u << 20) /* bytes of a plan as it is sent; the words below name it */

@@ -1,8 +1,8 @@
 /* A replica's side: PUT is answered when it is durable; READ with what is. */
 #include "node/own/own_inner.h"
 
-#include "node/store/doc_json.h"
-#include "node/store/doc_sketch.h"
+#include "node/doc/doc_json.h"
+#include "node/doc/doc_sketch.h"
 #include "proto/base/mem.h"
 
 #include <string.h>

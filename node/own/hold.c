@@ -1,7 +1,7 @@
 #include "node/own/hold.h"
 
 #include "node/own/packed.h"
-#include "node/store/doc_copy.h"
+#include "node/doc/doc_copy.h"
 #include "proto/base/mem.h"
 
 struct own_hold {

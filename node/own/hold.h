@@ -2,7 +2,7 @@
 #ifndef NODE_OWN_HOLD_H
 #define NODE_OWN_HOLD_H
 
-#include "node/store/doc.h"
+#include "node/doc/doc.h"
 #include "proto/wire/message.h"
 
 struct own_hold;

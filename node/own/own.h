@@ -25,7 +25,7 @@
 #ifndef NODE_OWN_OWN_H
 #define NODE_OWN_OWN_H
 
-#include "node/store/docs.h"
+#include "node/doc/docs.h"
 #include "proto/wire/message.h"
 
 struct own;

@@ -1,6 +1,6 @@
 #include "node/own/packed.h"
 
-#include "node/store/doc_json.h"
+#include "node/doc/doc_json.h"
 #include "proto/base/mem.h"
 
 #include <string.h>

@@ -4,7 +4,7 @@
 #ifndef NODE_OWN_PACKED_H
 #define NODE_OWN_PACKED_H
 
-#include "node/store/doc.h"
+#include "node/doc/doc.h"
 #include "proto/wire/message.h"
 
 #define PACKED_VERSION 3            /* the first version of the protocol that reads packed ones */

@@ -1,8 +1,8 @@
 /* Documents asked of others: for a claim, because somebody knows more, or for people. */
 #include "node/own/own_inner.h"
 
-#include "node/store/doc_json.h"
-#include "node/store/doc_sketch.h"
+#include "node/doc/doc_json.h"
+#include "node/doc/doc_sketch.h"
 #include "proto/base/mem.h"
 
 #include <string.h>

@@ -1,8 +1,8 @@
 #include "node/report/document.h"
 
+#include "node/doc/doc_json.h"
+#include "node/doc/put.h"
 #include "node/marks/mark.h"
-#include "node/store/doc_json.h"
-#include "node/store/put.h"
 #include "proto/base/clock.h"
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"

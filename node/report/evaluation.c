@@ -1,6 +1,7 @@
 /* evaluation: GET /evaluation/<id> and GET /stress/<id>, and responses that wait for the end. */
 #include "node/report/evaluation.h"
 
+#include "node/doc/doc_view.h"
 #include "node/marks/names.h"
 #include "node/report/cache.h"
 #include "node/report/document.h"
@@ -9,7 +10,6 @@
 #include "node/report/search.h"
 #include "node/request/lookup.h"
 #include "node/request/pending.h"
-#include "node/store/doc_view.h"
 #include "proto/base/mem.h"
 
 #include <assert.h>

@@ -1,10 +1,10 @@
 /* flaky: GET /evaluation/<id>/flaky: tests whose outcome is not that of their files alone. */
 #include "node/marks/flaky.h"
 
+#include "node/doc/doc_view.h"
 #include "node/marks/matrix.h"
 #include "node/report/reader.h"
 #include "node/report/report.h"
-#include "node/store/doc_view.h"
 #include "proto/base/mem.h"
 
 #include <string.h>

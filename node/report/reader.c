@@ -1,7 +1,7 @@
 #include "node/report/reader.h"
 
+#include "node/doc/doc_view.h"
 #include "node/report/reviews.h"
-#include "node/store/doc_view.h"
 #include "proto/base/clock.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"

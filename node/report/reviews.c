@@ -1,7 +1,7 @@
 #include "node/report/reviews.h"
 
+#include "node/doc/doc_view.h"
 #include "node/marks/review.h"
-#include "node/store/doc_view.h"
 #include "proto/base/clock.h"
 
 const struct doc *reviews_find(const struct backend *backend, uint64_t subject)

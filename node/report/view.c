@@ -1,10 +1,10 @@
 #include "node/report/view.h"
 
+#include "node/doc/arena.h"
 #include "node/marks/cells.h"
 #include "node/marks/mark.h"
 #include "node/marks/result.h"
 #include "node/marks/told.h"
-#include "node/store/arena.h"
 #include "proto/base/mem.h"
 
 #include <assert.h>

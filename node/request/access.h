@@ -3,7 +3,7 @@
 #ifndef NODE_REQUEST_ACCESS_H
 #define NODE_REQUEST_ACCESS_H
 
-#include "node/store/doc.h"
+#include "node/doc/doc.h"
 #include "proto/base/scopes.h"
 
 #define VIEWER_NAME_MAX 80 /* bytes */

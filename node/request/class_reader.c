@@ -1,10 +1,10 @@
 #include "node/request/class_reader.h"
 
 #include "node/assignments/class_doc.h"
+#include "node/doc/doc_view.h"
 #include "node/marks/review.h"
 #include "node/request/classes.h"
 #include "node/request/pending.h"
-#include "node/store/doc_view.h"
 #include "proto/base/mem.h"
 
 #define SLICE_DOCUMENTS 16

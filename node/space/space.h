@@ -5,7 +5,7 @@
 #ifndef NODE_SPACE_SPACE_H
 #define NODE_SPACE_SPACE_H
 
-#include "node/eval/prepare.h"
+#include "node/prepare/prepare.h"
 #include "node/store/store.h"
 
 struct event_base;

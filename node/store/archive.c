@@ -1,5 +1,5 @@
 /* Sealed documents: one file each, written once, named by what it holds. */
-#include "node/store/doc_json.h"
+#include "node/doc/doc_json.h"
 #include "node/store/line.h"
 #include "node/store/store_inner.h"
 #include "proto/base/file.h"

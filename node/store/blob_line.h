@@ -6,7 +6,7 @@
 #ifndef NODE_STORE_BLOB_LINE_H
 #define NODE_STORE_BLOB_LINE_H
 
-#include "node/store/doc.h"
+#include "node/doc/doc.h"
 
 #define BLOB_LINE_EXT 16
 

@@ -1,7 +1,7 @@
 /* Compaction: the log so far is replaced by what it amounts to. The thread ends its segment first;
  * what had been appended by then has been joined when the loop hears of it, so that the documents
  * in memory cover every segment up to that one. */
-#include "node/store/doc_json.h"
+#include "node/doc/doc_json.h"
 #include "node/store/line.h"
 #include "node/store/store_inner.h"
 #include "proto/base/log.h"

@@ -1,6 +1,6 @@
 #include "node/store/entry.h"
 
-#include "node/store/put.h"
+#include "node/doc/put.h"
 #include "proto/base/json.h"
 #include "proto/base/mem.h"
 

@@ -1,7 +1,7 @@
 /* Recovery: what a started node knows. Documents are joins of deltas, so that it does not matter in
  * which order snapshots and segments are read, or that some say the same. */
-#include "node/store/doc_copy.h"
-#include "node/store/doc_json.h"
+#include "node/doc/doc_copy.h"
+#include "node/doc/doc_json.h"
 #include "node/store/line.h"
 #include "node/store/store_inner.h"
 #include "proto/base/clock.h"

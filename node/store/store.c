@@ -1,7 +1,7 @@
 #include "node/store/store.h"
 
-#include "node/store/doc_copy.h"
-#include "node/store/doc_json.h"
+#include "node/doc/doc_copy.h"
+#include "node/doc/doc_json.h"
 #include "node/store/line.h"
 #include "node/store/nodefile.h"
 #include "node/store/store_inner.h"

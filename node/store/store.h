@@ -30,12 +30,12 @@
 #ifndef NODE_STORE_STORE_H
 #define NODE_STORE_STORE_H
 
-#include "node/store/doc.h"
+#include "node/doc/doc.h"
 #include "node/store/ext.h"
 #include "node/store/keep.h"
-#include "node/store/marking.h"
-#include "node/store/summary.h"
-#include "node/store/totals.h"
+#include "node/score/marking.h"
+#include "node/score/summary.h"
+#include "node/score/totals.h"
 #include "proto/base/histogram.h"
 
 #include <stdbool.h>

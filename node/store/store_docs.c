@@ -1,6 +1,6 @@
 #include "node/store/store_docs.h"
 
-#include "node/store/docs.h"
+#include "node/doc/docs.h"
 #include "node/store/store_inner.h"
 #include "proto/base/mem.h"
 

@@ -1,4 +1,4 @@
-/* store_docs: the store as the mesh's machines read it (node/store/docs.h). */
+/* store_docs: the store as the mesh's machines read it (node/doc/docs.h). */
 #ifndef NODE_STORE_STORE_DOCS_H
 #define NODE_STORE_STORE_DOCS_H
 

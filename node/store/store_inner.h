@@ -4,7 +4,7 @@
 
 #include "node/store/blob_line.h"
 #include "node/store/disk.h"
-#include "node/store/docs.h"
+#include "node/doc/docs.h"
 #include "node/store/entry.h"
 #include "node/store/store.h"
 #include "node/store/unnamed.h"

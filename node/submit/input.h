@@ -3,7 +3,7 @@
 #ifndef NODE_SUBMIT_INPUT_H
 #define NODE_SUBMIT_INPUT_H
 
-#include "node/eval/variables.h"
+#include "node/prepare/variables.h"
 #include "node/request/access.h"
 #include "node/submit/git_request.h"
 #include "node/submit/rerun_request.h"

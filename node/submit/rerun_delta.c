@@ -1,9 +1,9 @@
 /* The submission that runs an evaluation again: which projects it has, and what is kept. */
+#include "node/doc/doc_copy.h"
 #include "node/marks/names.h"
 #include "node/marks/student.h"
-#include "node/store/doc_copy.h"
-#include "node/store/kept_weights.h"
-#include "node/store/parts.h"
+#include "node/score/kept_weights.h"
+#include "node/score/parts.h"
 #include "node/submit/rerun_match.h"
 #include "node/submit/rerun_request.h"
 #include "proto/base/mem.h"

@@ -7,7 +7,7 @@
 #ifndef NODE_SUBMIT_RERUN_MATCH_H
 #define NODE_SUBMIT_RERUN_MATCH_H
 
-#include "node/store/doc.h"
+#include "node/doc/doc.h"
 
 #define RERUN_UNMATCHED SIZE_MAX
 

@@ -9,7 +9,7 @@
 #ifndef NODE_SUBMIT_RERUN_REQUEST_H
 #define NODE_SUBMIT_RERUN_REQUEST_H
 
-#include "node/store/doc.h"
+#include "node/doc/doc.h"
 
 struct rerun_request {
     bool is_failed; /* only modules that did not pass */

@@ -8,7 +8,7 @@
 #ifndef NODE_SUBMIT_STRESS_REQUEST_H
 #define NODE_SUBMIT_STRESS_REQUEST_H
 
-#include "node/eval/search_report.h"
+#include "node/prepare/search_report.h"
 #include "runner/languages/languages.h"
 
 #define STRESS_SOURCE_MAX ((size_t)256 << 10)

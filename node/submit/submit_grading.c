@@ -1,6 +1,6 @@
 #include "node/submit/submit_grading.h"
 
-#include "node/eval/variables.h"
+#include "node/prepare/variables.h"
 #include "proto/base/ini.h"
 #include "proto/base/mem.h"
 #include "runner/intake/placement.h"
@@ -169,7 +169,7 @@ static int take_test_timeout(struct submit_grading *self, const struct ini_row *
     return 0;
 }
 
-/* What runner/env/describe.py reads of the same file, for each project. */
+/* What runner/describe/describe.py reads of the same file, for each project. */
 static bool is_of_projects(const char *key)
 {
     static const char *const keys[] = {"requirements", "dependencies", "python", "install", "dist"};

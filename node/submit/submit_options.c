@@ -1,6 +1,6 @@
 #include "node/submit/submit_options.h"
 
-#include "node/store/arena.h"
+#include "node/doc/arena.h"
 #include "node/submit/submit_run.h"
 #include "proto/base/json.h"
 #include "proto/base/mem.h"

@@ -2,7 +2,7 @@
 #ifndef NODE_SUBMIT_SUBMIT_OPTIONS_H
 #define NODE_SUBMIT_SUBMIT_OPTIONS_H
 
-#include "node/store/doc.h"
+#include "node/doc/doc.h"
 #include "node/submit/submit_paths.h"
 #include "runner/intake/intake.h"
 

@@ -1,7 +1,7 @@
 /* What a submission becomes: the request that its document begins with. */
 #include "node/submit/stages.h"
 
-#include "node/store/doc_copy.h"
+#include "node/doc/doc_copy.h"
 #include "node/submit/submit_run.h"
 #include "proto/base/mem.h"
 

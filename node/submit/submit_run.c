@@ -1,7 +1,7 @@
 #include "node/submit/submit_run.h"
 
-#include "node/eval/asked.h"
-#include "node/store/arena.h"
+#include "node/doc/arena.h"
+#include "node/prepare/asked.h"
 #include "proto/base/mem.h"
 #include "proto/base/path.h"
 #include "runner/services/services.h"

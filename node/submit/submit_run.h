@@ -2,7 +2,7 @@
 #ifndef NODE_SUBMIT_SUBMIT_RUN_H
 #define NODE_SUBMIT_SUBMIT_RUN_H
 
-#include "node/store/doc.h"
+#include "node/doc/doc.h"
 #include "proto/base/json.h"
 
 #define SUBMIT_RUN_NAMES                                                                           \

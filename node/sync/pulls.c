@@ -1,8 +1,8 @@
 /* Reading what differs, a few documents at a time. */
 #include "node/sync/sync_inner.h"
 
-#include "node/store/doc_json.h"
-#include "node/store/doc_sketch.h"
+#include "node/doc/doc_json.h"
+#include "node/doc/doc_sketch.h"
 #include "proto/base/byid.h"
 #include "proto/base/mem.h"
 

@@ -1,7 +1,7 @@
 /* News, once to a few. */
 #include "node/sync/sync_inner.h"
 
-#include "node/store/doc_json.h"
+#include "node/doc/doc_json.h"
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
 

@@ -22,7 +22,7 @@
 #define NODE_SYNC_SYNC_H
 
 #include "node/own/own.h"
-#include "node/store/docs.h"
+#include "node/doc/docs.h"
 #include "proto/wire/message.h"
 
 struct sync;

@@ -1,6 +1,6 @@
 /* folders: the names of folders that are skipped, one list for each purpose. Pure.
  * A name is `len` bytes without a slash and is matched whole, with its letter case.
- * Python has its lists in runner/env/describe_skip.py and python/testmesh/plugin/tree.py;
+ * Python has its lists in runner/describe/describe_skip.py and python/testmesh/plugin/tree.py;
  * tests/it/test_skip.py compares them with these. */
 #ifndef PROTO_BASE_FOLDERS_H
 #define PROTO_BASE_FOLDERS_H

@@ -338,7 +338,7 @@ struct wire_progress {
 struct wire_read {
     uint32_t rid; /* the asker's number for the question; the answer repeats it */
     uint64_t eid;
-    struct wire_bytes sketch; /* what the asker has already (node/store/doc_sketch.h); or none */
+    struct wire_bytes sketch; /* what the asker has already (node/doc/doc_sketch.h); or none */
     uint8_t version; /* that the asker speaks: what only later ones know is not there for him; 0: 1
                       */
 };

@@ -45,7 +45,7 @@ bundle_library(poetry/core python3-poetry-core IMPORT poetry.core PARTS constrai
 bundle_library(tomli python3-tomli IMPORT pip._vendor.tomli) # for a Python before 3.11
 bundle_library(yaml python3-yaml)
 
-file(GLOB modules CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/describe*.py)
+file(GLOB modules CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/runner/describe/describe*.py)
 file(GLOB formats CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/runner/formats/*.py)
 set(grades ${PROJECT_SOURCE_DIR}/runner/harness/grades.py) # formats need it without the harness, too
 add_custom_command(OUTPUT ${describe_zip}
@@ -61,7 +61,7 @@ add_custom_command(OUTPUT ${describe_zip}
     COMMAND ${CMAKE_COMMAND} -E make_directory ${staged}/testmesh_formats
     COMMAND ${CMAKE_COMMAND} -E copy ${formats} ${staged}/testmesh_formats
     COMMAND ${CMAKE_COMMAND} -E copy ${grades} ${staged}/testmesh_formats/_grades.py
-    COMMAND ${CMAKE_COMMAND} -E copy ${CMAKE_CURRENT_SOURCE_DIR}/describe.py ${staged}/__main__.py
+    COMMAND ${CMAKE_COMMAND} -E copy ${PROJECT_SOURCE_DIR}/runner/describe/describe.py ${staged}/__main__.py
     COMMAND python3 -m compileall -q -b --invalidation-mode unchecked-hash -s ${staged} -p describe.zip ${staged}
     COMMAND ${CMAKE_COMMAND} -E chdir ${staged} ${CMAKE_COMMAND} -E tar cf ${describe_zip} --format=zip
             --mtime=2000-01-01 .

@@ -24,7 +24,7 @@ from typing import Any, Callable, Mapping, NamedTuple, NoReturn, Sequence, Tuple
 
 PACKAGE = __name__  # before Python 3.10, a module in a zip has no __package__ while it is imported
 VAULT = ".testmesh-formats"
-TWIN = ".hidden/"  # in front of the path of a module's hidden part; as DOC_TWIN in node/store/doc_grading.h
+TWIN = ".hidden/"  # in front of the path of a module's hidden part; as DOC_TWIN in node/doc/doc_grading.h
 
 # What students see of a test, as in runner/harness/grades.py: everything; its name and outcome; only how many such
 # tests there are, until the instructor exports the feedback; or never more than that.

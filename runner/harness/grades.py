@@ -1,7 +1,7 @@
 """What a format says of a test besides its outcome: its points, how many were earned, and what students may see.
 
 tell() only notes the values, so it also works under plain pytest. plugin.py sends them to the node when the test is
-announced and before each of its reports. The rules for marks are in node/store/weights.h.
+announced and before each of its reports. The rules for marks are in node/score/weights.h.
 """
 from __future__ import annotations
 

@@ -14,8 +14,8 @@ foreach(part server records payload plugin names cause fresh given late source t
     list(APPEND harness ${CMAKE_CURRENT_SOURCE_DIR}/../harness/${part}.py)
 endforeach()
 foreach(table servers skip) # which describe.py has, too
-    testmesh_embed(job harness_${table} ../env/describe_${table}.py)
-    list(APPEND harness ${CMAKE_CURRENT_SOURCE_DIR}/../env/describe_${table}.py)
+    testmesh_embed(job harness_${table} ../describe/describe_${table}.py)
+    list(APPEND harness ${CMAKE_CURRENT_SOURCE_DIR}/../describe/describe_${table}.py)
 endforeach()
 list(POP_FRONT harness) # the server itself is run from its source
 set(codes ${CMAKE_CURRENT_BINARY_DIR}/codes)

@@ -1,4 +1,4 @@
-set(table ${PROJECT_SOURCE_DIR}/runner/env/describe_servers.py)
+set(table ${PROJECT_SOURCE_DIR}/runner/describe/describe_servers.py)
 set(rows ${CMAKE_CURRENT_BINARY_DIR}/services.inc)
 file(GLOB scripts CONFIGURE_DEPENDS *.sh)
 set(writer ${PROJECT_SOURCE_DIR}/cmake/service_rows.py)

@@ -1,7 +1,8 @@
 /* services: the servers that can run beside the tests in a sandbox, such as PostgreSQL.
  *
- * The build makes the rows from runner/env/describe_servers.py and the scripts in this folder. A
- * set of services is a number with a bit for each row; nodes announce and store such sets. Pure. */
+ * The build makes the rows from runner/describe/describe_servers.py and the scripts in this folder.
+ * A set of services is a number with a bit for each row; nodes announce and store such sets. Pure.
+ */
 #ifndef RUNNER_SERVICES_SERVICES_H
 #define RUNNER_SERVICES_SERVICES_H
 

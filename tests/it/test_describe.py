@@ -7,7 +7,7 @@ import sys
 import pytest
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-DESCRIBE = os.path.join(HERE, "..", "..", "runner", "env", "describe.py")
+DESCRIBE = os.path.join(HERE, "..", "..", "runner", "describe", "describe.py")
 sys.path.insert(0, os.path.dirname(DESCRIBE))
 import describe  # noqa: E402
 import describe_project  # noqa: E402

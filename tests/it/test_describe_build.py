@@ -6,7 +6,7 @@ from typing import Dict
 
 import pytest
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "runner", "env"))
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "runner", "describe"))
 import describe  # noqa: E402
 
 BUILT = {"setup.py": "from setuptools import setup\nsetup(name='my-name')\n"}

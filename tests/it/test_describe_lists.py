@@ -10,7 +10,7 @@ from typing import Callable, Dict, List, Union
 import pytest
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(HERE, "..", "..", "runner", "env"))
+sys.path.insert(0, os.path.join(HERE, "..", "..", "runner", "describe"))
 import describe  # noqa: E402
 import describe_project  # noqa: E402
 

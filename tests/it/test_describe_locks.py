@@ -12,7 +12,7 @@ from packaging.markers import Marker
 from packaging.specifiers import SpecifierSet
 from poetry.core.constraints.version import Version, parse_constraint
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "runner", "env"))
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "runner", "describe"))
 import describe  # noqa: E402
 from describe_conda import conda_line  # noqa: E402
 from describe_locks import select  # noqa: E402

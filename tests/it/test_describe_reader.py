@@ -5,7 +5,7 @@ from typing import List, Tuple
 
 import pytest
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "runner", "env"))
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "runner", "describe"))
 from describe_reader import choose_python, read_lines  # noqa: E402
 
 DIGITS = "0123456789abcdef0123456789ABCDEF0123456789abcdef0123456789abcdef"

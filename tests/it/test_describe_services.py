@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 RUNNER = Path(__file__).resolve().parents[2] / "runner"
-sys.path.insert(0, str(RUNNER / "env"))
+sys.path.insert(0, str(RUNNER / "describe"))
 import describe  # noqa: E402
 import describe_servers  # noqa: E402
 

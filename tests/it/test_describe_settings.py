@@ -8,7 +8,7 @@ from typing import Any, Callable
 
 import pytest
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "runner", "env"))
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "runner", "describe"))
 import describe  # noqa: E402
 
 Settings = Callable[..., "dict[str, Any]"]

@@ -77,7 +77,7 @@ def test_pytest_finds_the_same(tmp_path: pathlib.Path) -> None:
         write(root, random.Random(seed + number))
     describe = "import json, sys; sys.path.insert(0, sys.argv[1]); from describe import describe; " \
                "print(json.dumps([describe(root) for root in sys.argv[2:]]))"
-    said = json.loads(run("-c", describe, ROOT / "runner" / "env", *roots))
+    said = json.loads(run("-c", describe, ROOT / "runner" / "describe", *roots))
     simple = [(root, one) for root, one in zip(roots, said) if one["simple"]]
     assert COUNT / 5 < len(simple) < COUNT
     for (root, one), found in zip(simple, json.loads(run("-c", ASK, *(root for root, _ in simple)))):
@@ -98,6 +98,6 @@ def test_what_may_change_what_pytest_finds(tmp_path: pathlib.Path, name: str, te
     (tmp_path / "test_a.py").write_text("def test():\n    pass\n", encoding="utf-8")
     (tmp_path / name).parent.mkdir(exist_ok=True)
     (tmp_path / name).write_text(text, encoding="utf-8")
-    said = json.loads(run(ROOT / "runner" / "env" / "describe.py", tmp_path))
+    said = json.loads(run(ROOT / "runner" / "describe" / "describe.py", tmp_path))
     assert (said["simple"], said["candidates"]) == (is_simple, ["test_a.py"])
     assert said["python_bytes"] >= len("def test():\n    pass\n")

@@ -5,7 +5,7 @@ import runpy
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-SANDBOX = runpy.run_path(str(ROOT / "runner/env/describe_skip.py"))
+SANDBOX = runpy.run_path(str(ROOT / "runner/describe/describe_skip.py"))
 sys.path.append(str(ROOT / "python"))
 PLUGIN = runpy.run_path(str(ROOT / "python/testmesh/plugin/tree.py"))
 

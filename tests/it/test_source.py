@@ -11,7 +11,7 @@ import pytest
 PATH = pathlib.Path(__file__).resolve().parents[2] / "runner/harness/source.py"
 SPEC = importlib.util.spec_from_file_location("source", PATH)
 source = importlib.util.module_from_spec(SPEC)
-source.skip = types.SimpleNamespace(**runpy.run_path(str(PATH.parents[1] / "env/describe_skip.py")))
+source.skip = types.SimpleNamespace(**runpy.run_path(str(PATH.parents[1] / "describe/describe_skip.py")))
 SPEC.loader.exec_module(source)
 
 

@@ -2,7 +2,7 @@
  * as long as one of them is. */
 #include "tests/sim/check_inner.h"
 
-#include "node/store/doc_json.h"
+#include "node/doc/doc_json.h"
 #include "proto/base/mem.h"
 
 #include <inttypes.h>

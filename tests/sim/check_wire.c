@@ -1,7 +1,7 @@
 /* What must hold of what a node says and does, seen from outside. */
 #include "tests/sim/check_inner.h"
 
-#include "node/store/doc_json.h"
+#include "node/doc/doc_json.h"
 #include "proto/base/mem.h"
 
 #include <inttypes.h>

@@ -4,7 +4,7 @@
  * the real scanner. */
 #include "tests/sim/sim.h"
 
-#include "node/store/doc_json.h"
+#include "node/doc/doc_json.h"
 #include "node/store/line.h"
 #include "proto/base/mem.h"
 

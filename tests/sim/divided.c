@@ -2,7 +2,7 @@
  */
 #include "tests/sim/jobs.h"
 
-#include "node/store/summary.h"
+#include "node/score/summary.h"
 #include "proto/base/mem.h"
 
 #include <inttypes.h>

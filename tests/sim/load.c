@@ -1,9 +1,9 @@
 /* Users: they submit, ask how it goes, cancel; and try again elsewhere when nobody answers. */
 #include "tests/sim/sim.h"
 
-#include "node/store/arena.h"
-#include "node/store/doc_copy.h"
-#include "node/store/summary.h"
+#include "node/doc/arena.h"
+#include "node/doc/doc_copy.h"
+#include "node/score/summary.h"
 #include "proto/base/mem.h"
 
 #include <inttypes.h>

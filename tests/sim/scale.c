@@ -4,8 +4,8 @@
  * whose durations are known. A message takes 1 ms, a preparation 1 s, and the disk no time. Nodes
  * have unlimited CPU time; the time that their steps take here is reported. Blobs are not
  * transferred. */
+#include "node/doc/doc_copy.h"
 #include "node/mesh/mesh.h"
-#include "node/store/doc_copy.h"
 #include "proto/base/opt.h"
 #include "proto/wire/squeeze.h"
 #include "tests/unit/own_core/fake_docs.h"

@@ -1,8 +1,8 @@
 /* The scenarios, and what they have in common. */
 #include "tests/sim/scenario.h"
 
-#include "node/store/arena.h"
-#include "node/store/doc_json.h"
+#include "node/doc/arena.h"
+#include "node/doc/doc_json.h"
 
 #include <string.h>
 

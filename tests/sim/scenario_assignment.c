@@ -4,8 +4,8 @@
 
 #include "node/assignments/edits.h"
 #include "node/assignments/ledger.h"
+#include "node/doc/arena.h"
 #include "node/marks/review.h"
-#include "node/store/arena.h"
 #include "proto/base/mem.h"
 
 #include <inttypes.h>

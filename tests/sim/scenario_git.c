@@ -1,5 +1,5 @@
 /* Scenarios of repositories: owners that go before, while and after they clone. */
-#include "node/store/arena.h"
+#include "node/doc/arena.h"
 #include "tests/sim/check_inner.h"
 #include "tests/sim/scenario.h"
 

@@ -18,8 +18,8 @@
 #define TESTS_SIM_SIM_H
 
 #include "node/mesh/mesh.h"
-#include "node/store/parts.h"
-#include "node/store/doc.h"
+#include "node/score/parts.h"
+#include "node/doc/doc.h"
 #include "proto/base/buf.h"
 #include "proto/base/rand.h"
 #include "proto/wire/seal.h"

@@ -1,7 +1,7 @@
 /* Workers (--workers): nodes behind the full ones, which come back from each death as strangers. */
 #include "tests/sim/sim.h"
 
-#include "node/store/doc_part.h"
+#include "node/doc/doc_part.h"
 #include "proto/base/mem.h"
 
 #include <inttypes.h>

@@ -22,7 +22,7 @@ TOLD_S = 10  # between two lines about the progress, where no line can be writte
 GRACE_S = 0.2  # before a run is cancelled for a failure: one that is nearly over ends with all its results
 ZIP_NAME = "project.zip"
 NAME_MAX = 100  # bytes of the name of an evaluation
-FIRST = "TESTMESH_FIRST"  # node/store/first.h
+FIRST = "TESTMESH_FIRST"  # node/doc/first.h
 FIRST_MAX = 2000          # bytes of its value
 
 

@@ -21,7 +21,7 @@ else:
     import tomli as tomllib  # pytest needs it, too
 
 PROJECT = "/work/project"  # as the tests see it
-OUTSIDE = ".testmesh-outside"  # ../../lib is sent as OUTSIDE/_/_/lib (runner/env/describe_local.py)
+OUTSIDE = ".testmesh-outside"  # ../../lib is sent as OUTSIDE/_/_/lib (runner/describe/describe_local.py)
 BUILD_FILES = ("pyproject.toml", "setup.py", "setup.cfg")
 TEST_FOLDERS = ("tests", "test", "testing")
 PATH_LINE = re.compile(r"^\s*(?:(?:-e|--editable)[ =]*)?(?:file:)?(\.\./[^\s\[;#]*)", re.M)

@@ -1,6 +1,6 @@
 /* The input as the JSON of a client and as the bytes of another node. Variables that are accepted
  * can be passed on, and the masked input contains none of their values. */
-#include "node/eval/variables.h"
+#include "node/prepare/variables.h"
 
 #include "proto/base/mem.h"
 

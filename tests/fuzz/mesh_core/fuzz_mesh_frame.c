@@ -5,7 +5,7 @@
  * An input is a run of pieces (pieces.h), each a frame or an event: time passes, a link goes, a
  * chore or module ends, a blob comes, something is submitted. */
 #include "node/mesh/mesh.h"
-#include "node/store/doc_copy.h"
+#include "node/doc/doc_copy.h"
 #include "proto/base/mem.h"
 #include "tests/fuzz/pieces.h"
 #include "tests/unit/own_core/fake_docs.h"

@@ -1,6 +1,6 @@
 /* Any bytes as a delta that another node sent: refused, or read and sent again it is the same. */
+#include "node/doc/doc_json.h"
 #include "node/own/packed.h"
-#include "node/store/doc_json.h"
 
 #include <string.h>
 

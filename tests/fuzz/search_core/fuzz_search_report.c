@@ -1,6 +1,6 @@
 /* What a hostile batch could say of itself: whatever is taken is within its rounds, and its texts
  * are JSON. The first byte says how the batch ended. */
-#include "node/eval/search_report.h"
+#include "node/prepare/search_report.h"
 #include "proto/base/json.h"
 
 #include <stdlib.h>

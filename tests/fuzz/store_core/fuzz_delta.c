@@ -1,8 +1,8 @@
 /* Any text as a delta: refused, or written again it reads as the same delta; what is derived from
  * its document keeps its own rules. */
-#include "node/store/doc_json.h"
-#include "node/store/summary.h"
-#include "node/store/totals.h"
+#include "node/doc/doc_json.h"
+#include "node/score/summary.h"
+#include "node/score/totals.h"
 #include "proto/base/mem.h"
 
 #include <stdint.h>

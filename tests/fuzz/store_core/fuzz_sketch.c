@@ -1,7 +1,7 @@
 /* Whatever a sketch says: the answer is made of pieces of the document, and a sketch of the
  * document itself needs no answer. */
-#include "node/store/doc_sketch.h"
-#include "tests/unit/store_core/random_doc.h"
+#include "node/doc/doc_sketch.h"
+#include "tests/unit/doc_core/random_doc.h"
 
 #include <stdint.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
  * document that is written again reads as the same one. Replaying twice and backwards changes
  * nothing. */
 #include "node/store/blob_line.h"
-#include "node/store/doc_json.h"
+#include "node/doc/doc_json.h"
 #include "node/store/line.h"
 #include "proto/base/mem.h"
 

@@ -1,5 +1,5 @@
 /* The rules that are taken from the report of a survey can be kept in a document. */
-#include "node/store/arena.h"
+#include "node/doc/arena.h"
 #include "node/submit/submit_grading.h"
 #include "proto/base/mem.h"
 

@@ -2,7 +2,7 @@
 #include "tests/it/store/world.h"
 #include "tests/lib/rounds.h"
 
-#include "node/store/doc_json.h"
+#include "node/doc/doc_json.h"
 #include "node/store/line.h"
 #include "proto/base/clock.h"
 #include "proto/base/rand.h"

@@ -1,4 +1,4 @@
-#include "node/store/docs.h"
+#include "node/doc/docs.h"
 #include "node/store/store_docs.h"
 #include "tests/it/store/world.h"
 

@@ -1,5 +1,5 @@
 /* What the mesh's machines read of the store. */
-#include "node/store/docs.h"
+#include "node/doc/docs.h"
 #include "node/store/store_docs.h"
 #include "tests/it/store/world.h"
 

@@ -1,4 +1,4 @@
-#include "node/eval/variables.h"
+#include "node/prepare/variables.h"
 
 #include "proto/base/mem.h"
 

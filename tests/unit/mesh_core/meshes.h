@@ -5,8 +5,8 @@
 #define TESTS_MESHES_H
 
 #include "node/mesh/mesh.h"
-#include "node/store/doc_copy.h"
-#include "node/store/doc_json.h"
+#include "node/doc/doc_copy.h"
+#include "node/doc/doc_json.h"
 #include "tests/unit/own_core/fake_docs.h"
 
 #include <setjmp.h>

@@ -2,7 +2,7 @@
 #ifndef TESTS_FAKE_DOCS_H
 #define TESTS_FAKE_DOCS_H
 
-#include "node/store/docs.h"
+#include "node/doc/docs.h"
 #include "proto/base/mem.h"
 
 #include <string.h>

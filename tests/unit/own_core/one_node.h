@@ -4,8 +4,8 @@
 
 #include "node/own/hold.h"
 #include "node/own/own.h"
-#include "node/store/doc_copy.h"
-#include "node/store/doc_json.h"
+#include "node/doc/doc_copy.h"
+#include "node/doc/doc_json.h"
 #include "tests/unit/own_core/fake_docs.h"
 
 #include <setjmp.h>

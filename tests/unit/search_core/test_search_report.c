@@ -1,4 +1,4 @@
-#include "node/eval/search_report.h"
+#include "node/prepare/search_report.h"
 #include "proto/base/mem.h"
 
 #include <setjmp.h>

@@ -7,7 +7,7 @@
 
 #include "node/own/hold.h"
 #include "node/own/own.h"
-#include "node/store/doc_copy.h"
+#include "node/doc/doc_copy.h"
 #include "node/sync/sync.h"
 #include "proto/base/rand.h"
 #include "tests/unit/own_core/fake_docs.h"

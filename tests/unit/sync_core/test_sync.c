@@ -1,6 +1,6 @@
 /* Some stores that are made equal, over a network that loses nothing, and sometimes something. */
 #include "node/own/own.h"
-#include "node/store/doc_json.h"
+#include "node/doc/doc_json.h"
 #include "node/sync/sync.h"
 #include "proto/base/rand.h"
 #include "tests/unit/own_core/fake_docs.h"

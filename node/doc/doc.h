@@ -1,0 +1,540 @@
+/* doc: an evaluation's document, a product of join-semilattices.
+ *
+ * Nodes never send each other "the new state"; they send deltas, and every node joins what it hears
+ * into what it has. Each part of a document is a register with a total order, or a bit, and the
+ * join takes the larger: so deltas may come twice, late, in any order and over any path, and all
+ * nodes end with the same document. Nothing is ever added up, hence nothing is counted twice.
+ *
+ *   part              order (larger wins)               meaning
+ *   req               write once                        another one under the same id is refused
+ *   fence             (epoch, owner, gen, reps)         who may dispatch and seal
+ *   sources[p]        (epoch, owner, hash)              what a repository was found to hold
+ *   plans[p][tree]    (epoch, owner, hash)              one register a project and commit
+ *   cancel            false < true
+ *   res[p][plan][m]   (real, epoch, owner, -n, node, dig)   the result that counts so far
+ *   seal              (epoch, owner, gen, dig)          the plans and results that count for ever
+ *   com               (epoch, owner)                    a majority of reps holds this seal
+ *   degraded          false < true                      once committed without a majority
+ *   facts[key]        (rev, dig)                        no evaluation at all (doc_facts.h)
+ *   past              digest                            it is no more (doc_past.h)
+ *
+ * The seal carries the plans and records that it counts, whole: what comes late and is larger joins
+ * `plans` and `res`, and takes nothing away from what was counted. Status, marks and counts are
+ * derived (summary.h), never stored. docs/evaluations.md says how nodes use documents.
+ *
+ * This room is pure: no I/O, no clock. Structs that a caller fills borrow what they point to;
+ * doc_apply() copies. Text that is no UTF-8 is repaired and over-long text is cut when it is
+ * copied.
+ */
+#ifndef NODE_DOC_DOC_H
+#define NODE_DOC_DOC_H
+
+#include "node/doc/doc_facts.h"
+#include "node/doc/doc_grading.h"
+#include "node/doc/doc_hand_in.h"
+#include "node/doc/doc_past.h"
+#include "node/doc/doc_search.h"
+#include "proto/base/ballot.h"
+#include "proto/base/buf.h"
+#include "proto/base/err.h"
+#include "proto/base/hash.h"
+#include "proto/base/id.h"
+#include "proto/base/outcome.h"
+#include "proto/base/slices.h"
+#include "proto/base/student_facts.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+struct arena;
+struct opt_list;
+
+/* Limits. A delta from outside that exceeds one is refused; text of our own is cut. */
+#define DOC_PROJECTS_MAX 4096
+#define DOC_MODULES_MAX  65536  /* of one project */
+#define DOC_RESULTS_MAX  524288 /* of one evaluation: plan no more modules */
+#define DOC_IGNORED_MAX  1024
+#define DOC_SOURCE_ROWS_MAX                                                                        \
+    128 /* ignored, and remarks, of one source: a seal must carry those of all of them */
+#define DOC_NOTES_MAX 64 /* of one project */
+#define DOC_ARGS_MAX  512
+#define DOC_WORDS_MAX 128 /* of each other list of the options, and of variables */
+#define DOC_PATHS_MAX 32
+#define DOC_REPS_MAX  16
+#define DOC_NAME_MAX  255  /* bytes, as are the next ones */
+#define DOC_ADDR_MAX  300  /* host:port */
+#define DOC_PATH_MAX  4096 /* a path inside a project */
+#define DOC_TEXT_MAX  2048 /* messages, URLs, reasons */
+#define DOC_LEFT_OUT_MAX 65536
+#define DOC_BY_MAX    400  /* 100 characters */
+
+/* A hash that is all zero stands for "none". */
+bool doc_hash_is_set(const struct hash *hash);
+
+/* A ballot: epoch 0 means none. `owner` is id_node_short(). */
+/* ---- the parts ------------------------------------------------------------------------------- */
+
+struct doc_words {
+    const char *const *items;
+    size_t count;
+};
+
+/* Borrows the items of `list`. */
+struct doc_words doc_words_of(const struct opt_list *list);
+
+enum doc_coverage {
+    DOC_COVERAGE_AS_SET, /* as the project's settings say */
+    DOC_COVERAGE_DATA,   /* the client combines the data of all processes */
+    DOC_COVERAGE_REPORT, /* the node measures each project's total */
+};
+
+enum doc_dist {
+    DOC_DIST_AS_SET,   /* as the project's testmesh.ini says */
+    DOC_DIST_LOADFILE, /* no file is divided */
+    DOC_DIST_LOAD,     /* long files are divided (parts.h) */
+};
+
+struct doc_options {
+    uint32_t timeout_s; /* of one module; 0 for the node's default */
+    const char *const *pytest_args;
+    size_t pytest_arg_count;
+    const char *const *paths; /* files and folders: modules elsewhere do not run */
+    size_t path_count;        /* 0: all run */
+    uint32_t retries; /* of failed modules, 0 … 100 */
+    int32_t priority; /* -100 … 100 */
+    bool network;     /* asked for more than the loopback */
+    bool is_strict;   /* what a project requires is installed in whole, or it fails */
+    /* The rest needs `doc_req.rules`. */
+    bool has_strict_verdicts; /* the option "strict" */
+    bool is_undivided;        /* each suite runs in one process */
+    enum doc_dist dist;
+    enum doc_coverage coverage;
+    const char *directory;     /* where pytest starts, in the project; or NULL */
+    const char *python;        /* the minor version that must run the tests, "3.13"; or NULL */
+    const char *prefer_python; /* one that runs them if the node has it; or NULL */
+    struct doc_words extras, groups; /* of the project's packages, besides the usual ones */
+    struct doc_words fetch;          /* patterns of files that come back from the tests */
+    struct doc_words variables;      /* NAME=VALUE; no secrets */
+    uint32_t services;               /* to start; a set as in runner/services/services.h */
+};
+
+/* An error that belongs to no test. */
+struct doc_fault {
+    const char *text; /* one line, then details; NULL: there is none */
+    int32_t exit_code;
+};
+
+struct doc_project {
+    const char *name;   /* unique within the evaluation */
+    const char *source; /* the uploaded file's name, or the repository's URL */
+    struct hash bundle; /* blob: canonical tar.zst; none if the project failed or is not cloned */
+    struct hash tree;   /* of the canonical tar itself */
+    uint64_t bytes;     /* unpacked */
+    uint32_t files;
+    const char *failure; /* why it cannot be run at all; NULL if it can */
+    bool is_clusters;    /* the cluster is to blame for it, and not the project */
+    struct student_facts student; /* stored only with `doc_req.rules` */
+    struct doc_standing standing;
+};
+
+struct doc_ignored {
+    const char *path;
+    const char *why;
+};
+
+enum doc_kind { DOC_ZIP, DOC_GIT };
+
+/* The authenticated owner of an evaluation. All zero if the request had no credentials, or if a
+ * node of an earlier release was a member; such an evaluation counts as the staff's. */
+struct doc_user {
+    uint64_t id;      /* at most ID_EVAL_MAX; never served, because it may derive from a token */
+    const char *name; /* of the account or token, for people */
+    bool is_limited;  /* had only the scope `submit` */
+};
+
+struct doc_req {
+    uint64_t created_ms; /* wall clock of the accepting node; orders lists */
+    enum doc_kind kind;
+    const char *name; /* given by the user, or the file's name */
+    struct doc_options options;
+    struct hash body;    /* of what was uploaded; tells a repeated request from another one */
+    const char *key;     /* Idempotency-Key, or NULL */
+    struct hash overlay; /* blob: the instructor's tests, laid over every project; or none */
+    const struct doc_grading *grading; /* how they count; NULL: nothing is said */
+    const struct doc_search *search;   /* NULL: an evaluation of tests */
+    struct doc_hand_in hand_in;
+    struct hash secret; /* blob: the token and the values of `env` (node/eval/secret.h); or none */
+    bool statuses;      /* the commits' statuses are to be told to the repositories' host */
+    const char *by;     /* who asked for it, in their own words; or NULL */
+    struct doc_user user;
+    uint64_t rerun_of;  /* the evaluation that this one runs again; 0: none */
+    uint64_t origin;    /* of a rerun: see doc_origin(); needs `rules` */
+    uint64_t who; /* stands for who sent it, whose turns are shared (node/submit/submitter.h); 0: not known */
+    uint32_t rules;       /* DOC_RULES; 0: nodes of earlier releases may run its modules */
+    struct doc_words env; /* names of the variables whose values are in `secret` */
+    struct doc_words given_variables; /* NAME=VALUE: the section [env] of the instructor's tests */
+    struct doc_words pythons; /* "3.11": the minor versions of the mesh, the most common default first */
+    const char *given_python; /* the key `python` of the instructor's testmesh.ini, or NULL */
+    uint32_t services;        /* of the mesh; a set as in `options.services` */
+    uint32_t given_services;  /* the key `services` of the instructor's testmesh.ini; likewise */
+    const struct doc_project *projects; /* the controls (doc_grading.h) come last */
+    size_t project_count;
+    const struct doc_ignored *ignored; /* left out of every project */
+    size_t ignored_count;
+    const struct doc_ignored *remarks; /* kept, but worth a word: at most DOC_IGNORED_MAX too */
+    size_t remark_count;
+};
+
+#define DOC_PYTHON_MINORS 64
+
+/* 11 for "3.11" and "3.11.7"; 0 for what is no such version below DOC_PYTHON_MINORS. */
+uint8_t doc_python_minor(const char *version);
+
+/* The number of projects without the controls; 0 for NULL. */
+size_t doc_student_count(const struct doc_req *req);
+
+struct doc_fence {
+    struct ballot ballot;
+    uint64_t gen; /* the owner's generation: one process life; 0: handed to it by another */
+    const struct id_node *reps;
+    size_t rep_count;
+};
+
+/* What a project's repository was found to hold: found by the owner after the request was
+ * acknowledged. It has a bundle and its tree, or else a failure. The bundle is durable where it was
+ * found, and on the replicas soon. Two owners may find two commits: the larger register counts. */
+struct doc_source {
+    uint32_t p; /* index in req->projects */
+    struct ballot ballot;
+    uint64_t hash;      /* of the rest but the ballot; doc_apply() computes it */
+    const char *source; /* the URL that pins the commit */
+    struct hash bundle; /* as in struct doc_project, as are the next ones */
+    struct hash tree;
+    uint64_t bytes;
+    uint32_t files;
+    const char *failure;
+    bool is_clusters;
+    const struct doc_ignored *ignored; /* paths as in the request's; cut at DOC_SOURCE_ROWS_MAX */
+    size_t ignored_count;
+    const struct doc_ignored *remarks; /* likewise */
+    size_t remark_count;
+};
+
+struct doc_module {
+    const char *path; /* in the project, '/' between names */
+    uint64_t bytes;
+};
+
+/* How a project's preparation ended, if not well. */
+struct doc_setup {
+    enum outcome outcome; /* OUTCOME_NONE: it went well */
+    enum blame blame;
+    const char *message; /* the installer's words */
+    const char *addr;    /* the node that tried, host:port; or NULL */
+    struct hash log;     /* blob: the build log; or none */
+};
+
+/* What is to run in one project. With a `setup` outcome no module of it runs: each counts as one
+ * error unless the cluster is to blame, and no records are needed for them. */
+struct doc_plan {
+    uint32_t p; /* index in req->projects */
+    struct ballot ballot;
+    uint64_t hash; /* of the rest but the ballot; doc_apply() computes it, a caller leaves it 0 */
+    struct hash tree; /* of doc_project(): two commits never share a plan. None: of whatever it is,
+                         as plans of earlier versions are */
+    struct hash env;  /* key of the environment; or none */
+    const char *requirements; /* which file was used and why; or NULL */
+    const char *const *notes; /* for the user: what of it was not used, how to do better */
+    size_t note_count;
+    struct doc_setup setup;
+    struct doc_fault fault; /* of the collection, where no module tells it */
+    bool is_undivided;      /* all modules go to one session */
+    /* The next three need `doc_req.pythons`, and bind every node that prepares the project. */
+    const char *python;        /* "3.11" */
+    const char *left_out; /* the lines of its requirements that are not installed; or NULL */
+    uint32_t services;    /* that run beside its tests; a set as in `doc_options.services` */
+    struct doc_words replacing; /* the instructor's files that replace or shadow different ones */
+    const struct doc_module *modules; /* in the order of pytest */
+    const struct slices *slices; /* of each (parts.h); NULL: no file is divided. Needs `doc_req.rules` */
+    size_t module_count;
+};
+
+static inline struct slices doc_slices(const struct doc_plan *plan, size_t m)
+{
+    return plan->slices ? plan->slices[m] : (struct slices){0};
+}
+
+/* Counts of one module. */
+struct doc_tally {
+    uint32_t passed;
+    uint32_t failed;
+    uint32_t errors;
+    uint32_t skipped;
+    uint32_t xfailed;
+    uint32_t xpassed;
+    uint32_t deselected;
+};
+
+/* The limit that a module met. */
+struct doc_limit {
+    const char *name; /* "wall", "memory", …; NULL for none */
+    uint64_t used;    /* ms, bytes or a count, by name */
+    uint64_t allowed;
+};
+
+/* One attempt's result, written when nothing better is to come: an attempt that will be retried
+ * leaves no record, else the first one would win. */
+struct doc_rec {
+    uint32_t p;
+    uint64_t plan; /* hash of the plan that `m` counts in */
+    uint32_t m;
+    struct ballot ballot;
+    uint32_t n;       /* attempt, from 1; goes on over fences, so that attempts never go back */
+    uint64_t node;    /* id_node_short() of the executor */
+    const char *addr; /* the executor's advertised host:port, as it was then */
+    bool real;        /* a run ended so; false: it could not be run (then blame says whose fault) */
+    enum outcome outcome;
+    enum blame blame;
+    const char *message; /* one paragraph for people, or NULL; cut at DOC_TEXT_MAX */
+    uint64_t start_ms;   /* wall clock */
+    uint32_t ms;
+    struct doc_tally tally;
+    int32_t exit_code;
+    bool cached;
+    char tier; /* 'A', 'B', or 0 for not sandboxed */
+    struct doc_limit limit;
+    struct hash cases;                    /* blob: every test; or none */
+    struct hash out;                      /* blob: captured output; or none */
+    struct hash files;                    /* blob: what its process returned (ending.py); or none */
+    struct doc_fault fault;               /* of its process */
+    uint32_t only_alone, only_together;   /* tests that passed in that run, and failed in another */
+    uint32_t coverage;  /* of the project, in hundredths of a percent, plus 1; 0: not measured */
+    const char *python; /* the version that ran it, if the request prefers one; or NULL */
+    const struct doc_function *functions; /* of a module of the instructor's: what each came to */
+    size_t function_count;
+    const char *const *late; /* names of those of which a test was over its time; a few at most */
+    size_t late_count;
+    const char *repeated;  /* why an earlier run did not count; or NULL. Needs `doc_req.rules` */
+    const char *disturbed; /* how the machine disturbed this run; likewise */
+    const char *broken; /* a syntax error in the instructor's files, which this module met; or NULL */
+    const char *notes;  /* what a format noted on the project, a line each; or NULL */
+    uint64_t collected;       /* of a sliced module: as in struct slices_report; or 0 */
+    const uint32_t *slice_ms; /* with `collected`: the time of each of the SLICES; else NULL */
+    const struct doc_found *found; /* of a batch of a search: what failed first; or NULL */
+    uint64_t dig; /* doc_apply() computes it; a caller leaves it 0 */
+};
+
+struct doc_seal {
+    struct ballot ballot;
+    uint64_t gen;
+    uint64_t at_ms;                   /* wall clock of the sealer: when the evaluation ended */
+    bool cancelled;                   /* modules that are not in `vec` were never run */
+    const struct doc_source *sources; /* one a project at most, in order of p */
+    size_t source_count;
+    const struct doc_plan *plans; /* one a project at most, in order of p */
+    size_t plan_count;
+    const struct doc_rec *vec; /* of these plans; one per (p, m) at most, in this order */
+    size_t vec_count;
+    uint64_t dig; /* computed */
+};
+
+/* ---- delta ----------------------------------------------------------------------------------- */
+
+/* Some parts of one document. Zero or NULL parts are absent. */
+struct delta {
+    uint64_t id; /* the evaluation */
+    const struct doc_req *req;
+    const struct doc_fence *fence;
+    const struct doc_source *sources;
+    size_t source_count;
+    const struct doc_plan *plans;
+    size_t plan_count;
+    bool cancel;
+    const struct doc_rec *res;
+    size_t res_count;
+    const struct doc_seal *seal;
+    struct ballot com; /* never without a seal of at least this ballot, here or joined before */
+    bool degraded;
+    const struct doc_fact *facts;
+    size_t fact_count;
+    const struct doc_past *past;
+    struct arena *arena; /* owns the parts of a delta that was read; NULL where a caller built it */
+};
+
+/* Frees what a delta that was read owns; harmless on one that a caller built. */
+void delta_fini(struct delta *self);
+#define owned_delta __attribute__((cleanup(delta_fini))) struct delta
+
+/* Says whether the delta has no part at all. */
+bool delta_is_empty(const struct delta *self);
+
+/* ---- document -------------------------------------------------------------------------------- */
+
+struct doc_fact_slot;
+struct doc_slot;
+struct doc_part;
+struct doc_tree_plan;
+
+/* Read freely; change through doc_apply() alone. */
+struct doc {
+    uint64_t id;
+    uint64_t digest;                   /* equal digests <=> equal documents */
+    const struct doc_req *req;         /* NULL until known */
+    const struct doc_fence *fence;     /* NULL until known */
+    const struct doc_source **sources; /* source_room entries, NULL where a project has none; read
+                                          them with doc_project() */
+    size_t source_room;
+    const struct doc_plan **plans; /* plan_room entries, NULL where a project has none that counts;
+                                      read them with doc_plan() */
+    size_t plan_room;
+    bool cancel;
+    const struct doc_seal *seal; /* NULL until sealed */
+    struct ballot com;
+    bool degraded; /* its owner once committed alone: another result may have been shown */
+    size_t fact_count; /* more than 0: this is no evaluation; read them with doc_fact() */
+    const struct doc_past *past; /* NULL: it is not past. Else the rest stays as it was, or is gone */
+
+    /* Private: a hash table of results, and what owns each part with its share of the digest. */
+    struct doc_slot *slots;
+    size_t slot_room;
+    size_t res_count;
+    struct doc_part *parts;
+    struct doc_part *source_parts;
+    struct doc_tree_plan **tree_plans; /* plan_room lists */
+    struct doc_fact_slot *facts;       /* in byte order of their keys */
+    size_t fact_room;
+    struct arena *past_arena;
+};
+
+/* Makes an empty document. Returns owned. */
+struct doc *doc_new(uint64_t id);
+void doc_free(struct doc *self_owned);
+
+/* Parts that a doc_apply() made larger. */
+enum doc_change {
+    DOC_CHANGED_REQ = 1,
+    DOC_CHANGED_FENCE = 2,
+    DOC_CHANGED_PLAN = 4,
+    DOC_CHANGED_CANCEL = 8,
+    DOC_CHANGED_RES = 16,
+    DOC_CHANGED_SEAL = 32,
+    DOC_CHANGED_COM = 64,
+    DOC_CHANGED_DEGRADED = 128,
+    DOC_CHANGED_SOURCE = 256,
+    DOC_CHANGED_FACT = 512,
+    DOC_CHANGED_PAST = 1024,
+};
+
+/* THE join: every change of a document goes through here. Copies what it keeps. `changed` gets the
+ * or of enum doc_change; 0 means that the delta brought nothing new.
+ * Errors, with nothing changed: ERR_CONFLICT when the document has another request, or would have
+ * facts and something else. */
+int doc_apply(struct doc *self, const struct delta *delta, unsigned *changed,
+              struct err *err) ERR_CHECKED;
+
+/* Says that joining `delta` would change nothing. Where that is dear to find out it says false. */
+bool doc_has(const struct doc *self, const struct delta *delta);
+
+/* Fills project p of the request as it counts: as the request has it, and what its source says.
+ * Borrows until the next doc_apply(). */
+void doc_project(const struct doc *self, uint32_t p, struct doc_project *out);
+
+/* Returns the source of project p that counts: the seal's if there is a seal, else the largest.
+ * Borrowed as above; NULL where there is none, or where the request left nothing to be found. */
+const struct doc_source *doc_source(const struct doc *self, uint32_t p);
+
+/* Says whether project p's repository still is to be cloned: the request has neither a bundle nor a
+ * failure of it, and there is no source, nor a seal. */
+bool doc_is_uncloned(const struct doc *self, uint32_t p);
+
+/* Returns the plan of project p that counts: the seal's if there is a seal, else the largest of the
+ * project's tree (one of another tree counts for nothing: two owners cloned two commits), and none
+ * while it is uncloned. Borrowed until the next doc_apply(); NULL where there is none. */
+const struct doc_plan *doc_plan(const struct doc *self, uint32_t p);
+
+/* Returns the best record so far of a module of the project's present plan, borrowed until the next
+ * doc_apply(); NULL where there is none. */
+const struct doc_rec *doc_result(const struct doc *self, uint32_t p, uint32_t m);
+
+/* Returns the record that counts: the seal's if there is a seal, else doc_result(). */
+const struct doc_rec *doc_counted(const struct doc *self, uint32_t p, uint32_t m);
+
+/* Says whether nothing is left to do in one project: it is cloned, and failed as a whole, or every
+ * module of its plan has a record. */
+bool doc_project_is_complete(const struct doc *self, uint32_t p);
+
+/* Says whether every project has a plan or a failure, and every module of a plan that was set up
+ * has a record: then the owner seals. */
+bool doc_is_complete(const struct doc *self);
+
+/* Returns the id of the evaluation with which its chain of reruns began: its own if it is no rerun.
+ * A rerun without `req->origin` knows only the evaluation before it. */
+uint64_t doc_origin(const struct doc *self);
+
+/* Says whether the result is final: a majority holds its seal, or that of an earlier owner, which
+ * then says the same. Nothing visible changes after it (unless `degraded`). What is past is final,
+ * too, also where there is no seal any more (doc_is_gone()). */
+bool doc_is_final(const struct doc *self);
+
+/* The hash that results name their plan by: of everything in it but the ballot and itself. */
+uint64_t doc_plan_hash(const struct doc_plan *plan);
+uint64_t doc_source_hash(const struct doc_source *source);
+
+/* Builds in `out` (delta_fini) the seal that counts the present sources, plans and results under
+ * `ballot`; it says cancelled if the document does. Adopts what a seal that is already there
+ * counts, as it must. A mesh of one is its own majority: it sets out->com = ballot in the same
+ * delta. */
+void doc_make_seal(const struct doc *self, struct ballot ballot, uint64_t gen, uint64_t at_ms,
+                   struct delta *out);
+
+/* Fills `out` (delta_fini) with the plans and results that count, in order. Borrows their parts
+ * until the next doc_apply(). */
+void doc_work(const struct doc *self, struct delta *out);
+
+/* Lists in `out` (room for a blob more than there are projects) what has to be there to run what a
+ * submission leaves to do: the bundles, but of those projects whose results all came with it, and
+ * the overlay. Returns how many. */
+size_t delta_bundles(const struct delta *submission, struct hash *out);
+
+/* Presents the whole document as deltas of bounded size, one call each; borrows them to `fn`.
+ * Joined in any order into an empty document they give this one. */
+typedef void doc_split_fn(void *arg, const struct delta *piece);
+void doc_split(const struct doc *self, doc_split_fn *fn, void *arg);
+
+/* Calls `fn` with each blob that the document names, bundles and overlay first; the secret while
+ * the document is not final. */
+typedef void doc_blob_fn(void *arg, const struct hash *blob);
+void doc_each_blob(const struct doc *self, doc_blob_fn *fn, void *arg);
+
+/* The same for what a delta brings, without the secret and what its seal repeats. */
+void delta_each_blob(const struct delta *self, doc_blob_fn *fn, void *arg);
+
+/* ---- versions --------------------------------------------------------------------------------
+ *
+ * A node drops the keys of a document that it does not know, and would never agree with others on
+ * its digest. So a document is shared only with nodes whose version of the protocol knows all of
+ * its keys; to others it does not exist. What is new in a document is announced in its request, by
+ * a key that only such documents have: then who may know it never changes. Those with facts have no
+ * request, and are new as a whole. */
+
+#define DOC_VERSION        4 /* the newest that this release knows: WIRE_VERSION_MAX */
+#define DOC_VERSION_SEARCH 3 /* the first that knows searches */
+#define DOC_VERSION_FACTS  3 /* and facts */
+#define DOC_VERSION_RERUN  3 /* the first that knows who asked, and what was run again */
+#define DOC_VERSION_PAST   3 /* the first that knows evaluations that were deleted */
+#define DOC_VERSION_PATHS  3 /* the first that knows which modules are chosen */
+#define DOC_VERSION_WHO    3 /* the first that shares turns by who sent it */
+#define DOC_VERSION_USER   4 /* the first that records the authenticated owner */
+#define DOC_VERSION_RULES  4 /* the first that knows strict verdicts, and faults */
+#define DOC_VERSION_HAND_IN 4 /* the first that knows assignments */
+
+#define DOC_RULES 1 /* `doc_req.rules` of what this release accepts */
+
+/* The first version of the protocol that knows all keys of a document with this request. */
+unsigned doc_req_version(const struct doc_req *req);
+
+/* The same of a document; DOC_VERSION while its request is not known. */
+unsigned doc_version(const struct doc *self);
+
+#endif

@@ -1,0 +1,150 @@
+#include "node/doc/doc_facts.h"
+
+#include "node/doc/doc_part.h"
+#include "node/doc/put.h"
+#include "node/doc/take.h"
+#include "proto/base/mem.h"
+
+#include <assert.h>
+#include <string.h>
+
+/* ---- joining --------------------------------------------------------------------------------- */
+
+/* Returns where the key is, or belongs. */
+static size_t place_of(const struct doc *doc, const char *key)
+{
+    size_t low = 0, high = doc->fact_count;
+    while (low < high) {
+        size_t mid = low + (high - low) / 2;
+        if (strcmp(doc->facts[mid].fact->key, key) < 0)
+            low = mid + 1;
+        else
+            high = mid;
+    }
+    return low;
+}
+
+const struct doc_fact *doc_fact(const struct doc *doc, const char *key)
+{
+    size_t at = place_of(doc, key);
+    return at < doc->fact_count && strcmp(doc->facts[at].fact->key, key) == 0 ? doc->facts[at].fact
+                                                                              : NULL;
+}
+
+const struct doc_fact *doc_fact_after(const struct doc *doc, const char *key)
+{
+    size_t at = place_of(doc, key);
+    if (at < doc->fact_count && strcmp(doc->facts[at].fact->key, key) == 0)
+        at++;
+    return at < doc->fact_count ? doc->facts[at].fact : NULL;
+}
+
+uint64_t doc_fact_next(const struct doc *doc, const char *key)
+{
+    const struct doc_fact *fact = doc_fact(doc, key);
+    return fact ? fact->rev + 1 : 1;
+}
+
+/* Whether `a` wins over `b`. */
+static bool is_larger(const struct doc_fact *a, const struct doc_fact *b)
+{
+    return a->rev > b->rev || (a->rev == b->rev && a->dig > b->dig);
+}
+
+/* Returns a copy with its digest. */
+static const struct doc_fact *copy_of(const struct doc *doc, struct arena *arena,
+                                      const struct doc_fact *from)
+{
+    owned_buf text = BUF_INIT;
+    struct doc_fact *copy = (struct doc_fact *)doc_copy_facts(arena, from, 1); /* ours so far */
+    copy->dig =
+        doc_part_dig(&text, 'a', &(struct delta){.id = doc->id, .facts = copy, .fact_count = 1});
+    return copy;
+}
+
+static struct doc_fact_slot *make_slot(struct doc *doc, size_t at)
+{
+    doc->facts = mem_grow(doc->facts, &doc->fact_room, doc->fact_count + 1, sizeof *doc->facts);
+    memmove(&doc->facts[at + 1], &doc->facts[at], (doc->fact_count - at) * sizeof *doc->facts);
+    doc->fact_count++;
+    doc->facts[at] = (struct doc_fact_slot){0};
+    return &doc->facts[at];
+}
+
+void doc_join_facts(struct doc *doc, const struct doc_fact *facts, size_t count, unsigned *changed)
+{
+    for (size_t i = 0; i < count; i++) {
+        struct arena *arena = arena_new(512);
+        const struct doc_fact *copy = copy_of(doc, arena, &facts[i]);
+        const struct doc_fact *old = doc_fact(doc, copy->key);
+        if (old && !is_larger(copy, old)) {
+            arena_free(arena);
+            continue;
+        }
+        size_t at = place_of(doc, copy->key);
+        struct doc_fact_slot *slot = old ? &doc->facts[at] : make_slot(doc, at);
+        doc->digest ^= copy->dig ^ (old ? old->dig : 0);
+        arena_free(slot->arena);
+        *slot = (struct doc_fact_slot){.arena = arena, .fact = copy};
+        *changed |= DOC_CHANGED_FACT;
+    }
+}
+
+bool doc_has_fact(const struct doc *doc, const struct doc_fact *fact)
+{
+    const struct doc_fact *old = doc_fact(doc, fact->key);
+    if (!old || old->rev != fact->rev)
+        return old && old->rev > fact->rev;
+    struct arena *arena = arena_new(512);
+    bool has = !is_larger(copy_of(doc, arena, fact), old);
+    arena_free(arena);
+    return has;
+}
+
+void doc_free_facts(struct doc *doc)
+{
+    for (size_t i = 0; i < doc->fact_count; i++)
+        arena_free(doc->facts[i].arena);
+    free(doc->facts);
+}
+
+/* ---- writing, reading, copying --------------------------------------------------------------- */
+
+void put_facts(struct json_out *json, const struct doc_fact *facts, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        json_out_open_object(json);
+        json_out_key_str(json, "key", facts[i].key);
+        json_out_key_uint(json, "rev", facts[i].rev);
+        json_out_key_str(json, "value", facts[i].value);
+        json_out_close_object(json);
+    }
+}
+
+const struct doc_fact *take_facts(struct take *in, const void *delta_json, size_t *count)
+{
+    const json_t *array = take_array(in, delta_json, "facts", DOC_FACTS_MAX, count);
+    struct doc_fact *to = arena_take_array(in->arena, *count, sizeof *to);
+    for (size_t i = 0; i < *count; i++) {
+        const json_t *from = json_array_get(array, i);
+        to[i].key = take_text(in, from, "key", DOC_FACT_KEY_MAX);
+        to[i].rev = take_uint(in, from, "rev", ID_EVAL_MAX);
+        to[i].value = take_text(in, from, "value", DOC_FACT_VALUE_MAX);
+        if (to[i].rev == 0)
+            take_refuse(in, "rev", "is missing");
+    }
+    return to;
+}
+
+const struct doc_fact *doc_copy_facts(struct arena *arena, const struct doc_fact *from,
+                                      size_t count)
+{
+    struct doc_fact *to = arena_take_array(arena, count, sizeof *to);
+    for (size_t i = 0; i < count; i++) {
+        assert(from[i].rev > 0 && from[i].rev <= ID_EVAL_MAX);
+        to[i].key = arena_text(arena, from[i].key, DOC_FACT_KEY_MAX);
+        to[i].rev = from[i].rev;
+        to[i].value = arena_text(arena, from[i].value ? from[i].value : "", DOC_FACT_VALUE_MAX);
+    }
+    return to;
+}

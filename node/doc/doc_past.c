@@ -1,0 +1,104 @@
+#include "node/doc/doc_past.h"
+
+#include "node/doc/doc_part.h"
+#include "node/doc/put.h"
+#include "node/doc/take.h"
+#include "proto/base/mem.h"
+
+#include <assert.h>
+
+bool doc_is_purged(const struct doc *doc) { return doc->past && doc->past->digest == DOC_PURGED; }
+
+bool doc_is_gone(const struct doc *doc) { return doc->past && !doc->seal; }
+
+bool doc_would_expire(const struct doc *doc, const struct delta *delta)
+{
+    return delta->past && delta->past->digest != DOC_PURGED && !(doc && doc_is_final(doc));
+}
+
+void doc_purge(uint64_t id, struct delta *out)
+{
+    static const struct doc_past purged = {
+        .digest = DOC_PURGED, .version = DOC_VERSION_PAST, .summary = ""};
+    *out = (struct delta){.id = id, .past = &purged};
+}
+
+void doc_let_go(struct doc *self)
+{
+    assert(self->past);
+    struct doc *all = mem_dup(self, sizeof *self);
+    struct doc *fresh = doc_new(self->id);
+    *self = *fresh;
+    free(fresh);
+    self->past = all->past;
+    self->past_arena = all->past_arena;
+    self->digest = all->digest;
+    all->past_arena = NULL;
+    doc_free(all);
+}
+
+bool doc_has_past(const struct doc *doc, const struct doc_past *past)
+{
+    return doc->past && doc->past->digest >= past->digest;
+}
+
+/* An evaluation that nobody has finished here has been finished elsewhere, and is past there. */
+void doc_join_past(struct doc *doc, const struct doc_past *past, unsigned *changed)
+{
+    if (doc_has_past(doc, past))
+        return;
+    bool is_final = doc_is_final(doc) && !doc_is_gone(doc);
+    struct arena *arena = arena_new(512);
+    const struct doc_past *copy = doc_copy_past(arena, past);
+    arena_free(doc->past_arena);
+    doc->past_arena = arena;
+    doc->past = copy;
+    doc->digest = copy->digest;
+    if (doc_is_purged(doc)) {
+        owned_buf text = BUF_INIT;
+        doc->digest = doc_part_dig(&text, 'x', &(struct delta){.id = doc->id});
+    }
+    if (!is_final || doc_is_purged(doc))
+        doc_let_go(doc);
+    *changed |= DOC_CHANGED_PAST;
+}
+
+/* ---- as text --------------------------------------------------------------------------------- */
+
+void put_past(struct json_out *json, const struct doc_past *past)
+{
+    if (!past)
+        return;
+    json_out_key(json, "past");
+    json_out_open_object(json);
+    put_hex(json, "digest", past->digest);
+    put_count(json, "created_ms", past->created_ms);
+    json_out_key_uint(json, "version", past->version);
+    if (*past->summary)
+        json_out_key_str(json, "summary", past->summary);
+    json_out_close_object(json);
+}
+
+const struct doc_past *take_past(struct take *in, const void *delta_json)
+{
+    const json_t *from = take_object(in, delta_json, "past");
+    if (!from)
+        return NULL;
+    struct doc_past *to = arena_take(in->arena, sizeof *to);
+    to->digest = take_hex(in, from, "digest");
+    to->created_ms = take_uint(in, from, "created_ms", ID_EVAL_MAX);
+    to->version = (unsigned)take_uint(in, from, "version", UINT8_MAX);
+    if (to->version == 0 || to->version > DOC_VERSION)
+        to->version = DOC_VERSION;
+    const char *summary = take_optional(in, from, "summary", DOC_PAST_TEXT_MAX);
+    to->summary = summary ? summary : "";
+    return to;
+}
+
+const struct doc_past *doc_copy_past(struct arena *arena, const struct doc_past *from)
+{
+    struct doc_past *to = arena_take(arena, sizeof *to);
+    *to = *from;
+    to->summary = arena_text(arena, from->summary, DOC_PAST_TEXT_MAX);
+    return to;
+}

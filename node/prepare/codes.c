@@ -1,0 +1,63 @@
+#include "node/prepare/codes.h"
+
+#include "proto/base/mem.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#define IN_JOB ".testmesh-codes" /* PACK in compiler.py */
+
+/* Where "<unit>/<layer>" begins. */
+static const char *name_of(const char *layer)
+{
+    const char *last = strrchr(layer, '/');
+    return (const char *)memrchr(layer, '/', (size_t)(last - layer)) + 1;
+}
+
+/* Links the newest pack whose layer's own name begins as that of `layer`, in `len` bytes. */
+static bool link_pack(const struct codes *self, const char *layer, size_t len, const char *target)
+{
+    for (size_t i = 0; i < CODES_RECENT && self->recent[i][0] != '\0'; i++) {
+        if (strncmp(strchr(self->recent[i], '/'), strrchr(layer, '/'), len) != 0)
+            continue;
+        owned_mem char *pack =
+            mem_printf("%.*s%s.codes", (int)(name_of(layer) - layer), layer, self->recent[i]);
+        if (link(pack, target) == 0)
+            return true;
+    }
+    return false;
+}
+
+void codes_offer(const struct codes *self, const char *layer, const char *fresh)
+{
+    owned_mem char *target = mem_printf("%s/" IN_JOB, fresh);
+    const char *own = strrchr(layer, '/');
+    size_t of_environment = (size_t)(strrchr(own, '-') + 1 - own);
+    if (link_pack(self, layer, strlen(own), target) ||
+        link_pack(self, layer, of_environment, target))
+        return;
+    int fd = open(target, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
+    mem_close_at(&fd);
+}
+
+bool codes_keep(const char *layer, const char *fresh)
+{
+    owned_mem char *made = mem_printf("%s/" IN_JOB, fresh);
+    owned_mem char *pack = mem_printf("%s.codes", layer);
+    return rename(made, pack) == 0 || errno == ENOENT;
+}
+
+void codes_note(struct codes *self, const char *layer)
+{
+    const char *name = name_of(layer);
+    size_t at = 0;
+    if (strlen(name) >= CODES_NAME_MAX)
+        return;
+    while (at + 1 < CODES_RECENT && strcmp(self->recent[at], name) != 0)
+        at++;
+    memmove(self->recent[1], self->recent[0], at * sizeof self->recent[0]);
+    snprintf(self->recent[0], sizeof self->recent[0], "%s", name);
+}

@@ -1,0 +1,170 @@
+#include "node/prepare/search_report.h"
+
+#include "proto/base/json.h"
+#include "proto/base/mem.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+const char *const search_programs[SEARCH_PROGRAMS] = {"generator", "reference", "tested",
+                                                      "checker"};
+
+static const char *const verdicts[] = {"different", "runtime_error", "time_limit", "compile_error"};
+static const char *const texts[] = {"input", "expected", "got", "error"};
+
+static const char *one_of(const char *const *words, size_t count, const char *word)
+{
+    for (size_t i = 0; i < count; i++)
+        if (word && strcmp(words[i], word) == 0)
+            return words[i];
+    return NULL;
+}
+
+/* The last whole line before `*end`, which moves to its beginning. Returns NULL where there is
+ * none. */
+static const char *line_before(const struct buf *blob, size_t *end, size_t *len)
+{
+    const char *text = buf_str(blob);
+    size_t stop = *end;
+    while (stop > 0 && text[stop - 1] != '\n')
+        stop--; /* half a line */
+    if (stop == 0)
+        return NULL;
+    size_t begin = stop - 1;
+    while (begin > 0 && text[begin - 1] != '\n')
+        begin--;
+    *end = begin;
+    *len = stop - 1 - begin;
+    return text + begin;
+}
+
+static void put_texts(struct search_report *out, const json_t *found)
+{
+    struct json_out json;
+    json_out_init(&json, &out->texts);
+    json_out_open_object(&json);
+    for (size_t i = 0; i < countof(texts); i++) {
+        const char *text = json_in_str(found, texts[i], NULL);
+        if (text)
+            json_out_key_str(&json, texts[i], text);
+    }
+    json_out_close_object(&json);
+}
+
+static void say(struct search_report *out)
+{
+    const struct doc_found *found = &out->found;
+    (void)snprintf(out->message, sizeof out->message, "%s: %s, seed %" PRIu64, found->program,
+                   found->verdict, found->first_seed);
+}
+
+static bool is_seed_of(const struct search_batch *batch, int64_t seed)
+{
+    uint64_t before = batch->search->seed - 1;
+    return seed >= 0 && (uint64_t)seed - before >= batch->first &&
+           (uint64_t)seed - before <= batch->last;
+}
+
+/* The batch came to its end. */
+static int read_end(struct search_report *out, const struct search_batch *batch, const json_t *line,
+                    struct err *err)
+{
+    uint32_t count = batch->last - batch->first + 1;
+    int64_t passed = json_in_int(line, "passed", -1);
+    const json_t *found = json_object_get(line, "found");
+    int64_t first_seed = json_in_int(found, "first_seed", -1);
+    int64_t seed = json_in_int(found, "seed", -1);
+    if (passed < 0 || passed > count || (!found && passed != count))
+        return err_set(err, ERR_INVALID, "its report has no count of rounds");
+    out->passed = (uint32_t)passed;
+    if (!found)
+        return 0;
+    out->has_found = true;
+    out->found = (struct doc_found){
+        .verdict = one_of(verdicts, countof(verdicts), json_in_str(found, "verdict", NULL)),
+        .program = one_of(search_programs, SEARCH_PROGRAMS, json_in_str(found, "program", NULL)),
+        .first_seed = (uint64_t)first_seed,
+        .seed = (uint64_t)seed,
+        .confirmed = json_in_bool(found, "confirmed", false)};
+    if (!out->found.verdict || !out->found.program || seed < first_seed ||
+        seed > (int64_t)ID_EVAL_MAX || !is_seed_of(batch, first_seed))
+        return err_set(err, ERR_INVALID, "its report is invalid");
+    bool has_run = strcmp(out->found.verdict, "compile_error") != 0;
+    out->found.size = has_run ? doc_search_size(batch->search, out->found.seed) : 0;
+    put_texts(out, found);
+    say(out);
+    return 0;
+}
+
+static const char *why_ended(enum outcome outcome)
+{
+    if (outcome == OUTCOME_TIMEOUT)
+        return "it was running when the batch of rounds timed out";
+    if (outcome == OUTCOME_OOM)
+        return "it and its child processes used all the memory of their sandbox";
+    return "it killed the other processes in its sandbox";
+}
+
+/* It ended before: by whoever ran last. */
+static int read_break(struct search_report *out, const struct search_batch *batch,
+                      enum outcome outcome, const json_t *line, struct err *err)
+{
+    const char *program =
+        one_of(search_programs, SEARCH_PROGRAMS, json_in_str(line, "program", NULL));
+    int64_t seed = json_in_int(line, "seed", -1);
+    if (!program || !is_seed_of(batch, seed))
+        return err_set(err, ERR_INVALID, "the program that ended it is unknown");
+    uint64_t at = (uint64_t)seed;
+    out->passed = (uint32_t)(at - batch->search->seed + 1) - batch->first;
+    out->has_found = true;
+    out->found =
+        (struct doc_found){.verdict = outcome == OUTCOME_TIMEOUT ? "time_limit" : "runtime_error",
+                           .program = program,
+                           .first_seed = at,
+                           .seed = at,
+                           .size = doc_search_size(batch->search, at)};
+    struct json_out json;
+    json_out_init(&json, &out->texts);
+    json_out_open_object(&json);
+    json_out_key_str(&json, "error", why_ended(outcome));
+    json_out_close_object(&json);
+    say(out);
+    return 0;
+}
+
+/* While a failure is confirmed and made smaller, it stands before the runs that do so. Returns
+ * owned, or NULL. */
+static json_t *find_failure(const struct buf *blob, size_t end)
+{
+    size_t len = 0;
+    for (const char *line; (line = line_before(blob, &end, &len)) != NULL;) {
+        json_t *json = json_in_parse(line, len, NULL);
+        if (json_object_get(json, "found"))
+            return json;
+        json_decref(json);
+    }
+    return NULL;
+}
+
+int search_report_read(struct search_report *out, const struct search_batch *batch,
+                       const struct verdict_result *verdict, const struct buf *blob,
+                       struct err *err)
+{
+    *out = (struct search_report){.texts = BUF_INIT};
+    size_t end = blob->len;
+    size_t len = 0;
+    if (verdict->outcome == OUTCOME_ERROR) /* no program can do that to it */
+        return err_set(err, ERR_INVALID, "it failed itself");
+    const char *line = line_before(blob, &end, &len);
+    owned_json *last = line ? json_in_parse(line, len, err) : NULL;
+    if (!last)
+        return err_set(err, ERR_INVALID, "it gave no report");
+    if (verdict->outcome == OUTCOME_PASSED)
+        return read_end(out, batch, last, err);
+    owned_json *failure = find_failure(blob, blob->len);
+    return failure ? read_end(out, batch, failure, err)
+                   : read_break(out, batch, verdict->outcome, last, err);
+}
+
+void search_report_fini(struct search_report *self) { buf_fini(&self->texts); }

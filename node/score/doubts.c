@@ -1,0 +1,416 @@
+#include "node/score/doubts.h"
+
+#include "proto/base/mem.h"
+
+#include <string.h>
+
+#define WARNINGS_MAX 256
+#define NAMES_MAX    40 /* of tests in one warning */
+
+static void add(struct doubts *self, const char *kind, const char *path, char *why_owned)
+{
+    struct summary *summary = self->summary;
+    summary->warnings = mem_grow(summary->warnings, &self->capacity, summary->warning_count + 1,
+                                 sizeof *summary->warnings);
+    summary->warnings[summary->warning_count++] =
+        (struct summary_warning){.kind = kind, .path = mem_strdup(path), .why = why_owned};
+}
+
+void doubts_warn(struct doubts *self, const char *kind, const char *path, char *why_owned)
+{
+    if (self->summary->warning_count < WARNINGS_MAX) {
+        add(self, kind, path, why_owned);
+        return;
+    }
+    if (self->summary->warning_count == WARNINGS_MAX)
+        add(self, "more", "", mem_strdup("There are more warnings than can be listed."));
+    free(why_owned);
+}
+
+void doubts_withhold(struct doubts *self, const char *kind, const char *path, char *why_owned)
+{
+    add(self, kind, path, why_owned);
+    if (!self->summary->withheld)
+        self->summary->withheld = why_owned;
+}
+
+bool doubts_has_run(const struct doubts *self, const struct summary_project *project)
+{
+    size_t results = 0;
+    for (size_t i = 0; project && i < project->module_count; i++) {
+        const struct summary_module *module = &self->summary->modules[project->first_module + i];
+        if (module->is_given && !summary_has_given_result(module))
+            return false;
+        results += module->is_given;
+    }
+    return results > 0;
+}
+
+/* ---- tests that cannot be used --------------------------------------------------------------- */
+
+static void check_syntax(struct doubts *self)
+{
+    const struct summary *summary = self->summary;
+    const struct summary_project *judge = summary_control(summary, DOC_CONTROL_EMPTY);
+    /* A project may choose an older Python than the tests need, so only a control can tell. */
+    if (summary->control_count > DOC_CONTROL_SOLUTION)
+        judge = summary_control(summary, DOC_CONTROL_SOLUTION);
+    for (size_t i = 0; i < judge->module_count; i++) {
+        const struct summary_module *module = &summary->modules[judge->first_module + i];
+        if (!summary_has_given_result(module) || !module->rec->broken)
+            continue;
+        doubts_withhold(self, "broken-tests", module->path,
+                        mem_printf("Nobody gets a mark, because the instructor's tests have a "
+                                   "syntax error: %s",
+                                   module->rec->broken));
+        return;
+    }
+}
+
+static const char *why_not_run(const struct doubts *self, const struct summary_project *control)
+{
+    if (control->outcome == OUTCOME_CANCELLED)
+        return "the evaluation was cancelled";
+    for (size_t i = 0; i < control->module_count && !control->message; i++) {
+        const struct summary_module *module = &self->summary->modules[control->first_module + i];
+        if (module->blame == BLAME_CLUSTER && module->rec && module->rec->message)
+            return module->rec->message;
+    }
+    return control->message ? control->message : "no test ran";
+}
+
+static void check_controls_ran(struct doubts *self)
+{
+    struct summary *summary = self->summary;
+    for (enum doc_control which = 0; which < summary->control_count; which++) {
+        const struct summary_project *control = summary_control(summary, which);
+        const char *whose = control->blame == BLAME_CLUSTER ? ", by a fault of the mesh" : "";
+        bool is_solution = which == DOC_CONTROL_SOLUTION;
+        if (control->phase != SUMMARY_FINISHED) {
+            summary->is_undecided = summary->is_undecided || is_solution;
+        } else if (doubts_has_run(self, control)) {
+            continue;
+        } else if (is_solution) {
+            summary->incomplete = summary->incomplete || control->blame == BLAME_CLUSTER;
+            doubts_withhold(self, "control-failed", "",
+                            mem_printf("Nobody gets a mark, because the solution, which sets the "
+                                       "weights, did not run%s: %s",
+                                       whose, why_not_run(self, control)));
+        } else {
+            doubts_warn(self, "control-failed", "",
+                        mem_printf("The tests could not be checked on an empty project%s: %s",
+                                   whose, why_not_run(self, control)));
+        }
+    }
+}
+
+/* The instructor's own requirements, say, cannot be installed. */
+static bool is_nothing_set_up(const struct summary *summary)
+{
+    for (size_t p = 0; p < summary->project_count + summary->control_count; p++)
+        if (summary->projects[p].outcome != OUTCOME_SETUP_FAILED &&
+            summary->projects[p].module_count > 0)
+            return false;
+    return true;
+}
+
+static const char *why_no_worth(const struct doubts *self, bool has_tests)
+{
+    bool has_pool = false, has_scores = false;
+    for (size_t m = 0; m < self->weights->grading->module_count; m++) {
+        has_pool = has_pool || self->weights->modules[m].has_pool;
+        has_scores = has_scores || self->weights->modules[m].has_pool_scores;
+    }
+    if (has_scores)
+        return "the tests state no maximum. Give their module points in testmesh.ini, or name a "
+               "solution";
+    if (has_pool)
+        return "the tests gave neither points nor a score for any project";
+    if (has_tests)
+        return "no test is worth any points, apart from extra credit";
+    if (self->weights->function_count > 0)
+        return "every test of the instructor's is skipped";
+    return is_nothing_set_up(self->summary)
+               ? "the tests could not be set up for any project"
+               : "the instructor's files have no test that pytest can run";
+}
+
+static void check_worth(struct doubts *self)
+{
+    const struct weights *weights = self->weights;
+    bool has_tests = false;
+    for (size_t i = 0; i < weights->function_count; i++) {
+        const struct weights_function *function = &weights->functions[i];
+        bool is_pooled = function->source == WEIGHTS_BY_POOL;
+        uint64_t worth =
+            is_pooled ? weights->modules[function->module].pool_worth : function->worth;
+        if (worth > 0 && !function->is_extra)
+            return;
+        has_tests = has_tests || function->tests > 0;
+    }
+    if (!self->is_over)
+        self->summary->is_undecided = true;
+    else if (!self->summary->withheld && !self->doc->cancel)
+        doubts_withhold(
+            self, "no-tests", "",
+            mem_printf("Nobody gets a mark, because %s.", why_no_worth(self, has_tests)));
+}
+
+/* The upload of tests has only other files, so the projects' own tests count. */
+static void check_without_modules(struct doubts *self)
+{
+    static const char what[] =
+        "the instructor's files have no test module (test_*.py or *_test.py)";
+    struct summary *summary = self->summary;
+    if (summary->module_count > 0)
+        doubts_warn(self, "no-tests", "",
+                    mem_printf("Each project is marked by its own tests, because %s.", what));
+    else if (self->is_over)
+        doubts_withhold(self, "no-tests", "", mem_printf("Nobody gets a mark, because %s.", what));
+    else
+        summary->is_undecided = true;
+}
+
+/* ---- warnings that name tests ---------------------------------------------------------------- */
+
+typedef bool pick_fn(const struct weights *weights, const struct weights_function *function);
+
+static bool has_solution(const struct weights *weights)
+{
+    return weights->grading->control_count > DOC_CONTROL_SOLUTION;
+}
+
+static bool passes_empty(const struct weights *weights, const struct weights_function *function)
+{
+    const struct weights_row *row = function->controls[DOC_CONTROL_EMPTY];
+    if (row && weights_has_credit(function, row))
+        return weights_earned(weights, function, row) > 0;
+    return row && function->worth > 0 && weights_share(weights, function, row).good > 0;
+}
+
+/* Scores without points of their own are bonuses, or make up the whole result. */
+static bool exceeds_points(const struct weights *weights, const struct weights_function *function)
+{
+    (void)weights;
+    for (size_t i = 0; i < function->row_count; i++) {
+        const struct credit *told = &function->rows[i].of->credit;
+        if (told->points > 0 && told->earned > told->points)
+            return true;
+    }
+    return false;
+}
+
+static bool fails_solution(const struct weights *weights, const struct weights_function *function)
+{
+    (void)weights;
+    const struct weights_row *row = function->controls[DOC_CONTROL_SOLUTION];
+    return row && row->of->bad > 0;
+}
+
+/* Tests that the request deselects need no warning. */
+static bool is_excused(const struct weights *weights, const struct weights_function *function)
+{
+    const struct weights_row *row = function->controls[DOC_CONTROL_SOLUTION];
+    for (size_t i = 0; !has_solution(weights) && i < function->row_count; i++)
+        row = function->rows[i].of->is_missed ? row : &function->rows[i];
+    return function->excused ||
+           (row && function->tests == 0 && (row->of->cases || row->rec->tally.deselected == 0));
+}
+
+static bool is_unknown_to_solution(const struct weights *weights,
+                                   const struct weights_function *function)
+{
+    return has_solution(weights) && !function->controls[DOC_CONTROL_SOLUTION] &&
+           function->source != WEIGHTS_BY_POOL && function->row_count > 0 &&
+           !weights->modules[function->module].is_unknown;
+}
+
+static bool has_no_size(const struct weights *weights, const struct weights_function *function)
+{
+    return function->collected == 0 && function->tests > 0 &&
+           function->source == WEIGHTS_BY_TESTS &&
+           (has_solution(weights) || function->row_count > 0);
+}
+
+struct names {
+    char **items;
+    size_t count, capacity;
+};
+
+static void names_add(struct names *self, char *name_owned)
+{
+    self->items = mem_grow(self->items, &self->capacity, self->count + 1, sizeof *self->items);
+    self->items[self->count++] = name_owned;
+}
+
+static void add_function(const struct weights *weights, const struct weights_function *function,
+                         bool by_case, struct names *names)
+{
+    const char *path = weights->grading->modules[function->module];
+    owned_buf cases = BUF_INIT;
+    if (by_case)
+        weights_put_excused(function, &cases);
+    const char *line = buf_str(&cases);
+    do {
+        int len = (int)strcspn(line, "\n");
+        names_add(names, function->name ? mem_printf("%s::%s%.*s", path, function->name, len, line)
+                                        : mem_printf("a test in %s", path));
+        line += len + (line[len] == '\n');
+    } while (*line);
+}
+
+static int by_text(const void *a, const void *b)
+{
+    return strcmp(*(char *const *)a, *(char *const *)b);
+}
+
+static void name_tests(struct doubts *self, const char *kind, pick_fn *pick, const char *lead)
+{
+    const struct weights *weights = self->weights;
+    struct names names = {0};
+    owned_buf text = BUF_INIT;
+    for (size_t i = 0; i < weights->function_count; i++)
+        if (pick(weights, &weights->functions[i]))
+            add_function(weights, &weights->functions[i], pick == is_excused, &names);
+    if (names.count == 0)
+        return;
+    qsort(names.items, names.count, sizeof *names.items, by_text);
+    for (size_t i = 0; i < names.count; i++) {
+        if (i < NAMES_MAX)
+            buf_printf(&text, "%s%s", i > 0 ? ", " : "", names.items[i]);
+        free(names.items[i]);
+    }
+    free(names.items);
+    if (names.count > NAMES_MAX)
+        buf_printf(&text, " and %zu more", names.count - NAMES_MAX);
+    doubts_warn(self, kind, "", mem_printf("%s: %s", lead, buf_str(&text)));
+}
+
+static void check_functions(struct doubts *self)
+{
+    bool is_solved = has_solution(self->weights);
+    name_tests(self, "empty-passes", passes_empty, "An empty project passes these tests");
+    name_tests(self, "solution-fails", fails_solution, "The solution fails these tests");
+    name_tests(self, "extra-score", exceeds_points,
+               "A project earns more than the points of these tests");
+    if (!self->is_over)
+        return;
+    name_tests(self, "no-weight", is_excused,
+               is_solved ? "These tests have no weight, because the solution skips them or fails "
+                           "them as expected"
+                         : "These tests have no weight as long as every project skips them or "
+                           "fails them as expected");
+    name_tests(self, "no-weight", is_unknown_to_solution,
+               "These tests have no weight, because they do not exist for the solution");
+    name_tests(self, "unknown-weight", has_no_size,
+               is_solved
+                   ? "These functions count as one test each, because the solution cannot "
+                     "import them"
+                   : "These functions count as one test each until a project can import them");
+}
+
+/* ---- credit ---------------------------------------------------------------------------------- */
+
+static bool has_told_credit(const struct weights *weights, const struct weights_module *module)
+{
+    for (size_t i = module->first; i < module->first + module->count; i++)
+        for (size_t k = 0; k < weights->functions[i].row_count; k++)
+            if (weights->functions[i].rows[k].of->credit.is_told)
+                return true;
+    return false;
+}
+
+static void check_pools(struct doubts *self)
+{
+    const struct weights *weights = self->weights;
+    for (size_t m = 0; self->is_over && m < weights->grading->module_count; m++) {
+        const struct weights_module *module = &weights->modules[m];
+        const char *path = weights->grading->modules[m];
+        if (module->is_unknown && has_told_credit(weights, module))
+            doubts_withhold(self, "control-failed", path,
+                            mem_printf("Nobody gets a mark, because the solution, which sets the "
+                                       "weights, has no results for %s.",
+                                       path));
+        else if (module->pool_setter)
+            doubts_warn(self, "different-maximums", path,
+                        mem_printf("The projects have different maximums in %s. The largest "
+                                   "counts: %g points, in %s. Name a solution to set the maximum.",
+                                   path, (double)module->pool_points / WEIGHTS_POINT,
+                                   module->pool_setter->name));
+    }
+}
+
+static bool is_ungraded(const struct summary_module *module)
+{
+    for (size_t f = 0; summary_has_given_result(module) && f < module->rec->function_count; f++)
+        if (module->rec->functions[f].credit.is_withheld)
+            return true;
+    return false;
+}
+
+/* An empty project often cannot be graded, and sets no weights. */
+static void check_ungraded(struct doubts *self)
+{
+    struct summary *summary = self->summary;
+    for (size_t i = 0; i < summary->module_count + summary->control_module_count; i++) {
+        const struct summary_module *module = &summary->modules[i];
+        struct summary_project *project = &summary->projects[module->p];
+        if (!is_ungraded(module) || project == summary_control(summary, DOC_CONTROL_EMPTY))
+            continue;
+        const char *why = module->rec->message ? module->rec->message : "no reason is given";
+        if (module->p >= summary->project_count) {
+            doubts_withhold(self, "control-failed", module->path,
+                            mem_printf("Nobody gets a mark, because %s could not grade the "
+                                       "solution: %s",
+                                       module->path, why));
+            continue;
+        }
+        project->has_nota = false;
+        project->is_ungraded = true;
+        project->message = "no mark: the instructor's tests could not grade this project";
+        doubts_warn(self, "ungraded", module->path,
+                    mem_printf("%s has no mark, because %s could not grade it: %s",
+                               project->student.name ? project->student.name : project->name,
+                               module->path, why));
+    }
+}
+
+void doubts_find_disturbed(struct summary *summary)
+{
+    struct doubts self = {.summary = summary, .capacity = summary->warning_count};
+    for (size_t i = 0; i < summary->module_count + summary->control_module_count; i++) {
+        const struct summary_module *module = &summary->modules[i];
+        const struct summary_project *project = &summary->projects[module->p];
+        if (module->rec && module->rec->disturbed && module->blame != BLAME_CLUSTER)
+            doubts_warn(&self, "disturbed", module->path,
+                        mem_printf("The failures of %s in %s count, although %s.",
+                                   project->student.name ? project->student.name : project->name,
+                                   module->path, module->rec->disturbed));
+    }
+}
+
+void doubts_find(struct summary *summary, const struct doc *doc, const struct weights *weights)
+{
+    struct doubts self = {.summary = summary, .doc = doc, .weights = weights, .is_over = true};
+    if (!weights->grading->seed)
+        return;
+    for (size_t p = 0; p < summary->project_count + summary->control_count; p++)
+        self.is_over = self.is_over && summary->projects[p].phase == SUMMARY_FINISHED;
+    if (summary->control_count == 0) {
+        check_without_modules(&self);
+    } else {
+        check_syntax(&self);
+        bool is_broken =
+            summary->withheld != NULL; /* then the other findings only follow from it */
+        doubts_check_files(&self);
+        check_controls_ran(&self);
+        check_ungraded(&self);
+        check_pools(&self);
+        check_worth(&self);
+        if (!is_broken)
+            check_functions(&self);
+        doubts_check_lines(&self);
+    }
+    for (size_t p = 0; p < summary->project_count; p++)
+        summary->projects[p].has_nota &= !summary->withheld && !summary->is_undecided;
+}

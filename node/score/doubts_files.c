@@ -1,0 +1,136 @@
+/* A solution or a starter file beside the tests takes the place of each student's file. Then the
+ * tests never see the students' code, and every project ends as the empty one does. */
+#include "node/score/doubts.h"
+
+#include "proto/base/hash.h"
+#include "proto/base/mem.h"
+
+#include <string.h>
+
+struct clash {
+    const char *file;
+    uint32_t p;
+};
+
+/* Of the projects in which one file replaces another. */
+struct tally {
+    size_t students;
+    size_t like_empty, different; /* of them those that ran, once the empty project has */
+    bool has_solution;
+};
+
+static int by_file(const void *a, const void *b)
+{
+    return strcmp(((const struct clash *)a)->file, ((const struct clash *)b)->file);
+}
+
+static uint64_t hash_outcomes(const struct summary *summary, const struct summary_project *project)
+{
+    uint64_t sum = 0;
+    for (size_t i = 0; i < project->module_count; i++) {
+        const struct summary_module *module = &summary->modules[project->first_module + i];
+        for (size_t f = 0; module->is_given && f < module->rec->function_count; f++) {
+            const struct doc_function *function = &module->rec->functions[f];
+            const char *cases = function->cases ? function->cases : "";
+            const uint64_t said[] = {doc_given_index(summary->grading, module->path),
+                                     function->id,
+                                     function->good,
+                                     function->bad,
+                                     (uint64_t)function->credit.earned,
+                                     hash_u64(cases, strlen(cases))};
+            sum += hash_u64(said, sizeof said);
+        }
+    }
+    return sum;
+}
+
+static void tell(struct doubts *self, const char *file, const struct tally *tally, size_t unplanned)
+{
+    struct summary *summary = self->summary;
+    bool is_checked = doubts_has_run(self, summary_control(summary, DOC_CONTROL_EMPTY));
+    /* Each attempt at an assignment is judged alone, so that no classmate changes its mark. */
+    bool is_assignment = summary->hand_in.assignment && !summary->hand_in.student;
+    bool may_hide_all = !is_assignment && tally->students > 0 && tally->different == 0 &&
+                        2 * (tally->students + unplanned) >= summary->project_count;
+    owned_buf where = BUF_INIT;
+    if (tally->students > 0)
+        buf_printf(&where, "%zu of %zu projects%s", tally->students, summary->project_count,
+                   tally->has_solution ? " and in " : "");
+    buf_puts(&where, tally->has_solution ? "the solution" : "");
+    owned_mem char *what =
+        mem_printf("the instructor's file %s replaces or shadows a different file in %s", file,
+                   buf_str(&where));
+    summary->is_undecided = summary->is_undecided || (may_hide_all && !self->is_over);
+    if (may_hide_all && self->is_over && (tally->like_empty > 0 || !is_checked))
+        doubts_withhold(
+            self, "replaces", file,
+            mem_printf(
+                "%s, because %s, and %s. If it is the model "
+                "solution, name it with the key \"solution\" in testmesh.ini, or "
+                "with --solution. If it is a starter file, remove it from the tests.",
+                summary->hand_in.student ? "This attempt gets no mark" : "Nobody gets a mark", what,
+                is_checked ? "they all end exactly as an empty project does"
+                           : "the tests did not run on an empty project"));
+    else
+        doubts_warn(self, "replaces", file, mem_printf("T%s.", what + 1));
+}
+
+/* Returns an owned list, in order of the files. */
+static struct clash *list_clashes(const struct doubts *self, size_t *count, size_t *unplanned)
+{
+    const struct summary *summary = self->summary;
+    struct clash *all = NULL;
+    size_t capacity = 0;
+    for (uint32_t p = 0; p < summary->project_count + summary->control_count; p++) {
+        const struct doc_plan *plan = doc_plan(self->doc, p);
+        *unplanned += !plan && summary->projects[p].phase != SUMMARY_FINISHED;
+        for (size_t i = 0; plan && i < plan->replacing.count; i++) {
+            all = mem_grow(all, &capacity, *count + 1, sizeof *all);
+            all[(*count)++] = (struct clash){plan->replacing.items[i], p};
+        }
+    }
+    if (all)
+        qsort(all, *count, sizeof *all, by_file);
+    return all;
+}
+
+enum likeness { NOT_KNOWN, LIKE_EMPTY, DIFFERENT };
+
+/* Returns an owned list with an item for each student. */
+static enum likeness *compare_with_empty(const struct doubts *self)
+{
+    const struct summary *summary = self->summary;
+    const struct summary_project *empty = summary_control(summary, DOC_CONTROL_EMPTY);
+    enum likeness *all = mem_new_array(summary->project_count + 1, sizeof *all);
+    if (!doubts_has_run(self, empty))
+        return all;
+    uint64_t outcomes = hash_outcomes(summary, empty);
+    for (size_t p = 0; p < summary->project_count; p++)
+        if (doubts_has_run(self, &summary->projects[p]))
+            all[p] =
+                hash_outcomes(summary, &summary->projects[p]) == outcomes ? LIKE_EMPTY : DIFFERENT;
+    return all;
+}
+
+void doubts_check_files(struct doubts *self)
+{
+    size_t count = 0, unplanned = 0;
+    owned_mem struct clash *all = list_clashes(self, &count, &unplanned);
+    if (!all)
+        return;
+    owned_mem enum likeness *likeness = compare_with_empty(self);
+    struct tally tally = {0};
+    for (size_t i = 0; i < count; i++) {
+        if (all[i].p < self->summary->project_count) {
+            tally.students++;
+            tally.like_empty += likeness[all[i].p] == LIKE_EMPTY;
+            tally.different += likeness[all[i].p] == DIFFERENT;
+        } else {
+            tally.has_solution = true;
+        }
+        if (i + 1 == count || by_file(&all[i], &all[i + 1]) != 0) {
+            tell(self, all[i].file, &tally, unplanned);
+            tally = (struct tally){0};
+        }
+    }
+}

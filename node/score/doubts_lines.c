@@ -1,0 +1,114 @@
+/* Which functions the tests have is known only from the records, so rows of testmesh.ini that name
+ * functions are checked here. Rows that name no file were refused with the upload. */
+#include "node/score/doubts.h"
+
+#include "proto/base/mem.h"
+
+#include <string.h>
+
+static void warn(struct doubts *self, uint32_t line, const char *what, const char *effect)
+{
+    const struct summary *summary = self->summary;
+    const char *path = summary->grading->settings_path ? summary->grading->settings_path : "";
+    /* Otherwise the function may be in a module that was not read. */
+    if (self->is_over && self->doc->req->options.path_count == 0 && !self->doc->cancel &&
+        self->weights->function_count > 0)
+        doubts_warn(self, "unused-line", path,
+                    mem_printf("%s, line %u: %s matches no test function, so %s.", path, line, what,
+                               effect));
+}
+
+static bool is_whole_file(const struct doc_grading *grading, const char *what)
+{
+    return what[doc_module_part(grading, what)] == '\0';
+}
+
+static void check_points(struct doubts *self)
+{
+    const struct weights *weights = self->weights;
+    const struct doc_grading *grading = weights->grading;
+    owned_mem bool *is_used = mem_new_array(grading->point_count + 1, sizeof *is_used);
+    for (size_t i = 0; i < weights->function_count; i++)
+        is_used[weights->functions[i].rule] = true;
+    for (size_t i = 0; i < grading->point_count; i++)
+        if (!is_used[i + 1] && !grading->points[i].is_of_format &&
+            !is_whole_file(grading, grading->points[i].what))
+            warn(self, grading->points[i].line, grading->points[i].what,
+                 "it has no effect (another line may match the same functions more closely)");
+}
+
+/* Parameters are not known, so only the function in front of them is looked for. */
+static bool names_a_function(const struct weights *weights, const char *what)
+{
+    size_t file = doc_module_part(weights->grading, what);
+    owned_mem char *plain = mem_strndup(what, file + strcspn(what + file, "["));
+    for (size_t i = 0; i < weights->function_count; i++) {
+        const struct weights_function *function = &weights->functions[i];
+        if (function->name &&
+            doc_names_test(plain, weights->grading->modules[function->module], function->name))
+            return true;
+    }
+    return false;
+}
+
+/* How much of a module is hidden because of rows that name no function. */
+enum cover { COVER_NONE, COVER_NAME, COVER_COUNT };
+
+static void widen(struct summary *summary, const enum cover *covers)
+{
+    const struct doc_grading *from = summary->grading;
+    size_t count = from->hidden_count;
+    struct summary_rules *rules =
+        mem_new(sizeof *rules + (count + from->module_count) * sizeof *rules->hidden);
+    memcpy(rules->hidden, from->hidden, count * sizeof *rules->hidden);
+    for (size_t m = 0; m < from->module_count; m++)
+        if (covers[m] != COVER_NONE)
+            rules->hidden[count++] =
+                (struct doc_hidden){.what = from->modules[m], .is_named = covers[m] == COVER_NAME};
+    rules->grading = *from;
+    rules->grading.hidden = rules->hidden;
+    rules->grading.hidden_count = count;
+    summary->widened = rules;
+    summary->grading = &rules->grading;
+}
+
+static void check_hidden(struct doubts *self)
+{
+    const struct doc_grading *grading = self->weights->grading;
+    owned_mem enum cover *covers = mem_new_array(grading->module_count + 1, sizeof *covers);
+    bool is_any = false;
+    for (size_t i = 0; i < grading->hidden_count; i++) {
+        const struct doc_hidden *row = &grading->hidden[i];
+        if (row->is_of_format || is_whole_file(grading, row->what) ||
+            names_a_function(self->weights, row->what))
+            continue;
+        size_t file = doc_module_part(grading, row->what);
+        enum cover cover = row->is_named ? COVER_NAME : COVER_COUNT;
+        for (size_t m = 0; m < grading->module_count; m++)
+            if ((file == 0 || doc_names_module(row->what, file, grading->modules[m])) &&
+                covers[m] < cover)
+                covers[m] = cover;
+        warn(self, row->line, row->what,
+             file ? "its whole file is hidden" : "all tests are hidden");
+        is_any = true;
+    }
+    if (is_any)
+        widen(self->summary, covers);
+}
+
+/* A mistyped key or section may have been meant to hide a test, or to give it points. */
+static void check_unknown_keys(struct doubts *self)
+{
+    const struct doc_req *req = self->doc->req;
+    const char *path = req->grading->settings_path;
+    for (size_t i = 0; path && i < req->remark_count; i++)
+        if (strcmp(req->remarks[i].path, path) == 0)
+            doubts_warn(self, "unused-line", path, mem_printf("%s, %s", path, req->remarks[i].why));
+}
+
+void doubts_check_lines(struct doubts *self)
+{
+    check_unknown_keys(self);
+    check_points(self);
+    check_hidden(self);
+}

@@ -1,0 +1,81 @@
+#include "node/score/marking.h"
+
+#include "node/doc/put.h"
+#include "node/doc/take.h"
+
+static enum marking_state state_of(const struct doc *doc, const struct summary *summary,
+                                   bool has_files)
+{
+    if (!doc_is_final(doc))
+        return doc->cancel ? MARKING_WITHDRAWN : MARKING_RUNNING;
+    if (summary->status == SUMMARY_CANCELLED)
+        return MARKING_WITHDRAWN;
+    if (!has_files)
+        return summary->projects[0].blame == BLAME_CLUSTER ? MARKING_NOT_CLONED : MARKING_NO_FILES;
+    if (summary->incomplete)
+        return MARKING_FAULT;
+    return summary->projects[0].has_nota ? MARKING_MARKED : MARKING_UNMARKED;
+}
+
+static bool has_hidden(const struct summary *summary)
+{
+    for (size_t i = 0; i < summary->module_count + summary->control_module_count; i++) {
+        const struct doc_rec *rec = summary->modules[i].rec;
+        for (size_t f = 0; rec && f < rec->function_count; f++)
+            if (rec->functions[f].credit.visibility != VISIBILITY_ALL)
+                return true;
+    }
+    return summary->grading && summary->grading->hidden_count > 0;
+}
+
+struct marking marking_of(const struct doc *doc, const struct summary *summary)
+{
+    struct doc_project project;
+    if (!doc->req || !doc->req->hand_in.assignment)
+        return (struct marking){0};
+    struct marking self = {.id = doc->id,
+                           .created_ms = doc->req->created_ms,
+                           .of = doc->req->hand_in,
+                           .has_hidden = has_hidden(summary)};
+    if (!self.of.student || summary->project_count != 1) {
+        self.of.student = 0;
+        return self;
+    }
+    doc_project(doc, 0, &project);
+    self.state = state_of(doc, summary, doc_hash_is_set(&project.bundle));
+    self.nota_e5 = self.state == MARKING_MARKED ? summary->projects[0].marks.nota_e5 : 0;
+    self.scale = summary->scale;
+    self.tree = project.tree;
+    return self;
+}
+
+void marking_encode(const struct marking *self, struct json_out *json)
+{
+    put_hand_in(json, &self->of);
+    if (!self->of.assignment)
+        return;
+    json_out_key(json, "marking");
+    json_out_open_object(json);
+    put_count(json, "state", self->state);
+    put_count(json, "nota_e5", self->nota_e5);
+    put_count(json, "scale", self->scale);
+    put_flag(json, "hidden", self->has_hidden);
+    put_hash(json, "tree", &self->tree);
+    json_out_close_object(json);
+}
+
+struct marking marking_decode(const json_t *entry)
+{
+    struct take in = {.err = ERR_INIT};
+    const json_t *from = take_object(&in, entry, "marking");
+    struct marking self = {
+        .id = take_uint(&in, entry, "id", ID_EVAL_MAX),
+        .created_ms = take_uint(&in, entry, "created_ms", ID_EVAL_MAX),
+        .of = take_hand_in(&in, entry),
+        .state = (enum marking_state)take_uint(&in, from, "state", MARKING_STATES - 1),
+        .nota_e5 = (uint32_t)take_uint(&in, from, "nota_e5", UINT32_MAX),
+        .scale = (uint32_t)take_uint(&in, from, "scale", DOC_SCALE_MAX),
+        .has_hidden = take_flag(&in, from, "hidden"),
+        .tree = take_hash(&in, from, "tree")};
+    return in.err.code == ERR_NONE && self.of.assignment ? self : (struct marking){0};
+}

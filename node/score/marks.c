@@ -1,0 +1,157 @@
+#include "node/score/marks.h"
+
+#include "proto/base/mem.h"
+
+#include <string.h>
+
+#define FIRST_PARTS 1000000u /* the first rules round a function's share to one part of these */
+
+/* Of one project. Worths are in the unit of weights.h. */
+struct sum {
+    credit_wide earned; /* negative after large penalties */
+    summary_wide whole;
+    summary_wide neutral; /* first rules: functions of which it skipped every test */
+    uint64_t passed, skipped;
+    int64_t tests;
+};
+
+/* The number of a function's tests that every project has. Those of a pool differ by project. */
+static uint32_t common_tests(const struct weights_function *function)
+{
+    return function->source == WEIGHTS_BY_POOL ? 0 : function->tests;
+}
+
+static void add_row(const struct weights *weights, const struct weights_function *function,
+                    const struct weights_row *row, struct sum *sums)
+{
+    struct sum *sum = &sums[row->p];
+    struct weights_share share = weights_share(weights, function, row);
+    if (function->source == WEIGHTS_BY_POOL ? weights->modules[function->module].is_unknown
+                                            : function->tests == 0)
+        return;
+    sum->passed += share.good;
+    sum->skipped += share.skipped;
+    sum->tests += (int64_t)share.tests - common_tests(function);
+    if (share.tests == 0 && function->source != WEIGHTS_BY_POOL)
+        sum->neutral += function->worth;
+    else if (weights->grading->seed)
+        sum->earned += weights_earned(weights, function, row);
+    else
+        sum->earned += (credit_wide)summary_share(share.good, share.tests, FIRST_PARTS) *
+                       (function->worth / FIRST_PARTS);
+}
+
+/* A module of the project's own, or one of which no function is known. */
+static void add_tally(const struct summary_module *module, uint64_t worth, bool skips_fail,
+                      struct sum *sum)
+{
+    const struct summary_tally *tally = &module->tally;
+    uint64_t good = summary_good(tally), tests = good + summary_bad(tally);
+    uint64_t skipped = skips_fail ? tally->skipped + tally->xfailed : 0;
+    tests += skipped;
+    sum->skipped += skipped;
+    summary_wide whole = worth ? worth : (summary_wide)tests * WEIGHTS_POINT;
+    sum->whole += whole;
+    sum->earned += tests > 0 ? (credit_wide)(whole * good / tests) : 0;
+    sum->passed += good;
+    sum->tests += (int64_t)tests;
+}
+
+static uint32_t nota_of(const struct sum *sum, uint32_t scale)
+{
+    summary_wide earned = sum->earned > 0 ? (summary_wide)sum->earned : 0;
+    summary_wide nota = (earned * scale * 100000 * 2 + sum->whole) / (sum->whole * 2);
+    return nota < UINT32_MAX ? (uint32_t)nota : UINT32_MAX;
+}
+
+static void mark_project(const struct weights *weights, struct sum *sum,
+                         struct summary_project *project)
+{
+    const struct summary *summary = weights->summary;
+    bool is_current = weights->grading->seed != 0;
+    for (size_t i = 0; i < project->module_count; i++) {
+        const struct summary_module *module = &summary->modules[project->first_module + i];
+        if (module->phase != SUMMARY_FINISHED || module->blame == BLAME_CLUSTER)
+            continue;
+        const struct weights_module *given =
+            module->is_given ? &weights->modules[doc_given_index(weights->grading, module->path)]
+                             : NULL;
+        if (given && !given->is_unknown)
+            sum->whole += given->worth;
+        else
+            add_tally(module, given ? given->worth : 0, given && is_current, sum);
+    }
+    sum->whole -= sum->neutral;
+    project->whole = sum->whole;
+    project->earned = credit_clamp(sum->earned);
+    project->has_score = sum->whole > 0 && doc_has_format(weights->grading);
+    if (sum->whole > 0) /* else no function is known, and the tests count as they are */
+        project->marks.nota_e5 = nota_of(sum, summary->scale);
+    if (is_current) {
+        project->tests_passed = sum->passed;
+        project->failed_skips = sum->skipped;
+        project->tests_total = (uint64_t)sum->tests;
+    }
+}
+
+/* ---- functions that nobody finished ---------------------------------------------------------- */
+
+static bool is_late(const struct doc_rec *rec, const char *name)
+{
+    for (size_t i = 0; i < rec->late_count; i++)
+        if (strcmp(rec->late[i], name) == 0)
+            return true;
+    return false;
+}
+
+static bool is_late_everywhere(const struct summary *summary, const char *path, const char *name)
+{
+    for (size_t i = 0; i < summary->module_count; i++) {
+        const struct summary_module *module = &summary->modules[i];
+        if (summary_has_given_result(module) && strcmp(module->path, path) == 0 &&
+            !is_late(module->rec, name))
+            return false;
+    }
+    return true;
+}
+
+/* The first project that has a module says which of its functions there are to ask for. */
+static void find_late(struct summary *summary, const struct doc_grading *grading)
+{
+    owned_mem bool *seen = mem_new_array(grading->module_count, sizeof *seen);
+    size_t capacity = 0;
+    for (size_t i = 0; i < summary->module_count; i++) {
+        const struct summary_module *module = &summary->modules[i];
+        if (!summary_has_given_result(module) || seen[doc_given_index(grading, module->path)])
+            continue;
+        seen[doc_given_index(grading, module->path)] = true;
+        for (size_t k = 0; k < module->rec->late_count; k++) {
+            if (!is_late_everywhere(summary, module->path, module->rec->late[k]))
+                continue;
+            summary->late =
+                mem_grow(summary->late, &capacity, summary->late_count + 1, sizeof *summary->late);
+            summary->late[summary->late_count++] =
+                (struct summary_late){.path = module->path, .name = module->rec->late[k]};
+        }
+    }
+}
+
+void marks_weigh(struct summary *self, const struct weights *weights)
+{
+    size_t count = self->project_count + self->control_count;
+    owned_mem struct sum *sums = mem_new_array(count + 1, sizeof *sums);
+    int64_t tests = 0; /* of a project that has each function as the reference does */
+    if (weights->grading->module_count == 0)
+        return;
+    for (size_t i = 0; i < weights->function_count; i++) {
+        const struct weights_function *function = &weights->functions[i];
+        tests += common_tests(function);
+        for (size_t k = 0; k < weights_rows_with_controls(function); k++)
+            add_row(weights, function, &function->rows[k], sums);
+    }
+    for (size_t p = 0; p < count; p++) {
+        sums[p].tests += tests;
+        mark_project(weights, &sums[p], &self->projects[p]);
+    }
+    find_late(self, weights->grading);
+}

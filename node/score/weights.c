@@ -1,0 +1,609 @@
+#include "node/score/weights.h"
+
+#include "proto/base/mem.h"
+
+#include <assert.h>
+#include <string.h>
+
+#define MILLI (WEIGHTS_POINT / 1000)
+
+static bool is_skip(char letter)
+{
+    return letter == DOC_CASE_SKIPPED || letter == DOC_CASE_XFAILED;
+}
+
+static uint64_t ran_of(const struct weights_row *row)
+{
+    return (uint64_t)row->of->good + row->of->bad;
+}
+
+static uint64_t size_of(const struct weights_row *row)
+{
+    size_t letters = row->of->cases ? strlen(row->of->cases) : 0;
+    return letters > ran_of(row) ? letters : ran_of(row);
+}
+
+/* ---- rows and functions ---------------------------------------------------------------------- */
+
+static int by_function(const void *a, const void *b)
+{
+    const struct weights_row *left = a, *right = b;
+    if (left->module != right->module)
+        return left->module < right->module ? -1 : 1;
+    if (left->of->id != right->of->id)
+        return left->of->id < right->of->id ? -1 : 1;
+    return (left->p > right->p) - (left->p < right->p);
+}
+
+/* Returns how many. */
+static size_t collect_rows(struct weights *self)
+{
+    const struct summary *summary = self->summary;
+    size_t count = 0, capacity = 0;
+    for (size_t i = 0; i < summary->module_count + summary->control_module_count; i++) {
+        const struct summary_module *module = &summary->modules[i];
+        if (!summary_has_given_result(module))
+            continue;
+        const struct doc_rec *rec = module->rec;
+        uint32_t index = doc_given_index(self->grading, module->path);
+        self->rows =
+            mem_grow(self->rows, &capacity, count + rec->function_count, sizeof *self->rows);
+        for (size_t f = 0; f < rec->function_count; f++)
+            self->rows[count++] = (struct weights_row){index, module->p, &rec->functions[f], rec};
+    }
+    if (count > 0)
+        qsort(self->rows, count, sizeof *self->rows, by_function);
+    return count;
+}
+
+static void collect(struct weights *self)
+{
+    size_t count = collect_rows(self), capacity = 0, students = self->summary->project_count;
+    struct weights_function *function = NULL;
+    for (size_t i = 0; i < count; i++) {
+        const struct weights_row *row = &self->rows[i];
+        if (!function || function->module != row->module || function->id != row->of->id) {
+            struct weights_module *module = &self->modules[row->module];
+            if (module->count++ == 0)
+                module->first = self->function_count;
+            self->functions = mem_grow(self->functions, &capacity, self->function_count + 1,
+                                       sizeof *self->functions);
+            function = &self->functions[self->function_count++];
+            *function =
+                (struct weights_function){.module = row->module, .id = row->of->id, .rows = row};
+        }
+        if (row->p < students)
+            function->row_count++;
+        else
+            function->controls[row->p - students] = row;
+        function->name = function->name ? function->name : row->of->name;
+    }
+}
+
+/* ---- how many tests a function has ----------------------------------------------------------- */
+
+static int by_size(const void *a, const void *b)
+{
+    uint64_t left = *(const uint64_t *)a, right = *(const uint64_t *)b;
+    return (left > right) - (left < right);
+}
+
+/* Of the rows in which a test ran; the lower of two in the middle, so that some project has that
+ * many. 0 if there is no such row. */
+static uint32_t median_size(const struct weights_row *rows, size_t row_count)
+{
+    owned_mem uint64_t *sizes = mem_new_array(row_count + 1, sizeof *sizes);
+    size_t count = 0;
+    for (size_t i = 0; i < row_count; i++)
+        if (ran_of(&rows[i]) > 0 && !rows[i].of->is_missed)
+            sizes[count++] = size_of(&rows[i]);
+    if (count == 0)
+        return 0;
+    qsort(sizes, count, sizeof *sizes, by_size);
+    return sizes[(count - 1) / 2] < UINT32_MAX ? (uint32_t)sizes[(count - 1) / 2] : UINT32_MAX;
+}
+
+static int by_weight(const void *a, const void *b)
+{
+    const struct doc_weight *left = a, *right = b;
+    if (left->module != right->module)
+        return left->module < right->module ? -1 : 1;
+    return (left->id > right->id) - (left->id < right->id);
+}
+
+static uint32_t kept_size(const struct doc_grading *grading,
+                          const struct weights_function *function)
+{
+    const struct doc_weight key = {.module = function->module, .id = function->id};
+    const struct doc_weight *found =
+        grading->weight_count > 0
+            ? bsearch(&key, grading->weights, grading->weight_count, sizeof key, by_weight)
+            : NULL;
+    return found ? found->tests : 0;
+}
+
+/* Excuses the tests that all `rows` skip. Tests are told apart by their position, which only rows
+ * of the reference's size have in common. */
+static void excuse(struct weights_function *self, const struct weights_row *rows, size_t count)
+{
+    const struct weights_row *sample = NULL;
+    for (size_t i = 0; i < count; i++) {
+        const struct weights_row *row = &rows[i];
+        if (row->of->is_missed || ran_of(row) == 0)
+            continue;
+        if (ran_of(row) == size_of(row))
+            return;
+        sample = size_of(row) == self->collected ? row : sample;
+    }
+    if (!sample)
+        return;
+    owned_mem bool *excused = mem_new_array(self->collected, sizeof *excused);
+    memset(excused, true, self->collected);
+    for (size_t i = 0; i < count; i++) {
+        const char *cases = rows[i].of->cases;
+        if (cases && strlen(cases) == self->collected)
+            for (size_t k = 0; k < self->collected; k++)
+                excused[k] = excused[k] && is_skip(cases[k]);
+    }
+    for (size_t k = 0; k < self->collected; k++)
+        self->tests -= excused[k];
+    if (self->tests > 0 && self->tests < self->collected) {
+        self->sample = sample;
+        self->excused = steal_ptr(&excused);
+    }
+}
+
+/* `rows` are the reference. */
+static void count_tests(const struct weights *self, struct weights_function *function,
+                        const struct weights_row *rows, size_t count)
+{
+    uint32_t kept = kept_size(self->grading, function);
+    bool is_collected = false;
+    for (size_t i = 0; i < count; i++)
+        is_collected = is_collected || !rows[i].of->is_missed;
+    function->tests = function->collected = kept ? kept : median_size(rows, count);
+    if (function->collected > 0)
+        excuse(function, rows, count);
+    else if (!is_collected || !self->grading->seed)
+        function->tests = 1;
+}
+
+/* No classmate can be the reference for a hand-in, which is marked alone. */
+static bool lacks_reference(const struct weights *self)
+{
+    return self->summary->hand_in.assignment &&
+           self->grading->control_count <= DOC_CONTROL_SOLUTION;
+}
+
+/* Excuses nothing but a function that the request deselects. */
+static void count_without_reference(struct weights_function *function)
+{
+    const struct weights_row *first = function->rows;
+    bool is_deselected = size_of(first) == 0 && first->rec->tally.deselected > 0;
+    uint32_t size = median_size(function->rows, function->row_count);
+    function->tests = function->collected = size > 0 ? size : !is_deselected;
+}
+
+/* The empty project is the reference only for a module that no project has run, and excuses
+ * nothing. */
+static void count_function(const struct weights *self, struct weights_function *function,
+                           bool has_projects)
+{
+    const struct weights_row *solution = function->controls[DOC_CONTROL_SOLUTION];
+    const struct weights_row *empty = function->controls[DOC_CONTROL_EMPTY];
+    if (self->grading->control_count > DOC_CONTROL_SOLUTION) {
+        if (solution)
+            count_tests(self, function, solution, 1);
+    } else if (function->row_count > 0 && lacks_reference(self)) {
+        count_without_reference(function);
+    } else if (function->row_count > 0) {
+        count_tests(self, function, function->rows, function->row_count);
+    } else if (!has_projects && empty) {
+        function->tests = size_of(empty) > 1 ? (uint32_t)size_of(empty) : 1;
+    }
+}
+
+/* ---- what a function is worth ---------------------------------------------------------------- */
+
+/* The solution decides whether the format tells a function's points; else the majority does. */
+static bool has_told_points(const struct weights_function *function)
+{
+    const struct weights_row *solution = function->controls[DOC_CONTROL_SOLUTION];
+    size_t told = 0, collected = 0;
+    if (solution && !solution->of->is_missed)
+        return solution->of->credit.has_points;
+    for (size_t i = 0; i < weights_rows_with_controls(function); i++) {
+        told += function->rows[i].of->credit.has_points;
+        collected += !function->rows[i].of->is_missed;
+    }
+    return told > 0 && 2 * told >= collected;
+}
+
+/* Sets the source of a function's points, and its worth before the module's points are shared. */
+static void take_own_points(const struct weights *self, struct weights_function *function)
+{
+    const struct doc_grading *grading = self->grading;
+    const struct weights_row *solution = function->controls[DOC_CONTROL_SOLUTION];
+    const struct weights_row *empty = function->controls[DOC_CONTROL_EMPTY];
+    uint32_t rule = (solution ? solution : empty ? empty : function->rows)->of->rule;
+    if (!grading->seed) {
+        for (size_t i = 0; i < function->row_count; i++)
+            if (function->rows[i].of->milli * MILLI > function->worth)
+                function->worth = function->rows[i].of->milli * MILLI;
+        function->source = function->worth > 0 ? WEIGHTS_BY_SETTINGS : WEIGHTS_BY_TESTS;
+    } else if (rule > 0 && rule <= grading->point_count) {
+        const struct doc_points *points = &grading->points[rule - 1];
+        function->rule = rule;
+        function->is_extra = points->is_extra;
+        function->worth = points->is_of_format && function->tests == 0 ? 0 : points->milli * MILLI;
+        function->source = points->is_of_format ? WEIGHTS_BY_FORMAT : WEIGHTS_BY_SETTINGS;
+    }
+    bool is_skipped =
+        function->tests == 0 &&
+        (solution || (function->row_count > 0 && grading->control_count <= DOC_CONTROL_SOLUTION));
+    if (function->source != WEIGHTS_BY_SETTINGS && function->worth == 0 && !is_skipped &&
+        has_told_points(function))
+        function->source = WEIGHTS_BY_POOL;
+    if (function->source == WEIGHTS_BY_TESTS)
+        function->worth =
+            (lacks_reference(self) ? function->tests > 0 : function->tests) * WEIGHTS_POINT;
+}
+
+/* ---- pools ----------------------------------------------------------------------------------- */
+
+/* Adds what each project was told to `sums`, and gives pooled functions a worth to display. */
+static void sum_pool(struct weights *self, struct weights_module *module, struct credit *sums)
+{
+    for (size_t i = 0; i < module->count; i++) {
+        struct weights_function *function = &self->functions[module->first + i];
+        if (function->source != WEIGHTS_BY_POOL)
+            continue;
+        module->has_pool = true;
+        for (size_t k = 0; k < weights_rows_with_controls(function); k++) {
+            const struct weights_row *row = &function->rows[k];
+            const struct credit *told = &row->of->credit;
+            if (!told->has_points)
+                continue;
+            sums[row->p].points = credit_clamp(sums[row->p].points + told->points);
+            sums[row->p].earned = credit_clamp(sums[row->p].earned + told->earned);
+            module->has_pool_scores = module->has_pool_scores || told->earned > 0;
+            if (row == function->controls[DOC_CONTROL_SOLUTION] ||
+                (uint64_t)told->points > function->worth)
+                function->worth = (uint64_t)told->points;
+        }
+    }
+}
+
+/* A project that does not compile is often told fewer tests, so the largest sum is the maximum. */
+static void find_pool(struct weights *self, struct weights_module *module)
+{
+    const struct summary *summary = self->summary;
+    const struct summary_project *solution = summary_control(summary, DOC_CONTROL_SOLUTION);
+    size_t count = summary->project_count + summary->control_count, largest = 0;
+    owned_mem struct credit *sums = mem_new_array(count + 1, sizeof *sums);
+    sum_pool(self, module, sums);
+    for (size_t p = 0; p < count; p++)
+        largest = sums[p].points > sums[largest].points ? p : largest;
+    int64_t points = sums[largest].points;
+    if (solution && sums[solution->p].points > 0)
+        points = sums[solution->p].points;
+    else if (solution && points == 0 && sums[solution->p].earned > 0)
+        points = sums[solution->p].earned;
+    else
+        for (size_t p = 0; p < summary->project_count; p++)
+            if (sums[p].points > 0 && sums[p].points < points)
+                module->pool_setter = &summary->projects[largest];
+    module->pool_points = module->pool_worth = (uint64_t)points;
+}
+
+/* ---- what a module is worth ------------------------------------------------------------------ */
+
+static const struct doc_points *module_points(const struct doc_grading *grading, uint32_t module,
+                                              bool is_of_format)
+{
+    const struct doc_points *found = NULL;
+    for (size_t i = 0; i < grading->point_count; i++) {
+        const struct doc_points *points = &grading->points[i];
+        const char *path = grading->modules[module];
+        if (points->is_of_format == is_of_format &&
+            (is_of_format ? strcmp(points->what, path) == 0
+                          : doc_names_module(points->what, strlen(points->what), path)) &&
+            (!found || strlen(points->what) > strlen(found->what)))
+            found = points;
+    }
+    return found;
+}
+
+/* Whether a row of points for its module leaves a function's worth as it is. */
+static bool is_fixed(const struct weights_function *function, const struct doc_points *points)
+{
+    return function->source >= (points->is_of_format ? WEIGHTS_BY_FORMAT : WEIGHTS_BY_SETTINGS);
+}
+
+/* Modules that share one row of points: a module, and its hidden part if a format made one. */
+struct group {
+    struct weights_module *modules[2];
+    size_t count;
+    const struct doc_points *points;
+};
+
+/* The row's points, less those of the fixed functions. */
+static uint64_t left_of(const struct weights *self, const struct group *group)
+{
+    uint64_t left = group->points->milli * MILLI;
+    for (size_t m = 0; m < group->count; m++) {
+        for (size_t i = 0; i < group->modules[m]->count; i++) {
+            const struct weights_function *function =
+                &self->functions[group->modules[m]->first + i];
+            if (is_fixed(function, group->points) &&
+                (group->points->is_extra || !function->is_extra))
+                left -= function->worth < left ? function->worth : left;
+        }
+    }
+    return left;
+}
+
+/* The worth of the pools and the other functions. */
+static summary_wide sharing_of(const struct weights *self, const struct group *group)
+{
+    summary_wide sharing = 0;
+    for (size_t m = 0; m < group->count; m++) {
+        sharing += group->modules[m]->pool_worth;
+        for (size_t i = 0; i < group->modules[m]->count; i++) {
+            const struct weights_function *function =
+                &self->functions[group->modules[m]->first + i];
+            if (!is_fixed(function, group->points) && !function->is_extra &&
+                function->source != WEIGHTS_BY_POOL)
+                sharing += function->worth;
+        }
+    }
+    return sharing;
+}
+
+/* Scales the pools and the other functions to the points that are left. Returns false if they are
+ * worth nothing. */
+static bool share_out(struct weights *self, const struct group *group)
+{
+    summary_wide left = left_of(self, group), sharing = sharing_of(self, group);
+    for (size_t m = 0; sharing > 0 && m < group->count; m++) {
+        struct weights_module *module = group->modules[m];
+        module->pool_worth = (uint64_t)(left * module->pool_worth / sharing);
+        for (size_t i = 0; i < module->count; i++) {
+            struct weights_function *function = &self->functions[module->first + i];
+            if (!is_fixed(function, group->points))
+                function->worth =
+                    (uint64_t)credit_clamp((credit_wide)(left * function->worth / sharing));
+        }
+    }
+    return sharing > 0;
+}
+
+static void set_maximum(const struct weights *self, const struct group *group)
+{
+    struct weights_module *module = group->modules[0];
+    module->pool_points = module->pool_worth = left_of(self, group);
+    module->pool_setter = NULL;
+}
+
+/* Weighs a module as if testmesh.ini gave it no points. */
+static void weigh_functions(struct weights *self, uint32_t index)
+{
+    struct weights_module *module = &self->modules[index];
+    const struct group group = {{module}, 1, module_points(self->grading, index, true)};
+    bool has_projects = false;
+    for (size_t i = 0; i < module->count; i++)
+        has_projects = has_projects || self->functions[module->first + i].row_count > 0;
+    for (size_t i = 0; i < module->count; i++) {
+        count_function(self, &self->functions[module->first + i], has_projects);
+        take_own_points(self, &self->functions[module->first + i]);
+    }
+    find_pool(self, module);
+    if (group.points && module->has_pool)
+        set_maximum(self, &group);
+    else if (group.points)
+        share_out(self, &group);
+}
+
+static void apply_settings(struct weights *self, uint32_t index)
+{
+    const struct doc_grading *grading = self->grading;
+    const char *path = grading->modules[index];
+    struct group group = {{&self->modules[index]}, 1, module_points(grading, index, false)};
+    if (!group.points)
+        return;
+    bool is_twin = strncmp(path, DOC_TWIN, strlen(DOC_TWIN)) == 0;
+    owned_mem char *other =
+        is_twin ? mem_strdup(path + strlen(DOC_TWIN)) : mem_printf(DOC_TWIN "%s", path);
+    if (doc_has_format(grading) && doc_is_given(grading, other) &&
+        module_points(grading, doc_given_index(grading, other), false) == group.points)
+        group.modules[group.count++] = &self->modules[doc_given_index(grading, other)];
+    if (is_twin && group.count > 1)
+        return;
+    if (!share_out(self, &group) && group.modules[0]->has_pool_scores)
+        set_maximum(self, &group);
+}
+
+static void sum_module(struct weights *self, uint32_t index)
+{
+    struct weights_module *module = &self->modules[index];
+    const struct doc_points *points = module_points(self->grading, index, false);
+    points = points ? points : module_points(self->grading, index, true);
+    bool is_extra = points && points->is_extra;
+    module->worth = is_extra ? 0 : module->pool_worth;
+    for (size_t i = 0; i < module->count; i++) {
+        struct weights_function *function = &self->functions[module->first + i];
+        function->is_extra = function->is_extra || is_extra;
+        if (function->source == WEIGHTS_BY_POOL)
+            continue;
+        if (function->tests == 0)
+            function->worth = 0;
+        if (!self->grading->seed)
+            function->worth -= function->worth % MILLI;
+        module->worth += function->is_extra ? 0 : function->worth;
+    }
+    if (!self->grading->seed)
+        module->is_unknown = module->worth == 0;
+    else if (module->is_unknown && points && points->milli > 0 && !is_extra)
+        module->worth = points->milli * MILLI;
+    else if (points)
+        module->is_unknown = false;
+}
+
+/* A module without functions has no tests if the reference could import it. */
+static void find_unknown_modules(struct weights *self)
+{
+    const struct summary *summary = self->summary;
+    const struct summary_project *solution = summary_control(summary, DOC_CONTROL_SOLUTION);
+    size_t first = solution ? solution->first_module : 0;
+    size_t count = solution ? solution->module_count : summary->module_count;
+    for (size_t m = 0; m < self->grading->module_count; m++)
+        self->modules[m].is_unknown = solution || self->modules[m].count == 0;
+    for (size_t i = first; i < first + count; i++) {
+        const struct summary_module *module = &summary->modules[i];
+        if (summary_has_given_result(module) &&
+            (module->rec->function_count > 0 || summary_bad(&module->tally) == 0))
+            self->modules[doc_given_index(self->grading, module->path)].is_unknown = false;
+    }
+}
+
+void weights_init(struct weights *out, const struct summary *summary)
+{
+    assert(summary->grading);
+    *out = (struct weights){.summary = summary, .grading = summary->grading};
+    out->modules = mem_new_array(out->grading->module_count + 1, sizeof *out->modules);
+    collect(out);
+    find_unknown_modules(out);
+    for (uint32_t m = 0; m < out->grading->module_count; m++)
+        weigh_functions(out, m);
+    for (uint32_t m = 0; m < out->grading->module_count; m++)
+        apply_settings(out, m);
+    for (uint32_t m = 0; m < out->grading->module_count; m++)
+        sum_module(out, m);
+}
+
+void weights_fini(struct weights *self)
+{
+    for (size_t i = 0; i < self->function_count; i++)
+        free(self->functions[i].excused);
+    free(self->rows);
+    free(self->functions);
+    free(self->modules);
+    *self = (struct weights){0};
+}
+
+/* ---- what a project has of it ---------------------------------------------------------------- */
+
+static struct weights_share share_without_excused(const struct weights_function *function,
+                                                  const struct doc_function *of)
+{
+    struct weights_share share = {.tests = function->tests};
+    bool has_letters = of->cases && strlen(of->cases) == function->collected;
+    for (size_t k = 0; k < function->collected; k++) {
+        if (function->excused[k])
+            continue;
+        share.good += has_letters ? of->cases[k] == DOC_CASE_GOOD : of->bad == 0;
+        share.skipped += has_letters && is_skip(of->cases[k]);
+    }
+    return share;
+}
+
+struct weights_share weights_share(const struct weights *self,
+                                   const struct weights_function *function,
+                                   const struct weights_row *row)
+{
+    struct weights_share share = {row->of->good, size_of(row), size_of(row) - ran_of(row)};
+    if (!self->grading->seed)
+        return share;
+    if (function->source == WEIGHTS_BY_POOL)
+        return share;
+    if (row->of->is_missed)
+        return (struct weights_share){.tests = function->tests};
+    if (ran_of(row) == 0)
+        return (struct weights_share){.tests = function->tests, .skipped = function->tests};
+    if (!function->excused)
+        return share;
+    if (share.tests == function->collected)
+        return share_without_excused(function, row->of);
+    /* Its parameters depend on the project, so only the number of skips can be compared. */
+    uint64_t excused = function->collected - function->tests;
+    excused = excused < share.skipped ? excused : share.skipped;
+    return (struct weights_share){share.good, share.tests - excused, share.skipped - excused};
+}
+
+bool weights_has_credit(const struct weights_function *function, const struct weights_row *row)
+{
+    return function->source == WEIGHTS_BY_POOL || row->of->credit.points > 0;
+}
+
+int64_t weights_convert(const struct weights *self, const struct weights_function *function,
+                        const struct weights_row *row, int64_t points)
+{
+    const struct weights_module *module = &self->modules[function->module];
+    const struct credit *told = &row->of->credit;
+    assert(weights_has_credit(function, row));
+    if (function->source == WEIGHTS_BY_POOL)
+        return module->pool_points == 0
+                   ? points
+                   : credit_clamp((credit_wide)points * module->pool_worth / module->pool_points);
+    /* Where each test has one point, excused tests have none. */
+    credit_wide whole = told->has_points
+                            ? told->points
+                            : (credit_wide)weights_share(self, function, row).tests * CREDIT_POINT;
+    return whole > 0 ? credit_clamp((credit_wide)points * function->worth / whole) : 0;
+}
+
+int64_t weights_earned(const struct weights *self, const struct weights_function *function,
+                       const struct weights_row *row)
+{
+    const struct credit *told = &row->of->credit;
+    struct weights_share share = weights_share(self, function, row);
+    if (!weights_has_credit(function, row))
+        return share.tests > 0 ? (int64_t)((summary_wide)function->worth * share.good / share.tests)
+                               : 0;
+    if (told->has_points)
+        return weights_convert(self, function, row, told->earned);
+    if (function->source == WEIGHTS_BY_POOL)
+        return 0;
+    int64_t excused_passes = (int64_t)row->of->good - (int64_t)share.good;
+    return weights_convert(self, function, row, told->earned - excused_passes * CREDIT_POINT);
+}
+
+static int by_id(const void *key, const void *function)
+{
+    uint64_t left = *(const uint64_t *)key, right = ((const struct weights_function *)function)->id;
+    return (left > right) - (left < right);
+}
+
+const struct weights_function *weights_find(const struct weights *self, uint32_t module,
+                                            uint64_t id)
+{
+    const struct weights_module *in = &self->modules[module];
+    return in->count > 0 ? bsearch(&id, &self->functions[in->first], in->count,
+                                   sizeof *self->functions, by_id)
+                         : NULL;
+}
+
+static int by_project(const void *key, const void *row)
+{
+    uint32_t left = *(const uint32_t *)key, right = ((const struct weights_row *)row)->p;
+    return (left > right) - (left < right);
+}
+
+const struct weights_row *weights_row_of(const struct weights_function *function, uint32_t p)
+{
+    return bsearch(&p, function->rows, function->row_count, sizeof *function->rows, by_project);
+}
+
+void weights_put_excused(const struct weights_function *function, struct buf *out)
+{
+    const struct doc_function *sample = function->sample ? function->sample->of : NULL;
+    if (!sample || !sample->skips)
+        return;
+    const char *line = sample->skips;
+    for (size_t k = 0; strchr(line, '\n') && k < function->collected; k++) {
+        size_t len = strcspn(line, "\n") + 1;
+        if (function->excused[k])
+            buf_append(out, line, len);
+        line += is_skip(sample->cases[k]) ? len : 0;
+    }
+}

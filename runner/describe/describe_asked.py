@@ -1,0 +1,75 @@
+"""What a request asks for besides the project's own lists: a part of describe.py."""
+import re
+from typing import Any, Dict, List, NamedTuple, Optional, Sequence
+
+from describe_local import find_parts
+from describe_project import Project, normalise, table
+from describe_reader import choose_python
+from describe_requirements import Lines, expand_group, own_dependencies
+from describe_tools import entries, poetry_extras
+
+
+class Asked(NamedTuple):
+    versions: List[str]  # of the node's interpreters
+    python: str
+    prefer_python: str
+    extras: List[str]
+    groups: List[str]
+    coverage: bool
+    given: bool          # an instructor's tests decide
+    class_python: Optional[str]  # the instructor's requirement, which alone counts; None outside of a class
+    here: List[str]      # this node's releases, where `versions` are the minor versions of the mesh
+    services: List[str]
+
+
+def read_asked(args: Sequence[str]) -> Asked:
+    """As put_questions() in node/prepare/prepare.c writes them."""
+    def values(flag: str) -> List[str]:
+        return [word.partition("=")[2] for word in args if word.startswith("--%s=" % flag)]
+
+    return Asked([word for word in args if not word.startswith("--")], "".join(values("python")),
+                 "".join(values("prefer-python")), values("extra"), values("group"), "--coverage" in args,
+                 "--given" in args, next(iter(values("class-python")), None), values("here"), values("service"))
+
+
+def asked_python(asked: Asked, required: Optional[str]) -> str:
+    """The node's interpreter that the request names; "" if there is none. A preferred one must suit the project."""
+    versions = [version for version in asked.versions
+                if version.split(".")[:2] == (asked.python or asked.prefer_python).split(".")]
+    if not versions or asked.python or not required:
+        return "".join(versions[:1])
+    return choose_python(required, versions) or ""
+
+
+def groups_of(project: Project) -> Dict[str, List[str]]:
+    standard = {normalise(name): rows for name, rows in table(project.pyproject, "dependency-groups").items()}
+    poetry = table(project.pyproject, "tool", "poetry", "group")
+    return {**{normalise(name): entries(project, table(group, "dependencies")) for name, group in poetry.items()},
+            **{name: own_dependencies(project).resolve(expand_group(project, standard, name)) for name in standard}}
+
+
+def extras_of(project: Project) -> Dict[str, List[str]]:
+    own = own_dependencies(project)
+    return {**poetry_extras(project), **{name: own.expand(name) for name in own.extras}}
+
+
+def add_asked(project: Project, asked: Asked, lists: List[Dict[str, Any]], packages: List[str]) -> Optional[str]:
+    """Appends the extras and groups, also of the members of a workspace, the `packages` of the tests' formats and
+    pytest-cov to each list. Returns a refusal if a name is unknown."""
+    lines = Lines(project)
+    if packages:
+        lines.put_list(packages, "the format of the tests")
+    owners = [project] + [part.inner for part in find_parts(project, lists[0]["text"])] \
+        if asked.extras or asked.groups else []
+    for kind, names, find in (("extra", asked.extras, extras_of), ("dependency group", asked.groups, groups_of)):
+        known = [find(owner) for owner in owners]
+        for name in names:
+            found = [rows[normalise(name)] for rows in known if normalise(name) in rows]
+            if not found:
+                return 'the project has no %s "%s"; it has: %s' % (
+                    kind, name, ", ".join(sorted({key for rows in known for key in rows})) or "none")
+            lines.put_list([line for rows in found for line in rows], "%s %s" % (kind, name))
+    for each in lists:
+        has_cov = re.search(r"(?im)^[^\S\n]*pytest[-_.]cov\b(?![-_.])", each["text"] + lines.text())
+        each["text"] += lines.text() + ('#line 1 "coverage"\npytest-cov\n' if asked.coverage and not has_cov else "")
+    return None

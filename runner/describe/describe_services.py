@@ -1,0 +1,180 @@
+"""The servers that a project's tests need, and their accounts, host names and ports: a part of describe.py."""
+import os
+import re
+from typing import Any, Dict, List, NamedTuple, Optional, Tuple
+from urllib.parse import quote
+
+from describe_asked import Asked
+from describe_project import Project, strings, table
+from describe_servers import SERVERS, Server
+from describe_variables import read_dotenv
+from describe_workflow import find_test_jobs, items, load_yaml, text_of
+
+COMPOSE_FOLDERS = ("", "tests", "test", "docker", ".devcontainer")
+COMPOSE = re.compile(r"(?i)(?!.*(prod|stag|deploy))((docker-)?compose([._-].*)?|local)\.ya?ml")
+COMPOSE_MAX = 8
+EXAMPLES = ("", ".example", ".sample", ".template", ".dist")  # endings of a file of variables
+REFERENCE = re.compile(r"\$\$|\$(\w+)|\$\{(\w+)(?::?-([^{}]*)|[^{}]*)\}")
+NAME = re.compile(r"(?!pg_|(public|none)$)[\w][\w.@-]{0,62}", re.A)  # of a user or a database
+HOST = re.compile(r"\w[\w.-]{0,62}", re.A)
+DOCKER = re.compile(r"(?im)^(testcontainers|pytest[-_]docker[\w-]*)\b")
+ACCOUNTS_MAX = 4  # each database takes 8 MB of the session's disk
+NAMES_MAX = 16
+
+
+class Container(NamedTuple):
+    file: str
+    hosts: List[str]
+    image: str
+    settings: Dict[str, str]  # its variables, and the flags of its command
+    ports: List[str]
+    is_own: bool = False  # the project builds its image
+
+
+class Account(NamedTuple):
+    user: str
+    password: str
+    database: str
+
+
+class Services(NamedTuple):
+    wanted: List[Dict[str, Any]]  # as node/prepare/prepare_services.c reads them
+    env: Dict[str, str]  # for the tests
+
+
+def find_services(project: Project, key: Optional[str], asked: Asked, requirements: str) -> Services:
+    """`key` is the value of `services` in the project's testmesh.ini, None if it has none."""
+    own = read_names(key or "")
+    is_class = asked.given
+    if is_class and set(own) - set(asked.services):
+        project.note("testmesh.ini: with an instructor's tests only their key services applies")
+    explicit = list(dict.fromkeys(asked.services + ([] if is_class else own)))[:NAMES_MAX]
+    containers = [] if is_class or (key is not None and not explicit) else find_containers(project)
+    found = Services([], {})
+    for server in SERVERS:
+        of_server = [container for container in containers if server_of(container) is server]
+        if server.name in explicit or (of_server and key is None):
+            add_service(project, found, server, of_server, server.name in explicit)
+    others = sorted({image_name(one.image) for one in containers if one.image and not (one.is_own or server_of(one))})
+    if others and key is None and (found.wanted or not COMPOSE.fullmatch(os.path.basename(containers[0].file))):
+        project.note("these containers are not supported as services, so they are not started: %s" % ", ".join(others))
+    known = [server.name for server in SERVERS]
+    found.wanted.extend({"name": name, "is_explicit": True} for name in explicit if name not in known)
+    needs_docker = DOCKER.search(requirements)
+    if needs_docker:
+        project.note("the project requires %s, but tests that need Docker are not supported" % needs_docker.group(1))
+    return found
+
+
+def read_names(text: str) -> List[str]:
+    names = {name: server.name for server in SERVERS for name in server.aliases}
+    words = re.findall(r"[^\s,\"'`«»‘’‚“”„\[\]]+", re.sub(r"\s;.*", "", text).lower())
+    return [names.get(word, word[:60]) for word in words if word != "none"]
+
+
+def add_service(project: Project, found: Services, server: Server, containers: List[Container],
+                is_explicit: bool) -> None:
+    """One server stands for all containers of its kind."""
+    accounts = [account_of(project, server, one.settings, one.file) for one in containers] or \
+        [account_of(project, server, {}, "")]
+    pairs = list(dict.fromkeys((account.user, account.database) for account in accounts if account.user))
+    if len(pairs) > ACCOUNTS_MAX:
+        project.note("%s: only the first %d of %d databases are created" % (server.name, ACCOUNTS_MAX, len(pairs)))
+    taken = {each.port for each in SERVERS} | {port for other in found.wanted for port in other["ports"]}
+    numbers = {int(number) for one in containers for text in one.ports
+               for number in re.findall(r"(?<![\d.])\d{4,5}(?![\d.])", text, re.A)}
+    ports = sorted(port for port in numbers - taken if 1024 <= port < 65536)[:NAMES_MAX]
+    hosts = list(dict.fromkeys(host for one in containers for host in one.hosts if HOST.fullmatch(host)))[:NAMES_MAX]
+    details = ["user %s with database %s" % pair for pair in pairs[:ACCOUNTS_MAX]] + \
+        ["host %s" % host for host in hosts] + ["port %d" % port for port in [server.port] + ports]
+    found.wanted.append({
+        "name": server.name, "is_explicit": is_explicit, "hosts": hosts, "ports": ports,
+        "accounts": [name for pair in pairs[:ACCOUNTS_MAX] for name in pair], "password": accounts[0].password,
+        "source": "%.80s in %s" % (containers[0].image, containers[0].file) if containers else "",
+        "details": ", ".join(details)})
+    if is_explicit:
+        user, password, database = (quote(part, safe="", errors="replace") for part in accounts[0])
+        url = "%slocalhost:%d/%s" % ("%s:%s@" % (user, password) if password else "", server.port, database)
+        found.env.update((name, value.format(url=url, port=server.port, **accounts[0]._asdict()))
+                         for name, value in server.variables.items())
+
+
+def account_of(project: Project, server: Server, settings: Dict[str, str], file: str) -> Account:
+    def find(part: str, default: str) -> str:
+        value = next(filter(None, map(settings.get, server.account.get(part, ()))), default)
+        if value == default or (len(value) <= 256 if part == "password" else NAME.fullmatch(value)):
+            return value
+        project.note("%s: the %s of %s is not valid, so the default is used" % (file, part, server.name))
+        return default
+
+    user = find("user", server.default)
+    return Account(user, find("password", server.default), find("database", user))
+
+
+def image_name(image: str) -> str:
+    return re.split("[:@]", re.sub(r"\$\{\{.*?\}\}", "", image).rpartition("/")[2])[0].strip().lower()
+
+
+def server_of(container: Container) -> Optional[Server]:
+    return next((server for server in SERVERS if re.fullmatch(server.images, image_name(container.image))), None)
+
+
+def find_containers(project: Project) -> List[Container]:
+    """The services of the jobs that run the tests in CI, otherwise those of the compose files."""
+    found = [Container(job.file, [service.host], service.image, service.env, service.ports)
+             for job in find_test_jobs(project) for service in job.services]
+    return found or read_compose(project)
+
+
+def compose_files(project: Project) -> List[str]:
+    """Each main file comes before the files that add to it."""
+    paths: List[str] = []
+    for folder in (up + name for up in project.ups for name in COMPOSE_FOLDERS):
+        try:
+            names = os.listdir(os.path.join(project.root, folder))
+        except OSError:
+            continue
+        paths += [os.path.join(folder, name) for name in sorted(names, key=lambda name: (len(name), name))
+                  if COMPOSE.fullmatch(name)]
+    return paths[:COMPOSE_MAX]
+
+
+def read_compose(project: Project) -> List[Container]:
+    found: Dict[Tuple[str, str], Container] = {}
+    for file in compose_files(project):
+        folder = os.path.dirname(file)
+        values = {**read_variables(project, ".env"), **read_variables(project, os.path.join(folder, ".env"))}
+        for name, service in table(load_yaml(project, file), "services").items():
+            new = read_container(project, file, name, table(service), values)
+            old = found.get((folder, name))
+            found[folder, name] = new if old is None else Container(
+                old.file, old.hosts + new.hosts, new.image or old.image, {**old.settings, **new.settings},
+                old.ports + new.ports, old.is_own or new.is_own)
+    return list(found.values())
+
+
+def read_container(project: Project, file: str, name: str, service: Dict[str, Any],
+                   values: Dict[str, str]) -> Container:
+    def expand(text: str) -> str:
+        return REFERENCE.sub(lambda at: "$" if at[0] == "$$" else values.get(at[1] or at[2]) or at[3] or "", text)
+
+    settings: Dict[str, str] = {}
+    for entry in items(service.get("env_file"))[:COMPOSE_MAX]:
+        settings.update(read_variables(project, os.path.normpath(os.path.join(os.path.dirname(file),
+                                                                           text_of(entry, "path")))))
+    written = service.get("environment")
+    rows = written.items() if isinstance(written, dict) else (row.partition("=")[::2] for row in strings(written))
+    settings.update((key, expand(value) or values.get(key, "")) for key, value in rows if isinstance(value, str))
+    command = expand(" ".join(strings(service.get("command"))))
+    for flag, value in re.findall(r"""(--[\w-]+)[ =]+["']?([^\s"'-][^\s"']*)""", command):
+        settings[flag] = settings.get(value.strip("${}"), "") if value.startswith("$") else value
+    if any("/docker-entrypoint-initdb.d" in text_of(volume, "target") for volume in items(service.get("volumes"))):
+        project.note("%s: the scripts in docker-entrypoint-initdb.d of %s are not run" % (file, name))
+    return Container(file, [name, text_of(service, "container_name"), text_of(service, "hostname")],
+                     expand(text_of(service, "image")), settings,
+                     [expand(text_of(port, "published")) for port in items(service.get("ports"))], "build" in service)
+
+
+def read_variables(project: Project, path: str) -> Dict[str, str]:
+    """The variables of a file such as .env, or of the example that people copy to it."""
+    return read_dotenv(project, next(filter(project.exists, (path + ending for ending in EXAMPLES)), path))
