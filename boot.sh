@@ -75,7 +75,7 @@ missing_tools() {
 check_tools() {
     local missing
     [[ $(uname -s) == Linux ]] ||
-        die "the program needs Linux. Here, \`pip install .\` installs the pytest plugin; see docs/install.md for Docker"
+        die "the program needs Linux. Here, \`pip install .\` installs the pytest plugin; see docs/use/install.md for Docker"
     missing=$(missing_tools | sed 's/^/    /')
     [[ -z $missing ]] || die "this system has no apt. Install the following, then run this again:"$'\n'"$missing"
 }

@@ -8,7 +8,7 @@
 # `./boot.sh docker` does the same and chooses what depends on the machine. Variables, from the environment
 # or a file .env: HTTP_PORT (80), NODE_1_PORT … NODE_4_PORT (5001 … 5004), TESTMESH_BIND (127.0.0.1: where the
 # ports are published), HOST_REAL_IP (the machine's address that nodes elsewhere reach these at; ignored
-# without TESTMESH_BIND), TESTMESH_CA_BUNDLE, PIP_INDEX_URL, HTTPS_PROXY, and the limits below. docs/docker.md
+# without TESTMESH_BIND), TESTMESH_CA_BUNDLE, PIP_INDEX_URL, HTTPS_PROXY, and the limits below. docs/operators/docker.md
 # has what they mean, and how keys and tokens get into the volume `secrets`.
 
 x-node: &node

@@ -1,4 +1,4 @@
-/* assignment: creates and manages assignments (docs/assignments.md). */
+/* assignment: creates and manages assignments (docs/instructors/assignments.md). */
 #include "cli/assignment_text.h"
 #include "cli/check.h"
 #include "cli/client.h"

@@ -3,7 +3,7 @@
 # is the nodes' --upload-max.
 #
 #     render.sh --site NAME CERTIFICATE KEY UPLOAD_MAX NODE…
-#         https://NAME as a site of the system's nginx: a file for /etc/nginx/conf.d (docs/server.md).
+#         https://NAME as a site of the system's nginx: a file for /etc/nginx/conf.d (docs/operators/server.md).
 #     render.sh FOLDER [ADDRESS:]PORT UPLOAD_MAX NODE…
 #         A whole nginx.conf without TLS, for boot.sh and the container. That nginx keeps all its files
 #         in FOLDER, which is created, and listens on loopback if no ADDRESS is given.

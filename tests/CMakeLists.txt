@@ -49,7 +49,7 @@ if(TESTMESH_FUZZ)
     endforeach()
 endif()
 
-# A mesh in a simulated world: mesh-sim (docs/simulation.md).
+# A mesh in a simulated world: mesh-sim (docs/internals/simulation.md).
 if(TARGET mesh_core)
     add_subdirectory(sim)
 endif()

@@ -19,7 +19,7 @@ PAGES = sorted(name for name in FILES
                if name.endswith(".md") and not name.startswith(("tests/corpus/", "tests/attacks/", "examples/")))
 
 SOURCES = (".c", ".h", ".py", ".sh", ".yml", ".service", ".tbl")
-OTHERS = {"docs/projects.md", "docs/classes.md"}  # pages that speak of files in users' projects
+OTHERS = {"docs/teams/projects.md", "docs/instructors/classes.md"}  # pages that speak of files in users' projects
 MADE = {"deploy/docker/local/wheels/"}  # by whoever needs it
 
 # Phrases that the manual does not use outside of code, and what it says instead.
@@ -103,7 +103,7 @@ def test_what_sources_say_of_the_pages_is_there() -> None:
     for name in sorted(FILES):
         if name.startswith("tests/corpus/") or not name.endswith(SOURCES):
             continue
-        for page, heading in re.findall(r'\bdocs/([\w-]+\.md)(?:[, (]+"([^"\n]+)")?', read(name)):
+        for page, heading in re.findall(r'\bdocs/([\w/-]+\.md)(?:[, (]+"([^"\n]+)")?', read(name)):
             page = "docs/" + page
             if page not in FILES:
                 wrong.append(f"{name}: {page}")
@@ -115,13 +115,13 @@ def test_what_sources_say_of_the_pages_is_there() -> None:
 def test_the_common_problems_quote_real_messages() -> None:
     sources = "".join(read(name) for name in FILES
                       if name.endswith(SOURCES) and name.startswith(("cli/", "node/", "proto/", "python/", "runner/")))
-    quoted = set(re.findall(r"^\| `([^`]+)`", read("docs/problems.md"), re.M))
+    quoted = set(re.findall(r"^\| `([^`]+)`", read("docs/use/problems.md"), re.M))
     parts = {part.strip() for message in quoted - {"unrecognized arguments: --mesh"} for part in message.split("…")}
     assert parts and not [part for part in parts if part not in sources]
 
 
 def test_the_readme_links_to_every_page() -> None:
-    linked = set(re.findall(r"\]\((docs/[\w-]+\.md)", read("README.md")))
+    linked = set(re.findall(r"\]\((docs/[\w/-]+\.md)", read("README.md")))
     assert linked == {page for page in PAGES if page.startswith("docs/")}
 
 

@@ -1,4 +1,4 @@
-"""The layers of docs/architecture.md, held: who may include whom, and that the pure parts are pure."""
+"""The layers of docs/internals/architecture.md, held: who may include whom, and that the pure parts are pure."""
 
 import glob
 import os

@@ -1,4 +1,4 @@
-"""docs/monitoring.md names every event that a node writes to its log, with its level, and no other."""
+"""docs/operators/monitoring.md names every event that a node writes to its log, with its level, and no other."""
 
 import glob
 import os
@@ -32,7 +32,7 @@ def written():
 
 def described():
     """The same, of the table; and every row is whole."""
-    with open(os.path.join(ROOT, "docs", "monitoring.md"), encoding="utf-8") as file:
+    with open(os.path.join(ROOT, "docs", "operators", "monitoring.md"), encoding="utf-8") as file:
         table = re.search(r"^\| event \| level \|.*?\n\n", file.read() + "\n\n", re.M | re.S)[0]
     events = {}
     for line in table.strip().splitlines()[2:]:
@@ -50,10 +50,10 @@ def test_every_event_is_described_with_its_level():
     events = written()
     assert len(events) > 50, "the sources are read wrongly"
     missing = sorted(set(events) - set(described()))
-    assert not missing, f"no row in docs/monitoring.md: {missing}"
+    assert not missing, f"no row in docs/operators/monitoring.md: {missing}"
     wrong = {event: levels for event, levels in described().items()
              if event in events and events[event] != levels}
-    assert not wrong, f"other levels in docs/monitoring.md: {wrong}"
+    assert not wrong, f"other levels in docs/operators/monitoring.md: {wrong}"
 
 
 def test_no_event_is_described_that_nobody_writes():

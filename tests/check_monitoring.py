@@ -69,14 +69,14 @@ def selected(expression):
 # ---- that they fit ----
 
 def test_every_metric_is_described():
-    told = set(re.findall(r"`(…?\w+)`", read("docs", "monitoring.md")))
+    told = set(re.findall(r"`(…?\w+)`", read("docs", "operators", "monitoring.md")))
     ends = tuple(name[1:] for name in told if name.startswith("…"))
     missing = [name for name in families() if name not in told and not name.endswith(ends)]
-    assert not missing, f"not in docs/monitoring.md: {missing}"
+    assert not missing, f"not in docs/operators/monitoring.md: {missing}"
 
 
 def test_no_metric_is_described_that_nobody_tells():
-    table = re.search(r"^\| metric \|.*?\n\n", read("docs", "monitoring.md"), re.M | re.S)[0]
+    table = re.search(r"^\| metric \|.*?\n\n", read("docs", "operators", "monitoring.md"), re.M | re.S)[0]
     names = set(re.findall(r"`((?:testmesh|process)_\w+)`", table)) - {"process_", "testmesh_draining"}
     assert not names - set(families())
 

@@ -1,5 +1,6 @@
 """Commands and flags in the documentation exist, and its table of options is the program's."""
 
+import glob
 import os
 import re
 import subprocess
@@ -15,7 +16,7 @@ import picture  # noqa: E402
 PROGRAM = os.environ.get("TESTMESH_BIN") or os.path.join(ROOT, "build", "release", "testmesh")
 BEGIN, END = "<!-- options: made by `testmesh options-markdown` -->\n", "<!-- end of options -->"
 
-PAGES = [os.path.join("docs", name) for name in sorted(os.listdir(os.path.join(ROOT, "docs"))) if name.endswith(".md")]
+PAGES = sorted(glob.glob(os.path.join(ROOT, "docs", "**", "*.md"), recursive=True))
 
 if not os.access(PROGRAM, os.X_OK):
     pytest.skip("the program is not built: ./boot.sh build", allow_module_level=True)
@@ -33,7 +34,7 @@ def run(*words):
 
 def test_the_table_of_options_is_the_programs():
     """To renew it: build/release/testmesh options-markdown, pasted between the two marks."""
-    text = read("docs/options.md")
+    text = read("docs/operators/options.md")
     table = text[text.index(BEGIN) + len(BEGIN):text.index(END)]
     assert table.strip() == run(PROGRAM, "options-markdown").stdout.strip()
 

@@ -45,7 +45,7 @@ advertised() {
     local ip=${HOST_REAL_IP:-}
     if [[ -n $ip && $bind =~ ^(127\.|\[?::1\]?$) ]]; then
         printf 'entrypoint.sh: %s %s\n' "HOST_REAL_IP is ignored, because the ports are published on $bind only." \
-            "To serve other machines, see \"A second machine\" in docs/docker.md" >&2
+            "To serve other machines, see \"A second machine\" in docs/operators/docker.md" >&2
         ip=
     fi
     [[ -n $ip ]] || ip=$(hostname -i | cut -d ' ' -f 1)

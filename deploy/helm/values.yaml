@@ -1,4 +1,4 @@
-# docs/kubernetes.md explains these values.
+# docs/operators/kubernetes.md explains these values.
 
 # The image that the project's Dockerfile builds, in a registry of yours. Required.
 image: ""

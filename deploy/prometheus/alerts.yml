@@ -1,4 +1,4 @@
-# Alerts. docs/monitoring.md says what to do about each metric.
+# Alerts. docs/operators/monitoring.md says what to do about each metric.
 # Nodes and workers are one mesh: its jobs are named testmesh….
 groups:
   - name: testmesh

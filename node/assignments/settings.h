@@ -1,5 +1,5 @@
 /* settings: the rules of an assignment, as the instructor writes them in JSON. Pure.
- * docs/assignments.md lists the keys. */
+ * docs/instructors/assignments.md lists the keys. */
 #ifndef NODE_ASSIGNMENTS_SETTINGS_H
 #define NODE_ASSIGNMENTS_SETTINGS_H
 

@@ -2,7 +2,7 @@
  *
  * Numbers are kept by whoever does the work (executor_stats(), store_stats(), …) and only read
  * here, when somebody asks. No label holds a name or an id of a user's: each set of values is a
- * table in our sources. docs/monitoring.md says what a bad value means. */
+ * table in our sources. docs/operators/monitoring.md says what a bad value means. */
 #ifndef NODE_METRICS_METRICS_H
 #define NODE_METRICS_METRICS_H
 

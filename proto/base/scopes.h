@@ -1,5 +1,5 @@
-/* scopes: the rights of a token or an account, as a set of bits. Pure. docs/access.md says what
- * each allows. */
+/* scopes: the rights of a token or an account, as a set of bits. Pure. docs/operators/access.md
+ * says what each allows. */
 #ifndef BASE_SCOPES_H
 #define BASE_SCOPES_H
 

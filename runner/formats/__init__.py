@@ -1,4 +1,4 @@
-"""Formats of course tests: what a format is given, and what it returns (docs/extending.md has an example).
+"""Formats of course tests: what a format is given, and what it returns (docs/internals/extending.md has an example).
 
 A format is a module of this package. Its functions are all optional:
 

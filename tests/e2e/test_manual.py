@@ -39,7 +39,7 @@ def env(tmp_path: Path) -> dict[str, str]:
     return {**environment(), "PATH": f"{folder}:{os.environ['PATH']}", "COLUMNS": "80", "NO_COLOR": "1"}
 
 
-@pytest.mark.parametrize("page", ["README.md", "docs/teams.md"])
+@pytest.mark.parametrize("page", ["README.md", "docs/teams/tutorial.md"])
 def test_with_a_node(page: str, node: Node, clone: Path, env: dict[str, str]) -> None:
     transcript.check(Path(ROOT, page).read_text("utf-8"), clone, {**env, "TESTMESH_NODE": f"http://{node.address}"})
 
@@ -54,7 +54,7 @@ def test_instructors_need_no_node(tmp_path: Path, clone: Path, env: dict[str, st
         with netns.Network(1) as network:
             prefix = [*network.places[0].prefix, "unshare", "-m", "sh", "-c", 'mount --bind "$0" /var/lib && exec "$@"',
                       str(data)]
-            transcript.check(Path(ROOT, "docs/instructors.md").read_text("utf-8"), clone, {**env, **options}, prefix)
+            transcript.check(Path(ROOT, "docs/instructors/tutorial.md").read_text("utf-8"), clone, {**env, **options}, prefix)
     except netns.NoNamespaces as error:
         pytest.skip(str(error))
 

@@ -218,7 +218,7 @@ def test_a_mesh_that_has_not_the_other_files_gets_all(node, tmp_path):
 
 def test_the_recipes_for_continuous_integration(node, tmp_path):
     """Their steps, but for the one that installs pytest and the plugin."""
-    with open(os.path.join(ROOT, "docs", "pytest.md"), encoding="utf-8") as file:
+    with open(os.path.join(ROOT, "docs", "teams", "pytest.md"), encoding="utf-8") as file:
         recipes = re.findall(r"```yaml\n(.*?)```", file.read(), re.S)
     only_there = f"import os\n\nassert os.getcwd() != {str(tmp_path)!r}\n"  # as if its imports were not installed here
     folder = write(tmp_path, {"conftest.py": only_there, "test_fine.py": BROKEN["test_fine.py"]})

@@ -1,4 +1,4 @@
-"""docs/server.md, followed on two machines in an enclosure, and then the product through its TLS.
+"""docs/operators/server.md, followed on two machines in an enclosure, and then the product through its TLS.
 
 The commands are those of the page. These things stand in for the real ones:
 
@@ -90,7 +90,7 @@ scp() {
 
 def read_commands(heading: str) -> list[str]:
     """The blocks of code in one section of the page."""
-    section = Path(ROOT, "docs", "server.md").read_text().split(f"\n## {heading}\n")[1].split("\n## ")[0]
+    section = Path(ROOT, "docs", "operators", "server.md").read_text().split(f"\n## {heading}\n")[1].split("\n## ")[0]
     return re.findall(r"(?ms)^```\n(.*?)^```$", section)
 
 
@@ -188,7 +188,7 @@ def test_staff_and_students_in_a_browser(server: Machine, chromium: browser.Brow
 
 def test_a_browser_is_told_of_a_missing_host_name(chromium: browser.Browser) -> None:
     page = chromium.open("https://other.example.edu/")
-    assert f"*{page.get_by_role('heading').inner_text()}* (421)" in Path(ROOT, "docs", "server.md").read_text()
+    assert f"*{page.get_by_role('heading').inner_text()}* (421)" in Path(ROOT, "docs", "operators", "server.md").read_text()
     assert "other.example.edu" in page.inner_text("main") and "--host" in page.inner_text("main")
     browser.check_accessible(page)
 

@@ -162,7 +162,7 @@ static void check_commit(struct sim *self, struct sim_node *node, const struct d
                         node->label, doc->id);
 }
 
-/* Did two nodes take it as new? (docs/simulation.md, "Known gaps".) */
+/* Did two nodes take it as new? (docs/internals/simulation.md, "Known gaps".) */
 static bool has_twin(const struct sim *self, uint64_t eval)
 {
     const struct check *check = self->check;

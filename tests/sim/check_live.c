@@ -99,7 +99,7 @@ static bool is_lost(const struct sim *self, const struct sim_eval *eval)
 }
 
 /* Two nodes took one key at the same time, and gave the request two dates: the documents cannot be
- * joined, and stay two. (docs/simulation.md, "Known gaps".) */
+ * joined, and stay two. (docs/internals/simulation.md, "Known gaps".) */
 static bool is_torn(const struct sim *self, uint64_t eval)
 {
     const struct doc *first = NULL;
