@@ -17,6 +17,7 @@ NAMES = {os.path.basename(name) for name in FILES}
 TOP = {name.split("/")[0] for name in FILES if "/" in name}
 PAGES = sorted(name for name in FILES
                if name.endswith(".md") and not name.startswith(("tests/corpus/", "tests/attacks/", "examples/")))
+INDEX = "docs/README.md"
 
 SOURCES = (".c", ".h", ".py", ".sh", ".yml", ".service", ".tbl")
 OTHERS = {"docs/teams/projects.md", "docs/instructors/classes.md"}  # pages that speak of files in users' projects
@@ -120,9 +121,9 @@ def test_the_common_problems_quote_real_messages() -> None:
     assert parts and not [part for part in parts if part not in sources]
 
 
-def test_the_readme_links_to_every_page() -> None:
-    linked = set(re.findall(r"\]\((docs/[\w/-]+\.md)", read("README.md")))
-    assert linked == {page for page in PAGES if page.startswith("docs/")}
+def test_the_index_links_to_every_page() -> None:
+    linked = {"docs/" + link for link in re.findall(r"\]\(([\w/-]+\.md)", read(INDEX))}
+    assert linked == {page for page in PAGES if page.startswith("docs/")} - {INDEX}
 
 
 @pytest.mark.parametrize("page", [page for page in PAGES if not page.startswith("tests/")])
