@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Everything that a newcomer needs: `./boot.sh` sets up, builds, starts four nodes and a front before
-# them, runs the examples and shows their marks; `./boot.sh test` runs every test. `./boot.sh help`
+# them, runs the examples and shows their marks; `./boot.sh test` runs the tests. `./boot.sh help`
 # lists the rest.
 set -euo pipefail
 
@@ -466,14 +466,8 @@ verb_test() {
         install_for_full
         install_from_conda deps/conda-full.txt
     fi
-    # A build that fails is a test that fails: the last line stays one that a machine can read.
-    if ! { build release testmesh it_intake_intake && build sim mesh-sim && build debug all check-programs &&
-        build fuzz fuzzers && { [[ " $* " != *' --full '* ]] || build tsan testmesh; }; }; then
-        say "0 passed, 1 failed, 0 skipped"
-        exit 1
-    fi
     [[ " $* " != *' --full '* ]] || python=python3
-    "$python" tests/run.py "$@" </dev/null
+    "$python" tests/run.py --build "$@" </dev/null
 }
 
 # Files that were added after data format 1 keep the rules; clang-tidy reads how each file is compiled.
@@ -677,8 +671,10 @@ verb_help() {
     cat <<'END'
 ./boot.sh               set up, build, start four nodes and nginx, run examples/, show the marks
 ./boot.sh assignment    start the nodes with a token, and create an assignment with links for students
-./boot.sh test          set up, build, run all tests; the last line counts them
-./boot.sh test --full   the same with more rounds; --only NAME runs a part
+./boot.sh test          set up, build, run the quick tests; the last line counts them
+./boot.sh test --ci     the other tests that CI runs; --only NAME chooses files of both sizes
+./boot.sh test --full [PART…]
+                        all tests with more rounds, which takes hours; --list names the parts
 ./boot.sh lint          check the formatting, types and lint rules of all but the oldest files
 ./boot.sh build         set up and build build/release/testmesh
 ./boot.sh package       build a Debian package and two wheels in build/dist

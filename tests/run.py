@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
-"""Runs every test and counts them: `./boot.sh test` builds what they need and calls this.
+"""Runs the tests and counts them. `./boot.sh test` installs what they need, and calls this with --build.
 
-    python3 tests/run.py                  all, as often as fits a coffee
-    python3 tests/run.py --full           the same with the large numbers
-    python3 tests/run.py --only unit      one suite; --list names them
-    python3 tests/run.py --only test_api  programs and files whose name has that in it
-    python3 tests/run.py --list
+    python3 tests/run.py                   the quick tests
+    python3 tests/run.py --ci              the other tests that CI runs
+    python3 tests/run.py --full [PART …]   all tests with large numbers, or some parts of that
+    python3 tests/run.py --only unit       one suite, in both of the first two sizes
+    python3 tests/run.py --only test_api   programs and files whose name has that in it
+    python3 tests/run.py --list            the suites and the parts
 
 Each cmocka function, each fuzzer and each pytest test counts as one. Failures are shown in full, and
 the last line is "N passed, N failed, N skipped". Logs of everything, and the folders of failed tests, are kept
@@ -34,11 +35,18 @@ import time
 import typing
 import xml.etree.ElementTree as xml
 
+import parts
 import surroundings
+from lib import cpu_time, sandbox_probe
 
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 BUILD = os.path.join(ROOT, "build")
 LOGS = os.path.join(BUILD, "test-logs")
+SECONDS = os.path.join(ROOT, "tests", "seconds.json")  # of the long jobs, which begin first; --record writes it
+LONG_S = 20
+CORES = int(os.environ.get("TESTMESH_JOBS") or len(os.sched_getaffinity(0)))
+BUILD_S = 3600
+SILENCE_S = 30  # longest time without a line of progress
 PROGRAM_S = 900  # one cmocka program; the slowest builds environments, 300 s on a busy machine
 PYTEST_S = 30 * 60
 PYTEST_FULL_S = 6 * 3600
@@ -58,8 +66,10 @@ SHOWN = 20000  # characters of a failing program's output; all of it is in its l
 
 
 class Job(typing.NamedTuple):
-    seconds: float  # about, to begin with the longest
+    name: str
     run: typing.Callable  # (lane) -> [Result]
+    part: str = ""  # of --full
+    is_alone: bool = False
 
 
 class Result:
@@ -82,11 +92,19 @@ class Result:
         self.skips.append((test, reason))
 
 
+def skipped_job(name, part, count=1):
+    """Stands in for `count` tests that need the sandbox."""
+    result = Result(name)
+    for _ in range(count):
+        result.skip(name, sandbox_probe.why_not())
+    return Job(name, lambda lane: [result], part)
+
+
 def run_command(argv, log, timeout, env=None, cwd=ROOT):
     """Runs a program in a session of its own, so that nothing of it is left when the time is over.
-    Returns (exit code, or None for the time limit; output; seconds of processor time of all that it waited for)."""
+    Returns (exit code, or None for the time limit; output; CPU seconds)."""
     os.makedirs(LOGS, exist_ok=True)
-    with open(os.path.join(LOGS, log), "w+b") as out:
+    with open(os.path.join(LOGS, log), "w+b") as out, cpu_time.Counter() as counter:
         with STARTING:
             process = subprocess.Popen(argv, stdin=subprocess.DEVNULL, stdout=out, stderr=out, cwd=cwd,
                                        env=env or os.environ, start_new_session=True)
@@ -101,7 +119,7 @@ def run_command(argv, log, timeout, env=None, cwd=ROOT):
         RUNNING.discard(process.pid)
         out.seek(0)
         return (None if is_late else process.returncode, out.read().decode("utf-8", "replace"),
-                used.ru_utime + used.ru_stime)
+                counter.seconds() or used.ru_utime + used.ru_stime)
 
 
 def kill_group(pid):
@@ -124,8 +142,46 @@ def cut(text):
     return text if len(text) <= SHOWN else text[:SHOWN // 4] + "\n[…]\n" + text[-SHOWN * 3 // 4:]
 
 
+# ---- builds ----
+
+TARGETS = {"release": ["testmesh", "it_intake_intake"], "debug": ["all"], "sim": ["mesh-sim"], "fuzz": ["fuzzers"],
+           "tsan": ["testmesh"]}
+
+
+def run_step(name, argv, env=None):
+    """Runs a command that tests depend on. If it fails, the run ends with one failure."""
+    def run(lane):
+        result, begin = Result(name), time.monotonic()
+        code, output, result.cpu_seconds = run_command(argv, name + ".log", BUILD_S, env)
+        result.seconds = time.monotonic() - begin
+        if code != 0:
+            result.fail(name, cut(re.sub(r"^\[\d+/\d+\] .*\n", "", output, flags=re.M)))
+        return [result]
+
+    results = run_all([Job(name, run)], 1)[name]
+    if results[0].failed:
+        print("%d passed, %d failed, %d skipped" % tuple(show(name, results)))
+        sys.exit(1)
+
+
+def build_preset(preset, targets=(), name=None):
+    script = f'cmake --preset {preset} && cmake --build --preset {preset} --parallel {CORES} --target "$@"'
+    run_step(f"build-{name or preset}", ["sh", "-c", script, "sh", *(targets or TARGETS[preset])])
+
+
+def build_for(suites, options):
+    """Builds what these jobs need besides the release and debug programs."""
+    names = [row[0] for kind in ("unit", "it") if kind in suites for row in wanted_programs(kind, options)]
+    build_preset("debug", ["job-run", "http_testmain", "it_intake_intake", *names], "tests")
+    for suite, preset in (("sim", "sim"), ("fuzz", "fuzz"), ("e2e-tsan", "tsan")):
+        if suite in suites and "ci" in options.sizes:
+            build_preset(preset)
+
+
 # ---- cmocka ----
 
+# The programs of the size `ci`; the others are quick.
+CI_PROGRAMS = re.compile(r"it_env_env")
 TAP_LINE = re.compile(r"^\s*(not ok|ok) (\d+)(?: - (\S+))?(.*)$")
 
 
@@ -178,16 +234,23 @@ def programs(kind, options):
             for name in sorted(names) if name.startswith(kind + "_")]
 
 
+def wanted_programs(kind, options):
+    return [(name, path) for name, path in programs(kind, options)
+            if options.wants(kind, name) and ("ci" if CI_PROGRAMS.fullmatch(name) else "quick") in options.sizes]
+
+
 def suite_unit(options):
     """Short jobs that only compute: they come last, and keep the processor busy while the last others wait."""
-    wanted = [row for row in programs("unit", options) if options.wants("unit", row[0])]
-    return [Job(1, lambda lane, row=row: [run_program(*row)]) for row in wanted]
+    return [Job(row[0], lambda lane, row=row: [run_program(*row)], parts.part_of("unit"))
+            for row in wanted_programs("unit", options)]
 
 
 def suite_it(options):
     """One job: these programs set limits on real processes, and none runs beside another one."""
-    wanted = [row for row in programs("it", options) if options.wants("it", row[0])]
-    return [Job(250, lambda lane: [run_program(*row) for row in wanted])] if wanted else []
+    wanted, part = wanted_programs("it", options), parts.part_of("it")
+    if sandbox_probe.why_not():
+        return [skipped_job(name, part) for name, _ in wanted]
+    return [Job("it", lambda lane: [run_program(*row) for row in wanted], part)] if wanted else []
 
 
 # ---- fuzzers ----
@@ -222,8 +285,8 @@ def suite_fuzz(options):
         missing.fail(name, f"{path} has not been built")
         return missing
 
-    wanted = [name for name in names if options.wants("fuzz", name)]
-    return [Job(seconds * len(wanted), lambda lane: [run(name) for name in wanted])] if wanted else []
+    return [Job(name, lambda lane, name=name: [run(name)], parts.part_of("fuzz"))
+            for name in names if options.wants("fuzz", name) and "ci" in options.sizes]
 
 
 # ---- pytest ----
@@ -311,7 +374,11 @@ def node_id(test):
     return test
 
 
-def run_pytest(name, files, options, lane=0, build=None):
+PYTEST = ["-m", "pytest", "-q", "-ra", "-p", "no:cacheprovider", "-o", "python_files=test_*.py check_*.py", "-o",
+          "junit_family=xunit1", "--rootdir", ROOT, "--import-mode=importlib", "--strict-markers"]
+
+
+def run_pytest(name, files, options, lane=0, build=None, kinds=()):
     result = Result(name)
     junit = os.path.join(LOGS, name + ".xml")
     os.makedirs(LOGS, exist_ok=True)
@@ -325,22 +392,19 @@ def run_pytest(name, files, options, lane=0, build=None):
         result.fail(name, f"the environment for pytest cannot be made: {error}")
         return result
     folder = tempfile.mkdtemp(prefix="")
-    argv = [python, "-m", "pytest", "-q", "-ra", "-p", "no:cacheprovider", "-o",
-            "python_files=test_*.py check_*.py", "-o", "junit_family=xunit1", "--rootdir", ROOT,
-            "--import-mode=importlib", "--continue-on-collection-errors",
-            f"--basetemp={folder}/t", f"--junitxml={junit}"] + files
+    argv = [python, *PYTEST, "--continue-on-collection-errors", f"--basetemp={folder}/t", f"--junitxml={junit}"] + files
     code, output, result.cpu_seconds = run_command(
         argv, name + ".log", PYTEST_FULL_S if options.full else PYTEST_S,
-        dict(pytest_environment(options, build), TESTMESH_TEST_LANE=str(lane)))
+        dict(pytest_environment(options, build), TESTMESH_TEST_LANE=str(lane), TESTMESH_TEST_KINDS=" ".join(kinds)))
     result.seconds = time.monotonic() - begin
     if os.path.exists(junit):
         read_junit(junit, result)
     if code == 1:  # tests failed, and nothing else is wrong
         result.again = lambda tests: run_pytest(name + "-again", [node_id(test) for test in tests], options,
-                                                build=build)
+                                                build=build, kinds=kinds)
     if code is None:
         result.fail(name, "takes too long\n" + cut(output))
-    elif code != 0 and result.failed == 0:
+    elif code != 0 and result.failed == 0 and not (code == 5 and result.skipped):  # 5: files were skipped as a whole
         result.fail(name, f"pytest ended with {code}\n" + cut(output))
     if result.failures:
         surroundings.keep(folder, os.path.join(LOGS, name))
@@ -353,7 +417,8 @@ def suite_pytest(name, pattern):
     """One process for all files."""
     def jobs(options):
         files = wanted_files(name, pattern, options)
-        return [Job(15, lambda lane: [run_pytest(name, files, options, lane)])] if files else []
+        job = Job(name, lambda lane: [run_pytest(name, files, options, lane)], parts.part_of(name))
+        return [job] if files and "quick" in options.sizes else []
     return jobs
 
 
@@ -362,23 +427,14 @@ def wanted_files(name, pattern, options):
     return [file for file in files if options.wants(name, os.path.relpath(file, ROOT))]
 
 
-# Seconds, about, of those that take more than a few.
-SLOW = {"test_releases.py": 400, "test_docker.py": 260, "test_job.py": 255, "test_stress.py": 210, "test_class.py": 165,
-        "test_session.py": 145, "test_job_given.py": 140, "test_mesh.py": 130, "test_editable.py": 130,
-        "test_attacks.py": 95, "test_corpus.py": 80, "test_faults.py": 200, "test_rerun.py": 65,
-        "test_pages_front.py": 65, "test_mesh_api.py": 55, "test_git.py": 55, "test_backup.py": 50,
-        "test_script.py": 50, "test_events.py": 50, "test_intake.py": 45, "test_plugin.py": 45, "test_pages.py": 40,
-        "test_egress.py": 40, "test_turns.py": 40, "test_api.py": 40, "test_parcels.py": 40, "test_pythons.py": 40,
-        "test_git_status.py": 40, "test_causes.py": 35, "test_boot.py": 35, "test_upgrade.py": 250,
-        "test_git_clones.py": 35, "test_front.py": 35, "test_crash.py": 30, "test_members.py": 30,
-        "test_small_disk.py": 30, "test_loop.py": 30, "test_everyday.py": 25, "test_delete.py": 25,
-        "test_environments.py": 25, "test_cli.py": 20, "test_eval.py": 20, "test_live_logs.py": 20, "test_rules.py": 20,
-        "test_stress_tester.py": 20, "test_git_mesh.py": 20, "test_intake_archives.py": 20, "test_http.py": 20,
-        "test_git_links.py": 20, "test_differential.py": 220, "test_plugin_options.py": 60,
-        "test_verdicts.py": 45, "test_variables.py": 25, "test_job_seeds.py": 25, "test_upgrade_marks.py": 20,
-        "test_index_errors.py": 50, "test_notebooks.py": 25, "test_plugin_early.py": 30,
-        "test_kubernetes.py": 600, "test_slurm.py": 180, "test_parts.py": 40, "test_workers.py": 30,
-        "test_assignments.py": 30, "test_server.py": 40}
+def list_tests(name, files, options):
+    """(file, kind, whether it is harmless) of each test, as tests/lib/sizes.py reads them from the markers."""
+    with tempfile.NamedTemporaryFile("r", encoding="utf-8") as listing:
+        # Exit code 5: all files are skipped.
+        run_step(f"collect-{name}", ["sh", "-c", '"$@" || [ $? = 5 ]', "sh", ensure_venv(), *PYTEST, "-q",
+                                     "--collect-only", *files],
+                 dict(pytest_environment(options), TESTMESH_TEST_LISTING=listing.name))
+        return [json.loads(line) for line in listing]
 
 
 # Small files, those of a row in one process: most of what each costs alone is the start of pytest, and of what its
@@ -418,19 +474,25 @@ THREADED = ["test_access.py", "test_api.py", "test_events.py", "test_export.py",
 def suite_pytest_side_by_side(name, pattern, chooses=lambda options, file: True, build=None):
     """A process for each file or row of files, which has its lane's users, ports and folders. `build` names the
     option with the folder of the program under test."""
-    def job(files, options):
-        log = f"{name}-{os.path.splitext(os.path.basename(files[0]))[0]}"
-        seconds = sum(SLOW.get(os.path.basename(file), 10) for file in files)
-        return Job(seconds, lambda lane: [run_pytest(log, files, options, lane, build and getattr(options, build))])
+    def job(tests, part, is_alone, options):
+        files, kinds, harmless = zip(*tests)
+        files, kinds = sorted(set(files)), sorted(set(kinds))
+        log = f"{name}-{os.path.splitext(os.path.basename(files[0]))[0]}{'-alone' if is_alone else ''}"
+        if sandbox_probe.why_not() and not any(harmless):
+            return skipped_job(log, part, len(tests))
+        return Job(log, lambda lane: [run_pytest(log, files, options, lane, build and getattr(options, build), kinds)],
+                   part, is_alone)
 
     def jobs(options):
+        files = [file for file in wanted_files(name, pattern, options) if chooses(options, os.path.basename(file))]
         rows = {}
-        for file in wanted_files(name, pattern, options):
-            if not chooses(options, os.path.basename(file)):
-                continue
-            row = next((row for row in TOGETHER if os.path.basename(file) in row), [file])
-            rows.setdefault(row[0], []).append(file)
-        return [job(files, options) for files in rows.values()]
+        for file, kind, is_harmless in list_tests(name, files, options) if files else ():
+            size, _, alone = kind.partition("-")
+            if size in options.sizes:
+                row = next((row for row in TOGETHER if os.path.basename(file) in row), [file])
+                key = row[0], parts.part_of(name, file, bool(alone)), bool(alone)
+                rows.setdefault(key, []).append((file, kind, is_harmless))
+        return [job(tests, part, is_alone, options) for (_, part, is_alone), tests in rows.items()]
 
     return jobs
 
@@ -454,11 +516,17 @@ SUITES = {
 }
 
 
-def run_all(suites):
-    """Runs the jobs of all suites, the longest first, one in each lane. Yields (suite, its results) as each suite
-    ends."""
+def show_progress(name, results, done, count):
+    seconds, cpu_seconds, failed = (sum(getattr(result, field) for result in results)
+                                    for field in ("seconds", "cpu_seconds", "failed"))
+    print(f"{f'[{done}/{count}]' if count > 1 else '==>'} {name}: {f'{failed} FAILED, ' if failed else ''}"
+          f"{seconds:.0f} s, {cpu_seconds:.1f} s of CPU", flush=True)
+
+
+def run_all(jobs, lanes):
+    """Begins the jobs in their order, one in each lane, and shows the progress. Returns their results by name."""
     free = queue.SimpleQueue()
-    for lane in range(LANES):
+    for lane in range(lanes):
         free.put(lane)
 
     def run(job):
@@ -468,16 +536,48 @@ def run_all(suites):
         finally:
             free.put(lane)
 
-    with concurrent.futures.ThreadPoolExecutor(LANES) as pool:
-        jobs = sorted(((job, name) for name, found in suites.items() for job in found),
-                      key=lambda row: row[0].seconds, reverse=True)
-        begun = [(name, pool.submit(run, job)) for job, name in jobs]
-        for name in suites:
-            ends = [end for suite, end in begun if suite == name]
+    results = {}
+    with concurrent.futures.ThreadPoolExecutor(lanes) as pool:
+        left = {pool.submit(run, job): job.name for job in jobs}
+        begin = shown = time.monotonic()
+        while left:
             # Only this thread runs stop(), and a signal that another thread receives does not wake it.
-            while concurrent.futures.wait(ends, SIGNAL_S).not_done:
-                pass
-            yield name, [result for end in ends for result in end.result()]
+            for end in concurrent.futures.wait(left, SIGNAL_S).done:
+                name, shown = left.pop(end), time.monotonic()
+                results[name] = end.result()
+                show_progress(name, results[name], len(results), len(jobs))
+            if time.monotonic() - shown > SILENCE_S:
+                shown = time.monotonic()
+                print(f"    running after {shown - begin:.0f} s:", *(left[end] for end in left if end.running()),
+                      flush=True)
+    return results
+
+
+def run_part(jobs, options, lanes=LANES):
+    """Runs jobs side by side, the longest first, and then one by one those that need the machine alone."""
+    with open(SECONDS, encoding="utf-8") as file:
+        recorded = json.load(file)
+    seconds = recorded["ci" if "ci" in options.sizes else "quick"]
+    jobs = sorted(jobs, key=lambda job: (-seconds.get(job.name, 0), job.name.startswith(("unit", "fuzz"))))
+    results = run_all([job for job in jobs if not job.is_alone], lanes)
+    if options.record:
+        took = {name: round(sum(result.seconds for result in found)) for name, found in results.items()}
+        recorded[options.sizes[0]] = {name: value for name, value in took.items() if value >= LONG_S}
+        with open(SECONDS, "w", encoding="utf-8") as file:
+            print(json.dumps(recorded, indent=1, sort_keys=True), file=file)
+    return {**results, **run_all([job for job in jobs if job.is_alone], 1)}
+
+
+def run_parts(jobs, options):
+    if not options.full:
+        return run_part(jobs, options)
+    results = {}
+    for part in parts.NAMES:
+        begin, own = time.monotonic(), [job for job in jobs if job.part == part]
+        if own:  # a fuzzer runs for a fixed time, so it needs a whole core
+            results.update(run_part(own, options, CORES if part == "fuzz" else LANES))
+            print(f"==> the part {part} took {(time.monotonic() - begin) / 60:.1f} minutes", flush=True)
+    return results
 
 
 def show(name, results):
@@ -519,33 +619,32 @@ def run_again(results):
     return passed
 
 
-def processor_seconds():
-    """What the whole machine has worked so far: nodes, sandboxes and installers are nobody's children here."""
-    with open("/proc/stat", encoding="ascii") as file:
-        user, nice, system = map(int, file.readline().split()[1:4])
-    return (user + nice + system) / os.sysconf("SC_CLK_TCK")
-
-
-def show_slowest(results, machine_s):
-    """Where time can be won: with little processor time a test waits, else it works."""
-    slowest = sorted(results, key=lambda result: result.seconds, reverse=True)[:SLOWEST]
-    print("longest, in seconds (of them processor time): " + ", ".join(
-        f"{result.name} {result.seconds:.0f} ({result.cpu_seconds:.0f})" for result in slowest))
-    print(f"processor time: {sum(result.cpu_seconds for result in results):.0f} s of these, {machine_s:.0f} s of the "
-          "machine meanwhile; pytest --durations=10 FILE names the tests")
+def show_costliest(results):
+    costliest = sorted(results, key=lambda result: result.cpu_seconds, reverse=True)[:SLOWEST]
+    print("most CPU seconds: " + ", ".join(f"{result.name} {result.cpu_seconds:.0f}" for result in costliest))
 
 
 def parse(argv):
-    parser = argparse.ArgumentParser(description="Runs every test and counts them.")
-    parser.add_argument("--full", action="store_true", help="with the large numbers")
+    parser = argparse.ArgumentParser(description="Runs the tests and counts them. By default, the quick ones.")
+    size = parser.add_mutually_exclusive_group()
+    size.add_argument("--ci", action="store_true", help="the other tests that CI runs; fails without a sandbox")
+    size.add_argument("--full", nargs="*", choices=parts.NAMES, metavar="PART", dest="parts",
+                      help="all tests, with large numbers; or only these parts of that")
+    parser.add_argument("--build", action="store_true", help="first build what the tests need")
+    parser.add_argument("--record", action="store_true", help="write the times of the jobs to tests/seconds.json")
     parser.add_argument("--only", action="extend", nargs="+", default=[], metavar="NAME",
                         help="suites, or parts of the names of programs and files")
-    parser.add_argument("--list", action="store_true", help="name the suites")
+    parser.add_argument("--list", action="store_true", help="name the suites, and the parts of --full")
     parser.add_argument("--debug", default=os.path.join(BUILD, "debug"), metavar="FOLDER")
     parser.add_argument("--release", default=os.path.join(BUILD, "release"), metavar="FOLDER")
     parser.add_argument("--tsan", default=os.path.join(BUILD, "tsan"), metavar="FOLDER")
     parser.add_argument("--fuzz", default=os.path.join(BUILD, "fuzz"), metavar="FOLDER")
     options = parser.parse_args(argv)
+    options.full = options.parts is not None
+    options.sizes = (["quick", "ci", "soak"] if options.full else ["ci"] if options.ci else
+                     ["quick", "ci"] if options.only else ["quick"])
+    if options.record and (options.full or options.only):
+        parser.error("--record needs all quick tests, or all of --ci")
     options.wants = lambda suite, name: (not options.only or suite in options.only or any(
         word in name for word in options.only if word not in SUITES))
     return options
@@ -554,8 +653,14 @@ def parse(argv):
 def main(argv):
     options = parse(argv)
     if options.list:
-        print("\n".join(SUITES))
+        print("suites, for --only:", *SUITES)
+        print("parts, for --full:", *parts.NAMES)
         return 0
+    if sandbox_probe.why_not():
+        if options.ci:
+            print(f"--ci cannot run: {sandbox_probe.why_not()}\n0 passed, 1 failed, 0 skipped")
+            return 1
+        print(f"==> {sandbox_probe.why_not()}: only harmless tests run", flush=True)
     surroundings.put_python_first()
     surroundings.make_temporary_folder(may_be_in_memory=not options.full)
     atexit.register(surroundings.remove_temporary_folder)
@@ -565,13 +670,25 @@ def main(argv):
         os.environ["TESTMESH_FULL"] = "1"  # tests/lib/rounds.h, tests/lib/node.py
     else:  # a sanitizer that holds back less of what was freed needs fewer new pages
         os.environ.setdefault("ASAN_OPTIONS", "quarantine_size_mb=32")
-    totals, all_results, begin_s = [0, 0, 0], [], processor_seconds()
-    suites = {name: jobs(options) for name, jobs in SUITES.items()}
-    for name, results in run_all({name: jobs for name, jobs in suites.items() if jobs}):
+    counter, machine_s, begin = cpu_time.Counter(), cpu_time.of_machine(), time.monotonic()
+    if options.build:
+        build_preset("release")
+        build_preset("debug")
+    suites = {name: [job for job in jobs(options) if not options.parts or job.part in options.parts]
+              for name, jobs in SUITES.items()}
+    suites = {name: jobs for name, jobs in suites.items() if jobs}
+    if options.build:
+        build_for(suites, options)
+    ended = run_parts([job for jobs in suites.values() for job in jobs], options)
+    totals, all_results = [0, 0, 0], []
+    for name, jobs in suites.items():
+        results = [result for job in jobs for result in ended[job.name]]
         totals = [total + count for total, count in zip(totals, show(name, results))]
         all_results += results
+    print(f"CPU time{'' if counter.seconds() else ' of the whole machine'}: "
+          f"{counter.seconds() or cpu_time.of_machine() - machine_s:.0f} s in {time.monotonic() - begin:.0f} s")
     if len(all_results) > 1:
-        show_slowest(all_results, processor_seconds() - begin_s)
+        show_costliest(all_results)
         alone = run_again(all_results)
         if alone:
             print("failed, but passed alone on a second try (look for a race): " + ", ".join(alone))

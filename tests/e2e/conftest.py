@@ -8,8 +8,11 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(
 import wrong  # noqa: E402
 import zips  # noqa: E402
 from browser import Browser  # noqa: E402
-from long_tests import pytest_collection_modifyitems  # noqa: E402, F401
 from node import Node, Process  # noqa: E402
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    config.pluginmanager.import_plugin("sizes")
 
 
 @pytest.fixture(autouse=True)

@@ -11,6 +11,7 @@ GZIP = {"Accept-Encoding": "gzip"}
 FRIEND, STRANGER = "https://grades.example", "https://evil.example"
 
 
+@pytest.mark.soak
 def test_a_document_is_packed_for_those_who_take_it(node: Node, examples: dict[str, object]) -> None:
     path = f"/evaluation/{examples['id']}"
     plain, packed = node.get(path), node.get(path, GZIP)

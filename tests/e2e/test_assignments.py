@@ -19,9 +19,8 @@ import worksheets
 import zips
 from course import STAFF, Course, ask, mesh_with_tokens, token_options
 from described import check, described
-from node import FULL, PROGRAM, Node, environment
+from node import PROGRAM, Node, environment
 
-full = pytest.mark.skipif(not FULL, reason="needs --full")
 
 TESTS = {
     "test_open.py": "import pytest\nfrom calc import add\n"
@@ -94,7 +93,13 @@ def test_hidden_results_appear_when_the_marks_are_published(course: Course) -> N
         keys = ("nota", "passed", "failed", "%passed", "outcome", "exit_code")
         return [[part.get(key) for key in keys] for part in (project, document["_run_info"], *modules.values())]
 
+    def hidden_rows(document: Any) -> list[Any]:
+        (modules,) = document["module_results"].values()
+        return [row for row in modules.values() if row.get("hidden")]
+
     page, failing, tests, feedback = seen("Ana Silva")
+    assert [row["attempts"] for row in hidden_rows(failing)] == [0]
+    assert hidden_rows(failing) == hidden_rows(seen("Inês Lima")[1])
     assert results(failing) == results(seen("Inês Lima")[1]), "only their hidden tests differ"
     assert [item["outcome"] for item in tests] == ["passed"] * 4 and "failed" not in feedback
     assert (page["marks_hidden"], page["mark"], page["attempts_left"]) == (True, None, 0)
@@ -270,7 +275,7 @@ def test_a_starter_file_beside_the_tests_gives_no_mark(school: Node) -> None:
     assert "calc.py replaces" in str(whole["warnings"])
 
 
-@full
+@pytest.mark.soak
 def test_a_solution_sets_the_weights_and_groups_share_a_link(school: Node) -> None:
     sheet = "Name,Group,Mark\nAna Silva,Red,\nRui Costa,Red,\nEva Dias,,\n"
     course = Course.create(school, STAFF, TESTS, sheet, ("solution", "calc.py", RIGHT["calc.py"]), groups=True)
@@ -281,7 +286,7 @@ def test_a_solution_sets_the_weights_and_groups_share_a_link(school: Node) -> No
     assert filled.body.count(b"Red,16.00") == 2, filled
 
 
-@full
+@pytest.mark.soak
 def test_a_repository_is_cloned_once(tmp_path: Path) -> None:
     if gitserver.missing():
         pytest.skip(gitserver.missing())
@@ -308,7 +313,7 @@ def test_a_repository_is_cloned_once(tmp_path: Path) -> None:
         assert course.get(f"/evaluation/{course.id}")["projects"]["Ana"]["source"].startswith(private[0][1])
 
 
-@full
+@pytest.mark.ci
 def test_a_clone_that_fails_or_comes_late_is_not_the_students_fault(tmp_path: Path) -> None:
     if gitserver.missing():
         pytest.skip(gitserver.missing())
@@ -344,7 +349,7 @@ def test_a_clone_that_fails_or_comes_late_is_not_the_students_fault(tmp_path: Pa
         assert course.wait_marked() == {"Ana": 20} and course.read()["warnings"] == []
 
 
-@full
+@pytest.mark.soak
 def test_retention_leaves_hand_ins_and_a_backup_has_them(tmp_path: Path) -> None:
     options = token_options(tmp_path)
     with Node(tmp_path / "old", *options, "--keep", "3s", is_warm=True) as node:
@@ -362,7 +367,7 @@ def test_retention_leaves_hand_ins_and_a_backup_has_them(tmp_path: Path) -> None
         assert course.get(f"/evaluation/{id}/code/Ana/calc.py")["text"] == HALF["calc.py"]
 
 
-@full
+@pytest.mark.soak
 def test_a_node_of_the_previous_release_is_named(tmp_path: Path) -> None:
     with mesh_with_tokens(tmp_path, 2) as mesh:
         old, new = mesh.nodes
@@ -377,7 +382,7 @@ def test_a_node_of_the_previous_release_is_named(tmp_path: Path) -> None:
         assert ask(new, STAFF, "GET", "/assignments").json()["items"] == []
 
 
-@full
+@pytest.mark.soak
 def test_a_node_that_has_evicted_newer_files_takes_copies_of_hand_ins(tmp_path: Path) -> None:
     with mesh_with_tokens(tmp_path, 3) as mesh:
         first, second, late = mesh.nodes
@@ -393,7 +398,7 @@ def test_a_node_that_has_evicted_newer_files_takes_copies_of_hand_ins(tmp_path: 
         mesh.wait(lambda: bundles(late) == bundles(first) > 0, "the files to be copied", 120)
 
 
-@full
+@pytest.mark.ci
 def test_every_node_serves_it_and_another_goes_on_marking(tmp_path: Path) -> None:
     with mesh_with_tokens(tmp_path, 3) as mesh:
         mesh.start()

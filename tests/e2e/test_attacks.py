@@ -15,12 +15,13 @@ import time
 import pytest
 import zips
 from attacks import HONEST, LIMITS, MODULE, NAMES, is_alone, project_of, read
-from node import FULL, PROGRAM, Node
+from node import FULL, HANG_S, PROGRAM, Node
 from processes import Processes
+
+pytestmark = pytest.mark.ci
 
 SLOTS = 3
 WALL_MS = 60000
-LEFT_S = 15
 BATCH_S = 3600 if FULL else 600  # a slow attack computes for 120 s, with a small share of a busy machine
 ANY_UID = 54321
 
@@ -34,6 +35,7 @@ EVERYWHERE = {"connect-out", "daemons", "disk-fill", "escape-calls", "exit-zero"
               "read-the-host", "threads", "write-outside"}
 # The default run has these with services: each session starts the servers.
 WITH_SERVICES = {"gain-privileges", "kill-all", "write-outside"}
+QUICK = {"connect-out", "daemons", "exit-zero", "gain-privileges", "kill-all", "read-the-host", "write-outside"}
 
 
 def usual(mode):
@@ -41,8 +43,6 @@ def usual(mode):
 
 
 def why_not(mode, name, expect):
-    if expect.get("slow") and not FULL:
-        return "slow: only with TESTMESH_FULL=1"
     if expect.get("only") not in (None, platform.machine()):
         return f"only for {expect['only']}"
     if mode == "user" and os.geteuid() != 0:
@@ -50,13 +50,17 @@ def why_not(mode, name, expect):
     return None
 
 
+def size_of(mode, name, expect):
+    if expect.get("slow") or (mode != "warm" and name not in usual(mode)):
+        return pytest.mark.soak
+    return pytest.mark.quick if mode == "warm" and name in QUICK else pytest.mark.ci
+
+
 def cases():
     for mode in MODES:
         for name in NAMES:
-            if mode != "warm" and name not in usual(mode) and not FULL:
-                continue
             expect = read(name)
-            marks = []
+            marks = [size_of(mode, name, expect)]
             if why_not(mode, name, expect):
                 marks.append(pytest.mark.skip(reason=why_not(mode, name, expect)))
             if expect.get("open"):
@@ -123,7 +127,7 @@ class Batch:
         return over
 
     def wait_left(self, name):
-        deadline = time.monotonic() + LEFT_S
+        deadline = time.monotonic() + HANG_S
         left = left_of(self.node, self.before, name)
         while left and time.monotonic() < deadline:
             time.sleep(0.05)

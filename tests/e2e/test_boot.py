@@ -183,6 +183,7 @@ def test_restart_and_stop_leave_the_data_and_nothing_else(boot):
 
 
 @needs_nginx
+@pytest.mark.soak
 def test_an_assignment_to_try(tmp_path):
     made = Boot(tmp_path)
     try:

@@ -10,11 +10,11 @@ import tarfile
 import zipfile
 
 import pytest
-from node import FULL, PROGRAM, ROOT, SANITIZED, UID_BASE, environment
+from node import PROGRAM, ROOT, SANITIZED, UID_BASE, environment
 
 DIST = pathlib.Path(ROOT, "build/dist")
 
-pytestmark = [pytest.mark.skipif(not FULL or not shutil.which("dpkg-query"), reason="only with --full, on Debian"),
+pytestmark = [pytest.mark.soak, pytest.mark.skipif(not shutil.which("dpkg-query"), reason="only on Debian"),
               pytest.mark.skipif(SANITIZED, reason="the suite without sanitizers builds in the same folders")]
 
 

@@ -11,10 +11,9 @@ from pathlib import Path
 import pytest
 import zips
 from mesh import Member, Mesh
-from node import FULL, Node, environment
+from node import Node, environment
 
 WAIT_S = 180
-slow = pytest.mark.skipif(not FULL, reason="starts many nodes: TESTMESH_FULL=1")
 
 
 def a_class(size: int = 2) -> bytes:
@@ -89,7 +88,7 @@ def check_missing_details(node: Node, id: str) -> None:
         assert "details of some tests are missing" in cli(node, *command).stderr, command
 
 
-@slow
+@pytest.mark.ci
 @pytest.mark.parametrize("how", ["leave", "kill"])
 @pytest.mark.parametrize("size", [3, 4])
 def test_every_node_is_replaced(tmp_path: Path, how: str, size: int) -> None:
@@ -116,7 +115,7 @@ def test_every_node_is_replaced(tmp_path: Path, how: str, size: int) -> None:
         assert mesh.wait_same(again.json()["id"])["status"] == "done"
 
 
-@slow
+@pytest.mark.ci
 def test_too_few_copies_are_shown(tmp_path: Path) -> None:
     with Mesh(tmp_path, 4, ["--slots", "1"], start=False) as mesh:
         first, second, third, spare = mesh.nodes
@@ -137,7 +136,7 @@ def test_too_few_copies_are_shown(tmp_path: Path) -> None:
         mesh.wait(lambda: not warnings(spare) + warnings(first), "the warnings to end", WAIT_S)
 
 
-@slow
+@pytest.mark.soak
 @pytest.mark.parametrize("spares", [0, 2])
 def test_two_of_three_replicas_leave(tmp_path: Path, spares: int) -> None:
     with Mesh(tmp_path, 3 + spares, ["--slots", "1"], start=False) as mesh:
@@ -153,7 +152,7 @@ def test_two_of_three_replicas_leave(tmp_path: Path, spares: int) -> None:
         assert "degraded" not in document
 
 
-@slow
+@pytest.mark.ci
 def test_what_has_expired_on_one_node(tmp_path: Path) -> None:
     """Its files are not restored there, and a new node without --keep gets all of the evaluation."""
     with Mesh(tmp_path, 3, ["--slots", "1"], start=False) as mesh:

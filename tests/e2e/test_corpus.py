@@ -18,7 +18,7 @@ COMPARE = os.path.join(ROOT, "tests", "corpus", "compare.py")
 SHORT = {"fork-server": "jaraco.functools", "cold": "pytest-mock"}
 
 
-@pytest.mark.parametrize("mode", sorted(SHORT))
+@pytest.mark.parametrize("mode", [pytest.param("cold", marks=pytest.mark.soak), "fork-server"])
 def test_equal_to_pytest_by_hand(mode):
     argv = [sys.executable, COMPARE] + ([] if mode == "fork-server" else ["--no-fork-server"])
     done = subprocess.run(argv + ([] if FULL else [SHORT[mode]]), stdout=subprocess.PIPE,
@@ -37,6 +37,7 @@ def test_equal_as_repositories():
 
 
 @pytest.mark.skipif(not find_nginx(), reason="nginx is not installed")
+@pytest.mark.ci
 def test_equal_behind_the_front_though_its_first_node_dies(tmp_path):
     """Four nodes behind nginx; the one that nginx asks first is killed while the corpus runs."""
     with Mesh(tmp_path / "mesh", 4) as mesh, \

@@ -9,11 +9,10 @@ import time
 import pytest
 import zips
 from gate import Gate
-from node import FULL, Node, NodeFailed
+from node import FULL, HANG_S, Node, NodeFailed
 from processes import Processes, describe, of_folder, wait_gone
 
 ROUNDS = 20 if FULL else 3
-GONE_S = 60
 # Long enough that a kill within the first seconds finds something running, waiting and done.
 MODULES = 8
 TESTS = 5
@@ -80,7 +79,7 @@ def test_kill_9_at_a_random_moment(crash_folder, seed, round):
         time.sleep(moment)
         node.kill()
         known = watch.end()
-        left = wait_gone(known, node.data, GONE_S)
+        left = wait_gone(known, node.data, HANG_S)
         assert not left, describe(left)
         node.start()
         check_counts(node, id)
@@ -109,7 +108,7 @@ def test_killed_while_an_environment_is_built(tmp_path):
         id = node.submit(work())
         time.sleep(0.5)
         node.kill()
-        left = wait_gone(watch.end(), node.data, GONE_S)
+        left = wait_gone(watch.end(), node.data, HANG_S)
         assert not left, describe(left)
         node.start()
         check_counts(node, id)
@@ -128,7 +127,7 @@ def test_nothing_of_a_job_outlives_it(own_node):
         table = Processes()
         return {(pid, birth) for pid, birth in table.alive(known) if is_sleep(pid)}
 
-    own_node.wait_until(lambda: not sleepers(), "no child of a test alive", timeout=GONE_S)
+    own_node.wait_until(lambda: not sleepers(), "no child of a test alive", timeout=HANG_S)
 
 
 def is_sleep(pid):
@@ -148,7 +147,7 @@ def test_sigterm_drains(tmp_path):
         node.wait_until(lambda: node.evaluation(id)["executing"] > 0, "a module to run")
         known = Processes().below(node.pid)
         assert node.stop() == 0
-        left = wait_gone(known, node.data, GONE_S)
+        left = wait_gone(known, node.data, HANG_S)
         assert not left, describe(left)
         node.start()
         assert node.evaluation(id)["executed"] >= 1

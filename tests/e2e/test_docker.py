@@ -17,7 +17,7 @@ from attacks import project_of, read
 from node import ROOT, SANITIZED, Node, environment
 from ports import ports_in_a_row
 
-pytestmark = pytest.mark.skipif(SANITIZED, reason="builds its own program, without sanitizers")
+pytestmark = [pytest.mark.soak, pytest.mark.skipif(SANITIZED, reason="builds its own program, without sanitizers")]
 
 PROJECT = f"testmesh-test-{os.getpid()}"
 UP_S = 1200  # images are built; the compiler shares the machine with other tests

@@ -192,6 +192,7 @@ def test_projects_are_installed_as_they_ask(installing_node):
     assert {row["outcome"] for row in again["projects"].values()} == {"passed"}
 
 
+@pytest.mark.soak
 def test_a_build_that_fails_costs_no_mark(installing_node):
     files = dict(BAD)
     for name in {path.split("/")[0] for path in BAD}:

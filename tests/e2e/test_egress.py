@@ -134,6 +134,7 @@ def test_a_url_is_refused_before_anything_runs(node):
 
 
 @pytest.mark.parametrize("installer", ["uv", "pip"])
+@pytest.mark.soak
 def test_an_index_whose_files_lie_elsewhere(index, tmp_path, installer):
     """That is the operator's to allow; until then it costs nobody a mark."""
     if installer == "uv":

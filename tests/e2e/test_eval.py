@@ -76,6 +76,7 @@ def bare_servers(node: Node) -> list[int]:
     return [pid for pid in processes.descendants(node.pid) if "--bare" in processes.describe({(pid, 0)})]
 
 
+@pytest.mark.soak
 def test_many_at_once_are_all_answered(own_node: Node) -> None:
     """And no more run than there are slots."""
     seen = []

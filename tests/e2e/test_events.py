@@ -4,6 +4,7 @@ import socket
 import time
 
 import events
+import pytest
 import zips
 from gate import Gate
 from node import Node
@@ -64,6 +65,7 @@ def test_who_knows_the_document_gets_no_state(node, examples):
     assert [event.name for event in events.read(stale)] == ["state", "end"]
 
 
+@pytest.mark.soak
 def test_a_slow_client_gets_a_new_state_and_the_end(node):
     """It reads nothing until all is over; nothing was kept for it but what it had begun."""
     names = [f"test_{number:03}" + "x" * 150 for number in range(700)]  # more than sockets hold

@@ -4,7 +4,6 @@ import pathlib
 import selectors
 import socket
 import subprocess
-import sys
 import threading
 import time
 from collections import Counter
@@ -14,23 +13,12 @@ import zips
 from gate import Gate
 from mesh import Mesh
 from node import FULL, PROGRAM, SANITIZED, Node
+from processes import loop_seconds
 
 PROJECTS, MODULES, TESTS = 40 if FULL else 20, 5, 10
 STREAMS = 500
 STREAM_KIB = 64
-HEALTH_S = 0.25 if FULL else 2
-
-# Asks until its input ends, and tells the seconds of each answer: in a process of its own, which waits for no reader.
-PROBE = """
-import http.client, select, sys, time
-while not select.select([sys.stdin], [], [], 0.02)[0]:
-    asked = http.client.HTTPConnection(sys.argv[1], int(sys.argv[2]), timeout=30)
-    begun = time.monotonic()
-    asked.request("GET", "/healthz")
-    assert asked.getresponse().read()
-    print(time.monotonic() - begun, flush=True)
-    asked.close()
-"""
+STREAM_CPU_MS = 10  # of the event loop, for all events of one stream
 
 
 def small_tests(gate: Gate) -> bytes:
@@ -136,23 +124,16 @@ def test_five_hundred_streams_on_one_node(own_node: Node) -> None:
         crowd.append(sock)
     reader = threading.Thread(target=drain, args=(selector, ended, time.monotonic() + 240))
     reader.start()
-    each_kib = 0.0
-    with subprocess.Popen([sys.executable, "-c", PROBE, host, port], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-                          text=True) as probe:
-        assert probe.stdout
-        first = probe.stdout.readline()
-        gate.open(own_node)
-        while own_node.evaluation(id)["status"] not in ("done", "failed"):
-            each_kib = max(each_kib, (memory_kib(own_node) - before) / STREAMS)
-            time.sleep(0.05)
-        probe.stdin.close()  # type: ignore[union-attr]
-        took = [float(line) for line in [first, *probe.stdout]]
+    each_kib, begin = 0.0, loop_seconds(own_node.pid)
+    assert own_node.get("/healthz").status == 200
+    gate.open(own_node)
+    while own_node.evaluation(id)["status"] not in ("done", "failed"):
+        each_kib = max(each_kib, (memory_kib(own_node) - before) / STREAMS)
+        time.sleep(0.05)
     reader.join(60)
     assert len(ended) == STREAMS, "some streams have no end"
-    took.sort()
-    print(f"{each_kib:.1f} KiB a stream; /healthz {took[len(took) // 2] * 1e3:.1f} ms, "
-          f"99 % {took[len(took) * 99 // 100] * 1e3:.1f} ms, at most {took[-1] * 1e3:.1f} ms of {len(took)}")
-    assert each_kib < STREAM_KIB or SANITIZED
-    assert took[len(took) * 9 // 10] < HEALTH_S
+    each_ms = (loop_seconds(own_node.pid) - begin) * 1e3 / STREAMS
+    print(f"a stream costs {each_kib:.1f} KiB, and {each_ms:.1f} ms of the event loop")
+    assert (each_kib < STREAM_KIB and each_ms < STREAM_CPU_MS) or SANITIZED
     for sock in crowd:
         sock.close()

@@ -12,12 +12,11 @@ import pytest
 import zips
 from disks import SmallDisk
 from gate import Gate
-from node import FULL, PROGRAM, Node, environment
+from node import FULL, HANG_S, PROGRAM, Node, environment
 from processes import describe, wait_gone
 
 TRY_AGAIN, USAGE = 75, 4
 DISK_BYTES = 128 << 20
-GONE_S = 60  # until nothing of a node runs
 IS_ROOT = os.geteuid() == 0
 ONE_TEST = "def test_a():\n    pass\n"
 SMALL = zips.of_files(zips.project("small", test_one=ONE_TEST))
@@ -465,7 +464,7 @@ def test_a_second_sigterm_ends_at_once(node):
     node.process.send_signal(signal.SIGTERM)
     node.wait_until(lambda: node.get("/readyz").status == 503, "draining", timeout=60)
     assert node.stop(20) is not None  # a drain would take 30 s
-    left = wait_gone(set(), node.data, GONE_S)
+    left = wait_gone(set(), node.data, HANG_S)
     assert not left, describe(left)
     node.start()
     assert node.evaluation(id)["executed"] == 0
@@ -473,14 +472,14 @@ def test_a_second_sigterm_ends_at_once(node):
     check_done(node, id, "slow")
 
 
-@pytest.mark.skipif(not FULL, reason="only with TESTMESH_FULL=1")
+@pytest.mark.soak
 def test_a_drain_that_takes_too_long(node):
     node.stop()
     node.start("--drain-timeout", "500ms")
     id = node.submit(zips.of_files(zips.project("slow", test_a=zips.sleeping(4))))
     node.wait_until(lambda: node.evaluation(id)["executing"] > 0, "a module to run")
     node.stop()
-    assert not wait_gone(set(), node.data, GONE_S)
+    assert not wait_gone(set(), node.data, HANG_S)
     node.start()
     check_done(node, id, "slow")
 
@@ -500,7 +499,7 @@ def test_a_killed_node_leaves_no_cgroup_for_ever(node):
     if not groups_of(pid):
         pytest.skip("no cgroup can be made here")
     node.kill()
-    left = wait_gone(set(), node.data, GONE_S)
+    left = wait_gone(set(), node.data, HANG_S)
     assert not left, describe(left)
     node.start()
     assert not groups_of(pid)
@@ -511,7 +510,7 @@ def test_a_killed_node_leaves_no_cgroup_for_ever(node):
     assert not groups_of(second)
 
 
-@pytest.mark.skipif(not FULL, reason="only with TESTMESH_FULL=1")
+@pytest.mark.soak
 def test_a_frozen_node_goes_on(node):
     """SIGSTOP for longer than a module takes: nothing is lost, nobody is blamed."""
     files = zips.project("frozen", **{f"test_{n}": zips.sleeping(1, 2) for n in range(4)})

@@ -13,7 +13,7 @@ import zips
 from front import Front, find_nginx
 from gate import Gate
 from mesh import Mesh
-from node import FULL, ROOT, Process, form
+from node import ROOT, Process, form
 from ports import free_ports
 from routes import routes
 
@@ -475,7 +475,7 @@ def test_what_a_node_says_to_a_client_that_stops_is_passed_on(tmp_path):
     assert answer.endswith(said)
 
 
-@pytest.mark.skipif(not FULL, reason="half a minute: only with TESTMESH_FULL=1")
+@pytest.mark.soak
 def test_a_client_that_stops_is_told_by_the_node(mesh, front):
     before = set(mesh[0].get_json("/evaluation")["evaluations"])
     answer = post_in_pieces(front, work("stops", 1), 10, 0, stop_after=6, patience=60)

@@ -150,17 +150,8 @@ def test_one_that_hangs_is_killed_at_its_limit(odd, make, tmp_path):
         node.wait_until(lambda: [seen for seen in odd.seen if "silent/x" in seen[0]], "a request", 60)
         (stuck,) = fetching(node)
         os.kill(stuck, signal.SIGSTOP)
-        took = []
-        deadline = time.monotonic() + 60
-        while fetching(node):
-            assert time.monotonic() < deadline, "it is still there"
-            began = time.monotonic()
-            assert node.get("/healthz").status == 200
-            took.append(time.monotonic() - began)
-            time.sleep(0.1)
-        print(f"/healthz: median {sorted(took)[len(took) // 2] * 1e3:.1f} ms, most "
-              f"{max(took) * 1e3:.1f} ms of {len(took)}")
-        assert sorted(took)[len(took) * 9 // 10] < 1
+        assert node.get("/healthz").status == 200
+        node.wait_until(lambda: not fetching(node), "its end, long before the default limit", 60)
         document = node.wait_done(id)
         assert "(repo-timeout)" in document["projects"]["x"]["message"]
         assert document["projects"]["x"]["blame"] == "cluster" and document["incomplete"]

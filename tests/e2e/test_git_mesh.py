@@ -106,13 +106,14 @@ def check_done(nodes, id, commits):
     return document
 
 
+@pytest.mark.ci
 def test_the_accepting_node_is_killed(nodes, server):
     """Three evaluations at three moments: all repositories still come; some have come; all have come,
     and there is no plan yet."""
     make, gate = server.repository, Gate()
     held = {"pytest.ini": "[pytest]\n", "conftest.py": gate.script}  # with settings, the plan needs a run of pytest
-    first = {f"early-slow-{n}": make(f"private/early-slow-{n}", slow_files(4)) for n in range(3)}
-    middle = {"mid-slow": make("private/mid-slow", slow_files(8)),
+    first = {f"early-slow-{n}": make(f"private/early-slow-{n}", slow_files(0)) for n in range(3)}
+    middle = {"mid-slow": make("private/mid-slow", slow_files(0)),
               "mid-quick": make("o/mid-quick", {"test_a.py": zips.passing(1)})}
     last = {f"late-{n}": make(f"private/late-{n}", {"test_a.py": zips.passing(1), **held}) for n in range(2)}
     before = nodes.totals()
@@ -120,15 +121,16 @@ def test_the_accepting_node_is_killed(nodes, server):
     others = [node for node in nodes.nodes if node is not owner]
     late = submit(owner, [server.url(f"private/{name}") for name in last], auth_token=server.token)
     nodes.wait(lambda: cloned(owner, late) == last, "the last one is cloned", 60)
-    mid = submit(owner, [server.url("private/mid-slow"), server.url("o/mid-quick")],
-                 auth_token=server.token)
-    nodes.wait(lambda: list(cloned(owner, mid)) == ["mid-quick"], "the middle one is half cloned", 60,
-               pause=0.01)
-    early = submit(owner, [server.url(f"private/{name}") for name in first], auth_token=server.token)
-    assert projects_of(owner, late) and not any(
-        owner.evaluation(late)["module_results"].values()), "there is no plan"
-    assert not cloned(owner, early) and list(cloned(owner, mid)) == ["mid-quick"]
-    owner.kill()
+    with server.held("private/mid-slow", *(f"private/{name}" for name in first)):
+        mid = submit(owner, [server.url("private/mid-slow"), server.url("o/mid-quick")],
+                     auth_token=server.token)
+        nodes.wait(lambda: list(cloned(owner, mid)) == ["mid-quick"], "the middle one is half cloned", 60,
+                   pause=0.01)
+        early = submit(owner, [server.url(f"private/{name}") for name in first], auth_token=server.token)
+        assert projects_of(owner, late) and not any(
+            owner.evaluation(late)["module_results"].values()), "there is no plan"
+        assert not cloned(owner, early) and list(cloned(owner, mid)) == ["mid-quick"]
+        owner.kill()
     gate.open(*others)
     documents = {id: check_done(nodes, id, commits)
                  for id, commits in ((early, first), (mid, middle), (late, last))}
@@ -144,17 +146,26 @@ def test_the_accepting_node_is_killed(nodes, server):
     check_no_token(nodes, server)
 
 
-def test_the_token_is_on_the_replicas_and_progress_everywhere(nodes, server):
-    commit = server.repository("private/seen-slow", slow_files(8))
+def test_the_token_is_on_the_replicas_until_the_clone_ends(nodes, server):
+    commit = server.repository("private/seen-slow", slow_files(0))
     with server.paused():
         id = submit(nodes[2], [server.url("private/seen-slow")], auth_token=server.token)
         check_sealed(nodes, server)
+    check_done(nodes, id, {"seen-slow": commit})
+    assert all("fetch" not in projects_of(node, id)["seen-slow"] for node in nodes.nodes)
+    nodes.wait(lambda: not [path for node in nodes.nodes for path in sealed(node)], "no token", 60)
+    check_no_token(nodes, server)
+
+
+def test_every_node_shows_the_progress_of_a_clone_and_can_cancel_it(nodes, server):
+    server.repository("private/gone-slow", slow_files(300))
+    id = submit(nodes[0], [server.url("private/gone-slow")], auth_token=server.token)
     waiting = set(nodes.nodes)
     seen = {node: set() for node in nodes.nodes}
 
     def all_have_seen():
         for node in list(waiting):
-            fetch = projects_of(node, id).get("seen-slow", {}).get("fetch")
+            fetch = projects_of(node, id).get("gone-slow", {}).get("fetch")
             if fetch and fetch["phase"] == "receiving":
                 seen[node].add(fetch["received_bytes"])
             if len(seen[node]) >= 2:
@@ -162,16 +173,6 @@ def test_the_token_is_on_the_replicas_and_progress_everywhere(nodes, server):
         return not waiting
 
     nodes.wait(all_have_seen, "every node tells how the clone goes on", 60)
-    check_done(nodes, id, {"seen-slow": commit})
-    assert all("fetch" not in projects_of(node, id)["seen-slow"] for node in nodes.nodes)
-    nodes.wait(lambda: not [path for node in nodes.nodes for path in sealed(node)], "no token", 60)
-    check_no_token(nodes, server)
-
-
-def test_a_cancel_from_anywhere_ends_the_clone(nodes, server):
-    server.repository("private/gone-slow", slow_files(100))
-    id = submit(nodes[0], [server.url("private/gone-slow")], auth_token=server.token)
-    nodes.wait(lambda: projects_of(nodes[3], id).get("gone-slow", {}).get("fetch"), "a clone", 60)
     assert nodes[3].request("DELETE", f"/evaluation/{id}").status in (200, 202, 204)
     document = nodes.wait_same(id, 60)
     assert document["status"] == "cancelled"

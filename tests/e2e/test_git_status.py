@@ -3,7 +3,6 @@
 import json
 import os
 import subprocess
-import time
 
 import gitserver
 import memory
@@ -11,7 +10,7 @@ import mesh
 import pytest
 import zips
 from gate import Gate
-from node import FULL, PROGRAM, Node, environment
+from node import PROGRAM, Node, environment
 from statusapi import StatusApi
 
 if gitserver.missing():
@@ -224,15 +223,14 @@ def test_a_node_that_leaves_tells_what_waits(server, tmp_path):
         assert api.states("o/none")[-1:] == ["error"]
 
 
-@pytest.mark.skipif(not FULL, reason="waits for what does not come")
+@pytest.mark.soak
 def test_a_host_that_wants_patience_holds_no_node_back(server, tmp_path):
     with StatusApi(server) as api, \
             Node(tmp_path, *server.node_options(), *api.node_options(), env=server.node_env(), is_warm=True) as node:
         api.ways["o/none"] = [(429, {"Retry-After": "600"})] * 9
         post(node, [server.url("o/none")], statuses=True, auth_token=server.token)
         node.wait_until(lambda: not api.ways["o/none"][8:], "the first try", 60, pause=0.01)
-        began = time.monotonic()
-        assert node.stop() == 0 and time.monotonic() - began < 15
+        assert node.stop(20) == 0  # a drain may take 30 s
 
 
 def test_who_takes_over_tells_the_rest(server, tmp_path, monkeypatch):
@@ -260,7 +258,7 @@ def test_who_takes_over_tells_the_rest(server, tmp_path, monkeypatch):
             nodes.wait(lambda: not memory.find(node.pid, [server.token.encode()]), "no token is left", 60)
 
 
-@pytest.mark.skipif(not FULL, reason="as who takes over does, and slower")
+@pytest.mark.ci
 def test_a_node_that_comes_back_tells_the_rest(server, tmp_path):
     """kill -9 between pending and the end, and nobody else is there."""
     server.repository("o/later", {"test_a.py": zips.sleeping(1, 2)})

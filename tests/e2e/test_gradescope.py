@@ -6,7 +6,7 @@ import json
 import pytest
 import zips
 from gradescope_course import CLASS, SECRETS, ZIP
-from node import FULL, Node
+from node import Node
 
 # What gradescope-utils gives; tests/it/test_format_gradescope.py runs it.
 SCORES = {"good": 191 / 6, "half": 8.5, "empty": 2, "spy": 5.5}
@@ -91,7 +91,7 @@ def test_what_becomes_of_results(node: Node) -> None:
         assert cause in json.dumps(list(node.tests(document["id"], project=name)))
 
 
-@pytest.mark.skipif(not FULL, reason="waits for a minute")
+@pytest.mark.soak
 def test_an_endless_script_earns_nothing(node: Node) -> None:
     tests = {"run_autograder": "sleep 100000", "testmesh.ini": "[testmesh]\nmaximum = 10\ntest_timeout = 1s\n"}
     document = grade(node, {"ana/calc.py": ""}, tests)

@@ -105,7 +105,7 @@ def test_an_index_error_gives_full_marks_or_no_mark(tmp_path: pathlib.Path, whee
         list(pool.map(lambda installer: check(installer, tmp_path / installer, wheels), PATHS))
 
 
-@pytest.mark.skipif(not FULL, reason="waits for --env-timeout")
+@pytest.mark.soak
 @pytest.mark.parametrize("installer", PATHS)
 def test_a_silent_index_does_not_use_up_the_time_of_a_project(tmp_path: pathlib.Path, installer: str) -> None:
     with Index() as main:
@@ -117,7 +117,7 @@ def test_a_silent_index_does_not_use_up_the_time_of_a_project(tmp_path: pathlib.
             assert (row["outcome"], row["blame"]) == ("setup_failed", "cluster"), row
 
 
-@pytest.mark.skipif(not FULL, reason="waits for the pauses between the tries")
+@pytest.mark.soak
 def test_a_hand_in_runs_again_after_a_fault_and_keeps_its_time(tmp_path: pathlib.Path, wheels: pathlib.Path) -> None:
     with Index() as main:
         main.add_wheel("helper")

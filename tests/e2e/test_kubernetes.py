@@ -34,7 +34,7 @@ VALUES = {"image": IMAGE, "imagePullPolicy": "Never",
           "ingress": {"enabled": True, "host": "marks.example"}}
 
 REASON = enclosure.why_not(*kubernetes.PROGRAMS)
-pytestmark = pytest.mark.skipif(bool(REASON), reason=REASON)
+pytestmark = [pytest.mark.soak, pytest.mark.skipif(bool(REASON), reason=REASON)]
 
 
 def save_images(found: engine.Engine, archive: str) -> None:

@@ -3,9 +3,9 @@
 import pathlib
 import subprocess
 import threading
-import time
 from collections.abc import Iterator
 
+import pytest
 import zips
 from described import check, described
 from gate import Gate
@@ -56,6 +56,7 @@ def test_any_node_tells_what_a_running_module_prints(tmp_path: pathlib.Path) -> 
             assert "".join(str(piece["text"]) for piece in said) == whole.decode()
 
 
+@pytest.mark.ci
 def test_a_reader_goes_on_when_the_node_dies(tmp_path: pathlib.Path) -> None:
     """The node that answers is killed; the other ones finish the module, or run it again."""
     with Mesh(tmp_path, 3, ("--slots", "1")) as mesh:
@@ -81,8 +82,6 @@ def test_an_ended_module_is_read_in_pieces(node: Node) -> None:
     assert "a\ufffdé" in str(said[0]["text"]) and "1 failed" in str(said[-2]["text"])
     assert said[0]["from"] == 0 and not said[0]["running"]
     assert f"[... {dropped} bytes left out ...]".encode() in node.get(path).body
-    begun = time.monotonic()
-    assert node.get_json(f"{path}?from={said[-1]['next']}&wait=20")["text"] == ""
-    assert time.monotonic() - begun < 10, "nothing more will come"
+    assert node.get(f"{path}?from={said[-1]['next']}&wait=60", timeout=50).json()["text"] == "", "it does not wait"
     assert node.get(f"/evaluation/{id}/logs/p/tests/none.py?from=0&wait=20").status == 404
     assert node.get(f"{path}?from=x").status == 400

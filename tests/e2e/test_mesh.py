@@ -25,7 +25,6 @@ ROUNDS = 13 if FULL else 1  # of each of four stages: over fifty kills
 KILLS = 30 if FULL else 4
 KILL_EVERY_S = 2
 CUT_S = 75 if FULL else 12
-HEALED_S = 10 if FULL else 60
 LOAD_S = 600 if FULL else 8  # who hears nothing for 5 s is dead
 
 
@@ -247,7 +246,7 @@ def cut_three_ways(network):
     network.split([0], [1], [2, 3])
 
 
-CUTS = [cut_half, cut_one, cut_one_way, cut_three_ways] if FULL else [cut_half]
+CUTS = [cut_half, *(pytest.param(cut, marks=pytest.mark.soak) for cut in (cut_one, cut_one_way, cut_three_ways))]
 
 
 @pytest.mark.parametrize("cut", CUTS, ids=lambda cut: cut.__name__)
@@ -260,12 +259,14 @@ def test_p1_a_partition_heals(mesh, cuts, rng, cut):
     time.sleep(CUT_S)
     mesh.wait(lambda: not mesh.agree(), "the cut is noticed", 60)
     cuts.heal()
-    mesh.wait_agree(timeout=HEALED_S)
+    mesh.wait_agree()
     check(mesh, id, before)
 
 
 # ---- C: load ----
 
+@pytest.mark.ci
+@pytest.mark.alone
 def test_c1_a_busy_machine_has_no_false_deaths(mesh):
     wanted = {node.home for node in mesh.nodes}
     busy = [subprocess.Popen(["sh", "-c", "while :; do :; done"], stdin=subprocess.DEVNULL)

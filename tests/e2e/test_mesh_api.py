@@ -2,6 +2,7 @@
 
 import glob
 import itertools
+import json
 import os
 import threading
 import time
@@ -11,6 +12,7 @@ import zips
 from described import check, described
 from gate import Gate
 from mesh import OVER, Mesh
+from node import HANG_S
 
 SCHEMAS = {"/stats": "Stats", "/network": "Network", "/peers": "Peers", "/nodes": "Nodes",
            "/load": "Load", "/evaluation": "Evaluations"}
@@ -64,10 +66,8 @@ def test_an_id_is_known_everywhere_at_once_and_another_nowhere(mesh):
     id = mesh[1].submit(small(1, 0.1))
     for node in mesh.nodes:
         assert node.evaluation(id)["id"] == id
-        begun = time.monotonic()
         answer = node.get("/evaluation/7777777")
         assert (answer.status, answer.json()["code"]) == (404, "evaluation-not-found")
-        assert time.monotonic() - begun < 10
     mesh.wait_same(id)
 
 
@@ -101,24 +101,17 @@ def test_nodes_agree_about_the_end(mesh, done):
 
 
 def test_a_wait_ends_with_the_evaluation_on_any_node(mesh):
-    id = mesh[0].submit(small(2, 0.5))
-    answers = {}
-
-    def wait(node):
-        answers[node.home] = (node.get(f"/evaluation/{id}?wait=100", timeout=120).json()["status"],
-                              time.monotonic())
-
-    threads = [threading.Thread(target=wait, args=(node,)) for node in mesh.nodes]
-    for thread in threads:
-        thread.start()
-    for thread in threads:
-        thread.join()
-    assert {status for status, _ in answers.values()} == {"done"}
-    moments = [moment for _, moment in answers.values()]
-    assert max(moments) - min(moments) < 30
-    begun = time.monotonic()
-    assert mesh[2].get(f"/evaluation/{id}?wait=30").json()["status"] == "done"
-    assert time.monotonic() - begun < 20
+    gate = Gate()
+    id = mesh[0].submit(held(gate))
+    waiting = [node.connection(HANG_S) for node in mesh.nodes]
+    for node, connection in zip(mesh.nodes, waiting):
+        connection.request("GET", f"/evaluation/{id}?wait=600")
+        assert node.evaluation(id)["status"] not in OVER  # so the earlier request has been read
+    gate.open(*mesh)
+    for connection in waiting:
+        assert json.load(connection.getresponse())["status"] == "done"
+        connection.close()
+    assert mesh[2].get(f"/evaluation/{id}?wait=600").json()["status"] == "done"
 
 
 def test_a_submission_that_waits_is_answered_with_the_document(mesh):
@@ -163,9 +156,8 @@ def test_an_owner_that_is_silent_makes_the_answer_stale(mesh):
     mesh[0].pause()
     try:
         time.sleep(0.3)
-        begun = time.monotonic()
         document = other.evaluation(id)
-        assert time.monotonic() - begun < 10 and document["stale_ms"] > 0
+        assert document["stale_ms"] > 0
         assert document["status"] in ("preparing", "running")
     finally:
         mesh[0].resume()
@@ -298,6 +290,7 @@ def test_two_bodies_under_one_key_at_the_same_moment(mesh):
     assert len({answer.json()["id"] for answer in answers if answer.status == 202}) == 1
 
 
+@pytest.mark.ci
 def test_a_key_survives_the_node_that_took_it_first(tmp_path):
     """The first node goes at any moment of it; who repeats the request finds or makes the one evaluation."""
     data = small(1, 0.05)

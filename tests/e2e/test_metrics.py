@@ -315,10 +315,9 @@ def selectors(expression):
 
 
 @pytest.fixture
+@pytest.mark.soak
 def watched(tmp_path):
     """Four nodes that a Prometheus has asked while they worked."""
-    if not FULL:
-        pytest.skip("half a minute: only with TESTMESH_FULL=1")
     if prometheus.find("prometheus") is None:
         pytest.skip("prometheus is not installed (Debian's package of that name)")
     with Mesh(tmp_path / "mesh", 4, ["--slots", "2"]) as mesh:

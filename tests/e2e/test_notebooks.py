@@ -12,8 +12,6 @@ import zips
 from ipynb import code, notebook
 from node import Node
 
-only_full = pytest.mark.skipif(not ipynb.FULL, reason="installs the original tool; only under --full")
-
 
 def feedback(node: Node, evaluation: str, project: str) -> str:
     response = node.get(f"/evaluation/{evaluation}/feedback.txt?project={project}")
@@ -81,7 +79,7 @@ def grade(node: Node, students: dict[str, dict[str, str]], tests: dict[str, str]
     return ipynb.points_on(node, node.wait_done(ipynb.submit(node, students, tests))["id"])
 
 
-@only_full
+@pytest.mark.soak
 def test_the_same_points_as_nbgrader(node: Node, tmp_path: pathlib.Path) -> None:
     """nbgrader 0.9.6 lets the last copy of a cell count, but then stops at the metadata that it gave the others."""
     python = install(tmp_path, ipynb.NBGRADER)
@@ -92,7 +90,7 @@ def test_the_same_points_as_nbgrader(node: Node, tmp_path: pathlib.Path) -> None
     assert grade(node, students, ipynb.SOURCE) == ipynb.NBGRADER_POINTS
 
 
-@only_full
+@pytest.mark.soak
 def test_the_same_points_as_otter(node: Node, tmp_path: pathlib.Path) -> None:
     python = install(tmp_path, ipynb.OTTER, "ipykernel")
     students = {name: files for name, (files, _) in ipynb.OTTER_CLASS.items()}

@@ -14,7 +14,7 @@ import worksheets
 from browser import Browser, check_accessible, choose, download, log_in, manage, press
 from course import STAFF, Course, mesh_with_tokens, token_options
 from front import Front, find_nginx
-from node import FULL, Node
+from node import Node
 
 NAMES = ["Ana Silva", "Inês Reis", "Zoé Müller", "Max Lopes"]
 TESTS = {"test_calc.py": calculators.TESTS, "testmesh.ini": "[hidden]\ntest_secret.py = name\n",
@@ -141,7 +141,8 @@ def test_from_the_worksheet_to_the_worksheet(chromium: Browser, guarded: Node, t
     chromium.check_quiet(401)
 
 
-@pytest.mark.skipif(not FULL or find_nginx() is None, reason="long: only with --full, and with nginx")
+@pytest.mark.ci
+@pytest.mark.skipif(find_nginx() is None, reason="nginx is not installed")
 def test_through_nginx_while_a_node_is_killed(chromium: Browser, tmp_path: pathlib.Path) -> None:
     with mesh_with_tokens(tmp_path, 3) as mesh, Front(tmp_path / "front", [node.home for node in mesh.nodes]) as front:
         mesh.start()
@@ -163,7 +164,7 @@ def test_deadlines_where_the_clocks_change(chromium: Browser, guarded: Node) -> 
               "2027-01-01T00:00:00+05:45"]
 
 
-@pytest.mark.skipif(not FULL, reason="a measurement: only with --full")
+@pytest.mark.soak
 def test_a_class_of_a_thousand(chromium: Browser, guarded: Node) -> None:
     """One real attempt is copied to every student. The response has only the counted attempt of each."""
     course = Course.create(guarded, STAFF, TESTS, "".join(f"Student {number}\n" for number in range(1000)))

@@ -12,9 +12,9 @@ import gitserver
 import pytest
 from browser import Browser, check_accessible, choose, download, drop, log_in, manage, press, write
 from course import STAFF, Course, token_options
-from node import FULL, Node
+from node import Node
 
-pytestmark = pytest.mark.skipif(not FULL, reason="long: only with --full")
+pytestmark = pytest.mark.soak
 TESTS = {"test_calc.py": calculators.TESTS, "testmesh.ini": "[hidden]\ntest_div = name\n"}
 
 

@@ -16,11 +16,10 @@ import pytest
 import released
 import zips
 from mesh import Mesh
-from node import FULL, PROGRAM, ROOT, Node, environment
+from node import PROGRAM, ROOT, Node, environment
 from plugin_runs import run, write
 from workers import new_worker
 
-only_full = pytest.mark.skipif(not FULL, reason="runs with --full")
 
 MIXED = """\
 import os, time, uuid
@@ -163,7 +162,7 @@ def test_pytest_gets_the_files_of_all_parts(wide: Node, tmp_path: pathlib.Path) 
     assert sorted(path.name for path in tmp_path.glob("*.txt")) == [f"made{number}.txt" for number in range(4)]
 
 
-@only_full
+@pytest.mark.soak
 def test_a_changed_file_is_divided_by_its_old_times_and_runs_again_as_a_whole(wide: Node) -> None:
     wide.wait_done(submit(wide, zips.project("changed", test_a=zips.sleeping(0.5, 12)), dist="load"))
     text = zips.passing(31).replace("test_", "test_new_") + "def test_bad(): assert False\n"
@@ -176,7 +175,7 @@ def test_a_changed_file_is_divided_by_its_old_times_and_runs_again_as_a_whole(wi
     assert [(file["passed"], file["failed"], file["cached"]) for file in files] == [(31, 1, False)] * 2
 
 
-@only_full
+@pytest.mark.soak
 def test_a_dominating_file_brings_a_suggestion(wide: Node, tmp_path: pathlib.Path) -> None:
     write(tmp_path, {"test_long.py": zips.sleeping(8, 4)})
     assert "--mesh-dist=load divides it" in run(tmp_path, f"--mesh={wide.address}").stdout
@@ -185,7 +184,7 @@ def test_a_dominating_file_brings_a_suggestion(wide: Node, tmp_path: pathlib.Pat
     assert "4 passed" in done.stdout and "--mesh-dist" not in done.stdout
 
 
-@only_full
+@pytest.mark.ci
 @pytest.mark.parametrize("victim", [0, 1], ids=["leader", "other"])
 def test_each_test_counts_once_when_a_node_dies(tmp_path: pathlib.Path, victim: int) -> None:
     with Mesh(tmp_path, 3, ["--slots", "2"]) as mesh:
@@ -195,7 +194,7 @@ def test_each_test_counts_once_when_a_node_dies(tmp_path: pathlib.Path, victim: 
         check_mixed(mesh[2], id)
 
 
-@only_full
+@pytest.mark.soak
 def test_workers_run_the_parts_that_the_client_asks_for(tmp_path: pathlib.Path) -> None:
     project = write(tmp_path / "mixed", {"test_a.py": MIXED.format(seconds=0.5)})
     with Mesh(tmp_path, 1, ["--no-tests"]) as mesh:
@@ -208,7 +207,7 @@ def test_workers_run_the_parts_that_the_client_asks_for(tmp_path: pathlib.Path) 
         check_mixed(mesh[0], json.loads(done.stdout)["id"])
 
 
-@only_full
+@pytest.mark.soak
 def test_the_coverage_of_all_parts_is_combined(wide: Node, tmp_path: pathlib.Path) -> None:
     packages = tmp_path / "packages"
     subprocess.run([sys.executable, "-m", "pip", "install", "-q", "--no-deps", "--target", packages, "pytest-cov",
@@ -223,7 +222,7 @@ def test_the_coverage_of_all_parts_is_combined(wide: Node, tmp_path: pathlib.Pat
     assert only_file(wide.evaluation(wide.get_json("/evaluation")["evaluations"][0]))["parts"] > 1
 
 
-@only_full
+@pytest.mark.soak
 def test_a_released_node_gets_no_part(tmp_path: pathlib.Path) -> None:
     try:
         program = released.program(released.PREVIOUS)

@@ -11,9 +11,9 @@ import pytest
 import zips
 from mesh import Mesh
 from netns import Network, NoNamespaces
-from node import FULL, PROGRAM
+from node import PROGRAM
 
-pytestmark = pytest.mark.skipif(not FULL, reason="waits for the network: only with --full")
+pytestmark = pytest.mark.soak
 
 PROJECT = zips.project("p", test_p=zips.passing(1))
 

@@ -11,7 +11,7 @@ import threading
 import plugin_runs
 import pytest
 from authority import Authority
-from node import FULL, ROOT, Node, environment
+from node import ROOT, Node, environment
 
 FINE = {"tests/test_fine.py": "def test_fine():\n    pass\n"}
 # Modules and functions that Python lacks on Windows, after pytest itself has been imported.
@@ -68,7 +68,7 @@ def test_it_runs_tests_on_a_mesh(site: pathlib.Path, node: Node, tmp_path: pathl
     assert done.returncode == 0 and "1 passed" in done.stdout and "mesh: evaluation" in done.stdout, done
 
 
-@pytest.mark.skipif(not FULL, reason="only with --full")
+@pytest.mark.soak
 def test_beside_pytest_6(site: pathlib.Path, tmp_path: pathlib.Path) -> None:
     old = pathlib.Path(shutil.copytree(site, tmp_path / "site"))
     pip("install", "--target", old, "pytest==6.2.5", "pluggy==0.13.1")
@@ -80,7 +80,7 @@ def test_beside_pytest_6(site: pathlib.Path, tmp_path: pathlib.Path) -> None:
     assert done.returncode == 4 and "needs pytest 7 or later" in done.stderr, done
 
 
-@pytest.mark.skipif(not FULL, reason="only with --full")
+@pytest.mark.soak
 def test_a_build_without_a_compiler_falls_back_to_it(tmp_path: pathlib.Path) -> None:
     pip("wheel", "--no-deps", "--wheel-dir", tmp_path, f"-Cbuild-dir={tmp_path}/build", ROOT, CC="/bin/false")
     assert list(tmp_path.glob("testmesh-*-py3-none-any.whl"))

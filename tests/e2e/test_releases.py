@@ -9,8 +9,10 @@ import tempfile
 from collections.abc import Iterator
 
 import pytest
-from node import FULL, ROOT, SANITIZED, UID_BASE
+from node import ROOT, SANITIZED, UID_BASE
 from ports import free_ports, ports_in_a_row
+
+pytestmark = pytest.mark.soak
 
 OTHER = {"bookworm": "trixie", "trixie": "bookworm"}
 MAKE_S = 30 * 60
@@ -108,8 +110,6 @@ class Machine:
 
 @pytest.fixture
 def machine() -> Iterator[Machine]:
-    if not FULL:
-        pytest.skip("a whole Debian is made for it: only with --full")
     if SANITIZED:
         pytest.skip("builds its own program, without sanitizers")
     if os.geteuid() != 0:

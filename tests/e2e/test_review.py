@@ -16,7 +16,7 @@ import worksheets
 import zips
 from described import check, described
 from mesh import Mesh
-from node import FULL, PROGRAM, Answer, Node, environment, form
+from node import PROGRAM, Answer, Node, environment, form
 
 RUI = "Rui Costa"
 COMMENT = "Right idea <3\nbut + is not *"
@@ -120,7 +120,7 @@ def test_sources_as_one_zip(node: Node, odd: str) -> None:
     node.wait_until(lambda: not list(Path(node.data).glob("blobs/tmp/sources-*")), "the temporary files to be deleted")
 
 
-@pytest.mark.skipif(not FULL, reason="four nodes: only with --full")
+@pytest.mark.soak
 def test_the_zip_from_a_node_without_the_files(tmp_path: Path) -> None:
     files = {f"s{number}/a.py": b"x = %d" % number for number in range(30)}
     with Mesh(tmp_path, 4, ["--no-tests"]) as mesh:

@@ -30,7 +30,7 @@ from front import find_nginx
 from node import PROGRAM, ROOT
 
 WHY_NOT = enclosure.why_not() or ("" if find_nginx() else "nginx is not installed")
-pytestmark = pytest.mark.skipif(bool(WHY_NOT), reason=WHY_NOT)
+pytestmark = [pytest.mark.soak, pytest.mark.skipif(bool(WHY_NOT), reason=WHY_NOT)]
 
 NAME = "grader.example.edu"
 URL = "https://" + NAME

@@ -14,7 +14,7 @@ from typing import Any, Iterator
 import pytest
 import zips
 from mesh import Mesh
-from node import FULL, PROGRAM, Node
+from node import PROGRAM, Node
 from processes import Processes
 
 REDIS = {"redis-server", "valkey-server"}
@@ -169,7 +169,7 @@ def test_a_server_that_does_not_start_costs_no_mark(serving: Node) -> None:
     assert "the service postgresql did not start" in module["message"] + serving.tail(1 << 20)
 
 
-@pytest.mark.skipif(not FULL, reason="only with TESTMESH_FULL=1")
+@pytest.mark.soak
 @pytest.mark.parametrize("limit", ["--module-disk 8M --module-file-size 8M", "--module-memory 32M",
                                    "--module-processes 3"])
 def test_limits_that_are_too_low_for_a_server_cost_no_mark(tmp_path: Path, limit: str) -> None:

@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 import zips
 from gate import Gate
-from node import FULL, Node
+from node import Node
 
 MODULES = 12
 
@@ -90,7 +90,7 @@ def test_modules_that_need_an_earlier_one_share_one_run_from_the_start(tmp_path:
         False, True, True, True]
 
 
-@pytest.mark.skipif(not FULL, reason="only with TESTMESH_FULL=1")
+@pytest.mark.soak
 def test_a_costly_start_does_not_keep_a_session_beyond_the_drain(tmp_path: pathlib.Path) -> None:
     """Five times the start is more than the drain timeout, and so are the modules."""
     words = ["sleep", f"15.{os.getpid()}"]

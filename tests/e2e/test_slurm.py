@@ -19,7 +19,7 @@ STANDING = enclosure.ADDRESS + ":5001"
 WORKER = ("slurm/worker.sbatch", STANDING, "cluster.key")
 
 REASON = enclosure.why_not()
-pytestmark = pytest.mark.skipif(bool(REASON), reason=REASON)
+pytestmark = [pytest.mark.soak, pytest.mark.skipif(bool(REASON), reason=REASON)]
 
 
 @pytest.fixture(scope="module")

@@ -48,6 +48,7 @@ def rerun(node: Node, id: str) -> int:
     return int(node.request("POST", f"/evaluation/{id}/rerun").status)
 
 
+@pytest.mark.soak
 def test_class_after_class_on_a_small_disk(disk: SmallDisk, node: Node) -> None:
     """More than twice what the disk holds goes through it. Results stay, and the sources of the latest run of a
     name are there when those of later classes with a name of their own have gone."""

@@ -14,7 +14,7 @@ import processes
 import pytest
 import zips
 from mesh import Mesh
-from node import FULL, Node
+from node import Node
 
 CORES = sorted(os.sched_getaffinity(0))[:2]
 NOBODY = 65534
@@ -126,6 +126,8 @@ def test_a_pause_is_forgiven_and_a_test_that_noticed_it_runs_again(tmp_path: Pat
         assert re.fullmatch(r"the node was paused for \d+% of the time of a failed test", read_repeats(node))
 
 
+@pytest.mark.soak
+@pytest.mark.alone
 def test_tests_that_crowd_one_core_pass_and_endless_loops_fail(tmp_path: Path) -> None:
     students = {f"good{number}": "compute(0.4)" for number in range(5)}
     with start_node(tmp_path, CORES[:1], "--slots", "8") as node:
@@ -134,7 +136,7 @@ def test_tests_that_crowd_one_core_pass_and_endless_loops_fail(tmp_path: Path) -
         assert not read_repeats(node)
 
 
-@pytest.mark.skipif(not FULL, reason="only with --full")
+@pytest.mark.soak
 def test_a_timeout_after_a_pause_is_repeated_once_and_strict_mode_repeats_nothing_else(tmp_path: Path) -> None:
     with start_node(tmp_path, CORES, "--slots", "4") as node:
         students = {"steady": "doze(40)", "asleep": "doze(10 ** 6)", "timed": "within(3.5, doze, 40)"}
@@ -144,8 +146,9 @@ def test_a_timeout_after_a_pause_is_repeated_once_and_strict_mode_repeats_nothin
         assert re.fullmatch(r"the node was paused for \d+% of the time before a timeout", read_repeats(node))
 
 
-@pytest.mark.skipif(not FULL, reason="only with --full")
+@pytest.mark.soak
 @pytest.mark.parametrize("body", ["compute(0.5)", "within(1, compute, 0.2)"])
+@pytest.mark.alone
 def test_slots_that_grow_while_tests_wait_lower_no_mark(tmp_path: Path, body: str) -> None:
     tests = "import time\nimport work\n\n\ndef test_waits():\n    time.sleep(2)\n\n\ndef test_it():\n    work.solve()\n"
     students = {f"good{number}": body for number in range(8 * len(CORES))}
@@ -153,14 +156,16 @@ def test_slots_that_grow_while_tests_wait_lower_no_mark(tmp_path: Path, body: st
         assert read_marks(node, submit(node, students, 3, tests)) == dict.fromkeys(students, 20)
 
 
-@pytest.mark.skipif(not FULL, reason="only with --full")
+@pytest.mark.soak
+@pytest.mark.alone
 def test_busy_processes_of_another_user_lower_no_mark(tmp_path: Path) -> None:
     with start_node(tmp_path, CORES) as node, busy_processes(6):
         assert read_marks(node, submit(node, {"good": "compute(0.6)", **ENDLESS}, 1)) == {
             "good": 20, "loop": 0, "pool": 0}
 
 
-@pytest.mark.skipif(not FULL, reason="only with --full")
+@pytest.mark.soak
+@pytest.mark.alone
 def test_a_project_that_waits_for_itself_gets_its_zero(tmp_path: Path) -> None:
     """Its threads crowd one core in bursts, beside a neighbour that keeps the machine busy."""
     bursts = ("import os; os.sched_setaffinity(0, [min(os.sched_getaffinity(0))]); pool = multiprocessing.Pool(8)\n"
@@ -171,7 +176,9 @@ def test_a_project_that_waits_for_itself_gets_its_zero(tmp_path: Path) -> None:
         assert read_marks(node, submit(node, {"bursts": bursts}, 2)) == {"bursts": 0}
 
 
-@pytest.mark.skipif(not FULL or len(CORES) < 2, reason="only with --full, on two cores")
+@pytest.mark.soak
+@pytest.mark.skipif(len(CORES) < 2, reason="needs two cores")
+@pytest.mark.alone
 def test_other_modules_leave_a_core_to_a_repeat(tmp_path: Path) -> None:
     with start_node(tmp_path, CORES, "--slots", "2") as node:
         submit(node, {"neighbour": "doze(10 ** 6)"}, 100)
@@ -184,7 +191,7 @@ def test_other_modules_leave_a_core_to_a_repeat(tmp_path: Path) -> None:
         assert sorted(os.sched_getaffinity(neighbour)) == CORES
 
 
-@pytest.mark.skipif(not FULL, reason="only with --full")
+@pytest.mark.soak
 def test_after_a_disturbed_repeat_a_failure_warns_and_a_timeout_gives_no_mark(tmp_path: Path) -> None:
     with start_node(tmp_path, CORES) as node:
         id = submit(node, {"timed": "within(2.5, doze, 20)"}, 2)
@@ -199,7 +206,7 @@ def test_after_a_disturbed_repeat_a_failure_warns_and_a_timeout_gives_no_mark(tm
         assert (project["nota"], project["blame"]) == (None, "cluster")
 
 
-@pytest.mark.skipif(not FULL, reason="only with --full")
+@pytest.mark.soak
 def test_a_module_that_was_disturbed_twice_runs_on_another_node(tmp_path: Path) -> None:
     with Mesh(tmp_path, 2, start=False) as mesh:
         for node in mesh.nodes:

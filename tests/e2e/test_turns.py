@@ -10,7 +10,8 @@ from typing import Iterator
 import pytest
 import zips
 from front import Front
-from node import Node
+from gate import Gate
+from node import HANG_S, Node
 
 SMALL = zips.of_files(zips.project("small", test_a="def test_a():\n    pass\n"))
 
@@ -34,28 +35,29 @@ def send(node: Node, data: bytes, address: str) -> str:
 
 
 def test_a_large_backlog_of_one_refuses_and_delays_nobody_else(node: Node) -> None:
-    large = send(node, slow(12, 120), "192.0.2.1")
+    large = send(node, slow(4, 400), "192.0.2.1")
     node.wait_until(lambda: node.evaluation(large)["executing"] > 0, "it to run")
     small = [send(node, SMALL, f"192.0.2.{number}") for number in range(2, 7)]
     for id in small:
         assert node.wait_done(id)["_run_info"]["%passed"] == 100
-    # The running module ends first, and another may begin while the five are prepared. Taking turns with each
-    # would need five.
-    assert node.evaluation(large)["executed"] <= 4
+    assert node.evaluation(large)["pending"] > 0  # tests/unit/loadbalance/test_turns.c counts its turns
     node.request("DELETE", f"/evaluation/{large}")
 
 
-def test_who_sends_many_evaluations_has_one_turn(node: Node) -> None:
-    many = [send(node, slow(0.5, 4), "192.0.2.1") for _ in range(20)]
-    node.wait_until(lambda: node.evaluation(many[0])["executed"] > 0, "it to run")
-    one = send(node, slow(0.5, 4), "192.0.2.2")
-    before = sum(node.evaluation(id)["executed"] for id in many)
-    node.wait_done(one)
-    done = sum(node.evaluation(id)["executed"] for id in many)
-    for id in many:
-        node.request("DELETE", f"/evaluation/{id}")
-    # Of 80 modules about four had a turn meanwhile, and more while it was prepared.
-    assert done - before < 40
+def test_who_sends_many_evaluations_has_one_turn(tmp_path: pathlib.Path) -> None:
+    """Each submitter has one slot. The modules of the first never end, so one more turn would block the second."""
+    gate = Gate()
+    held = zips.project("held", **{f"test_{number}": gate.module + zips.sleeping(1) for number in range(8)})
+    with Node(tmp_path, "--slots", "2", "--trusted-proxy", "127.0.0.1", is_warm=True) as node:
+        many = [send(node, slow(600, 1), "192.0.2.1")]
+        node.wait_until(lambda: node.evaluation(many[0])["executing"] > 0, "the first to run")
+        one = send(node, zips.of_files(held), "192.0.2.2")
+        node.wait_until(lambda: node.evaluation(one)["executing"] > 0, "the second to run")
+        many += [send(node, slow(600, 1), "192.0.2.1") for _ in range(19)]
+        gate.open(node)
+        assert node.wait_done(one, HANG_S)["_run_info"]["%passed"] == 100
+        for id in many:
+            node.request("DELETE", f"/evaluation/{id}")
 
 
 def test_the_load_counts_what_is_not_prepared(node: Node) -> None:

@@ -194,6 +194,7 @@ def test_secrets_beside_the_token_of_a_repository(tmp_path: pathlib.Path) -> Non
 
 # ---- in a mesh ----
 
+@pytest.mark.ci
 def test_secrets_reach_every_node_and_outlive_the_leader(tmp_path: pathlib.Path) -> None:
     with Mesh(tmp_path, 3, ["--slots", "1"]) as mesh:
         env = [part("env", {"API_KEY": VALUE})]

@@ -10,12 +10,11 @@ import pytest
 import released
 import zips
 from mesh import Member, Mesh
-from node import FULL, PROGRAM, Node, environment
+from node import PROGRAM, Node, environment
 from ports import free_ports
 from workers import new_worker
 
 PROJECT = zips.project("calc", test_a="def test_a():\n    print('from a')\n    assert 1 == 2\n", test_b=zips.passing(2))
-only_full = pytest.mark.skipif(not FULL, reason="starts many nodes, or waits: ./boot.sh test --full")
 
 
 def metric(node: Node, name: str) -> float:
@@ -84,7 +83,7 @@ def test_a_worker_that_reaches_nobody_says_so_and_leaves_no_files(tmp_path: Path
     assert "scratch_abandoned" in done.stderr and str(abandoned) in done.stderr
 
 
-@only_full
+@pytest.mark.soak
 def test_an_idle_worker_leaves_but_not_while_a_module_runs(tmp_path: Path) -> None:
     with Mesh(tmp_path, 1, ["--no-tests"]) as mesh:
         id = mesh[0].submit(zips.of_files(zips.project("slow", test_a=zips.sleeping(25))))
@@ -96,7 +95,7 @@ def test_an_idle_worker_leaves_but_not_while_a_module_runs(tmp_path: Path) -> No
                            if node["role"] == "worker"] == ["left"], "it has left", 60)
 
 
-@only_full
+@pytest.mark.ci
 def test_workers_are_killed_in_a_class_and_keep_nothing(tmp_path: Path) -> None:
     files = {path: text for number in range(4) for path, text in zips.project(
         f"pupil-{number}", **{f"test_{n}": f"# {number}\n" + zips.sleeping(1) for n in range(4)}).items()}
@@ -118,7 +117,7 @@ def test_workers_are_killed_in_a_class_and_keep_nothing(tmp_path: Path) -> None:
         assert len(list(full[1].tests(response["id"]))) == 16
 
 
-@only_full
+@pytest.mark.ci
 def test_a_worker_without_a_token_file_shows_other_machines_only_its_health(tmp_path: Path) -> None:
     with Mesh(tmp_path, 1) as mesh:
         worker = new_worker(mesh, "--listen", "0.0.0.0:0").start()
@@ -127,7 +126,7 @@ def test_a_worker_without_a_token_file_shows_other_machines_only_its_health(tmp_
         assert worker.request("POST", "/kill").status == 401
 
 
-@only_full
+@pytest.mark.soak
 @pytest.mark.parametrize("is_late", [False, True], ids=["there-before", "joins-later"])
 def test_a_worker_refuses_an_older_node_by_name(tmp_path: Path, is_late: bool) -> None:
     try:

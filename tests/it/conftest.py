@@ -11,6 +11,10 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(
 import jobrun  # noqa: E402
 
 
+def pytest_configure(config: pytest.Config) -> None:
+    config.pluginmanager.import_plugin("sizes")
+
+
 @pytest.fixture(scope="session", params=jobrun.VERSIONS)
 def env(request: pytest.FixtureRequest) -> pathlib.Path:
     if jobrun.BUILD is None:

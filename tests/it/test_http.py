@@ -364,14 +364,10 @@ def test_a_slow_head_a_slow_body_and_an_idle_connection():
             client.send(b"GET / HTTP/1.1\r\n")
             assert client.answer().code == "http-slow" and client.is_closed()
         with server.connect() as client:
-            started = time.monotonic()
-            try:  # a byte now and then does not help: the head has one deadline
-                while time.monotonic() - started < 30:
+            with pytest.raises(OSError):  # a byte now and then does not help: the head has one deadline
+                for _ in range(600):
                     client.send(b"G")
                     time.sleep(0.05)
-            except OSError:
-                pass
-            assert time.monotonic() - started < 20
         with server.connect() as client:
             client.send(b"POST /sink" + HEAD + b"Content-Length: 10\r\n\r\n")
             for _ in range(5):

@@ -10,12 +10,12 @@ STOPPED = """
 import os, signal, sys, time
 import run
 
-run.LOGS, run.LANES = sys.argv[1], 1
+run.LOGS = sys.argv[1]
 run.surroundings.remove_temporary_folder = lambda: time.sleep(0.5)
 signal.signal(signal.SIGTERM, run.stop)
-first = run.Job(2, lambda lane: [run.run_command(["sh", "-c", "kill $PPID; exec sleep 60"], "first", 60)])
-second = run.Job(1, lambda lane: [run.run_command(["touch", "begun"], "second", 60, cwd=run.LOGS)])
-list(run.run_all({"suite": [first, second]}))
+first = run.Job("first", lambda lane: [run.run_command(["sh", "-c", "kill $PPID; exec sleep 60"], "first", 60)])
+second = run.Job("second", lambda lane: [run.run_command(["touch", "begun"], "second", 60, cwd=run.LOGS)])
+run.run_all([first, second], 1)
 """
 
 
@@ -42,7 +42,7 @@ def flaky(lane):
     return [result, passing()]
 
 run.surroundings.put_python_first = lambda: None
-run.SUITES = {"suite": lambda options: [run.Job(1, flaky)]}
+run.SUITES = {"suite": lambda options: [run.Job("flaky", flaky)]}
 sys.exit(run.main([]))
 """
 

@@ -20,7 +20,7 @@ from pathlib import Path
 from typing import Any, Callable, Sequence
 
 import netns
-from node import FULL, ROOT, SANITIZED, Node, environment, wait_for
+from node import ROOT, SANITIZED, Node, environment, wait_for
 
 BRIDGE = "bridge0"
 NETWORK = "10.88.0"
@@ -45,8 +45,8 @@ exit
 
 def why_not(*programs: str) -> str:
     """The reason to skip a test that needs an enclosure and these programs, or ""."""
-    if not FULL or SANITIZED:
-        return "runs with --full, against the release build"
+    if SANITIZED:
+        return "runs only against the release build"
     if os.geteuid() != 0 or shutil.which("apt-get") is None:
         return "needs root on Debian"
     missing = [name for name in programs if shutil.which(name) is None]

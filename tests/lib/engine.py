@@ -15,7 +15,7 @@ import signal
 import subprocess
 import time
 
-from node import FULL, ROOT
+from node import ROOT
 
 BASE = "debian:bookworm-slim"
 PACKAGES = ("docker.io", "docker-compose", "debootstrap")
@@ -33,8 +33,6 @@ def find(folder):
         if not found.has(BASE) and found.run("pull", "-q", BASE)[0] != 0:
             raise NoEngine(f"the Docker engine has no image {BASE}, and no registry that gives it one")
         return found
-    if not FULL:
-        raise NoEngine("no Docker engine answers (./boot.sh test --full starts one, as root)")
     if os.geteuid() != 0:
         raise NoEngine("no Docker engine answers, and only root can start one")
     return OwnEngine(str(folder))

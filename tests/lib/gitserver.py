@@ -209,6 +209,17 @@ class GitServer:
         finally:
             os.killpg(self.processes[0].pid, signal.SIGCONT)
 
+    @contextlib.contextmanager
+    def held(self, *paths):
+        """No clone of these repositories ends meanwhile: git waits for the end of a file that is a pipe."""
+        with contextlib.ExitStack() as stack:
+            for path in paths:
+                pipe = os.path.join(self.path(path), "objects", "info", "alternates")
+                os.mkfifo(pipe)
+                stack.callback(os.close, os.open(pipe, os.O_RDWR))
+                stack.callback(os.unlink, pipe)
+            yield
+
     def log(self):
         text = ""
         for name in ("error.log", "out"):

@@ -19,6 +19,7 @@ import sys
 import time
 import urllib.parse
 
+import sandbox_probe
 import warm
 import zips
 from ports import free_ports
@@ -32,7 +33,8 @@ START_S = 120
 # Test files that run side by side have users of their own for what their nodes run (tests/run.py).
 UID_BASE = 700000 + 100000 * int(os.environ.get("TESTMESH_TEST_LANE", "0"))
 EVALUATION_S = 300
-REQUEST_S = 180  # longer than any ?wait= of the tests
+HANG_S = 120  # tells a hang from a busy machine; `bench/run promises` measures how long such waits really take
+REQUEST_S = 180  # so a ?wait=600 that runs out fails its test
 ANSWER_S = 5  # that a node may wait for the end of an evaluation before it answers: who asks again and again costs more
 
 # Variables of the caller that would change what is measured, or configure the node behind our back.
@@ -187,6 +189,8 @@ class Node:
         usual = {"TESTMESH_PYTHON": "python3"}
         if "pytest" in sys.modules:  # tests run side by side and disturb each other; test_time.py takes this back
             usual["TESTMESH_NO_REPEAT"] = "1"
+        if "sizes" in sys.modules and sandbox_probe.why_not():  # that plugin has left only the harmless tests
+            usual["TESTMESH_ALLOW_UNSANDBOXED"] = "1"
         env = {name: value for name, value in {**environment(), **usual, **self.env}.items() if value is not None}
         if self.uid is None:
             return {"env": env}

@@ -98,11 +98,16 @@ def memory_bytes(pid):
     return 0
 
 
-def processor_seconds(pid: int) -> float:
+def processor_seconds(pid) -> float:
     """What one process has used of the processor, in steps of 10 ms."""
     with open(f"/proc/{pid}/stat", encoding="ascii", errors="replace") as file:
         fields = file.read().rpartition(")")[2].split()
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+
+def loop_seconds(pid: int) -> float:
+    """CPU time of a node's event loop, which is its first thread, in steps of 10 ms."""
+    return processor_seconds(f"{pid}/task/{pid}")
 
 
 def descendants(pid):

@@ -21,7 +21,7 @@ def mark_of(program: str) -> str:
 def plant(data: str, program: str, build: Callable[[pathlib.Path], str]) -> None:
     """Gives a new data folder the environment. `build` runs a node below the folder that it is told until it has
     made the environment, and returns the node's data folder."""
-    place, mark = FOLDER / "test-envs" / "node", mark_of(program)
+    place, mark = FOLDER / "test-envs" / f"node-{pathlib.Path(program).parent.name}", mark_of(program)
     place.mkdir(parents=True, exist_ok=True)
     with open(place / "lock", "w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)

@@ -8,6 +8,8 @@ import pytest
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from simulator import FULL, seeds
 
+pytestmark = pytest.mark.ci
+
 
 @pytest.mark.parametrize("workers", [0, 3])  # they reach both sides, so no node is declared dead
 def test_all_nodes_agree(workers: int) -> None:

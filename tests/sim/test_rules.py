@@ -3,9 +3,13 @@
 import os
 import sys
 
+import pytest
+
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, HERE)
 from simulator import FULL, SUMMARY, run, sanitized, seeds
+
+pytestmark = pytest.mark.ci
 
 
 def test_one_seed_is_one_history_in_every_process():

@@ -6,10 +6,19 @@ import sys
 import pytest
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from simulator import FULL, seeds
+from simulator import FULL, sanitized, seeds
+
+pytestmark = pytest.mark.ci
 
 MODES = ("crash", "part", "perm", "disk", "blackout", "upgrade")
 COUNT = 400 if FULL else 10
+
+
+@pytest.mark.quick
+@pytest.mark.harmless
+@pytest.mark.parametrize("mode", MODES)
+def test_one_seed_in_the_debug_build(mode):
+    assert seeds("--mode", mode, "--seed", 1, "--count", 1, program=sanitized())[0] == 1
 
 
 @pytest.mark.parametrize("mode", MODES)

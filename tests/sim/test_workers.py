@@ -4,8 +4,12 @@ import os
 import re
 import sys
 
+import pytest
+
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from simulator import FULL, fast, run, seeds
+
+pytestmark = pytest.mark.ci
 
 
 def test_what_must_hold_holds_with_workers() -> None:

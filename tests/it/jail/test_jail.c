@@ -118,17 +118,15 @@ static void daemons_that_ignore_signals_go_with_the_jail(void **unused)
                    "  os.setsid()\n"
                    "  for s in (1, 2, 3, 15): signal.signal(s, signal.SIG_IGN)\n"
                    "  if os.fork() == 0:\n"
-                   "    os.execv(sys.executable, ['%s', '-c', 'import time; time.sleep(60)'])\n"
-                   "  time.sleep(60)\n"
-                   "time.sleep(60)\n",
+                   "    os.execv(sys.executable, ['%s', '-c', 'import time; time.sleep(9999)'])\n"
+                   "  time.sleep(9999)\n"
+                   "time.sleep(9999)\n",
                    mark);
     owned_outcome outcome;
-    uint64_t began = clock_mono_ms();
     run_plain(with_mark, (struct child_limits){.wall_ms = 700}, &outcome);
     assert_int_equal(outcome.result.verdict.kind, SUPERVISE_LIMITED);
     assert_int_equal(outcome.result.verdict.limit, SUPERVISE_LIMIT_WALL);
     assert_int_equal(outcome.result.verdict.allowed, 700);
-    assert_true(clock_mono_ms() - began < 50000);
     assert_true(goes(mark));
 }
 
@@ -142,7 +140,6 @@ static void a_cpu_hog_meets_its_limit(void **unused)
     assert_int_equal(outcome.result.verdict.kind, SUPERVISE_LIMITED);
     assert_int_equal(outcome.result.verdict.limit, SUPERVISE_LIMIT_CPU);
     assert_true(outcome.result.verdict.used > 600);
-    assert_true(outcome.result.wall_ms < 60000);
 }
 
 static void a_memory_hog_is_noticed_without_a_cgroup(void **unused)

@@ -128,11 +128,52 @@ static void forty_evaluations_are_one_turn(void **unused)
            (unsigned long long)slowest_ms);
 }
 
+static struct sim *new_slot(uint64_t seed)
+{
+    return sim_new(&(struct sim_config){
+        .seed = seed, .nodes = 1, .slots = 1, .start_ms = 50, .is_cold = true});
+}
+
+/* Taking turns with each of the five would cost five modules of the backlog. */
+static void five_small_ones_wait_for_one_module_of_a_backlog(void **unused)
+{
+    (void)unused;
+    enum { MODULE_MS = 12000 };
+    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        struct sim *sim = new_slot(seed);
+        add(sim, 1, 0, 1, 120, MODULE_MS);
+        for (uint32_t i = 0; i < 5; i++)
+            add(sim, 2 + i, 2000, 1, 1, SMALL_MS);
+        run(sim, seed);
+        for (uint32_t i = 1; i < sim->eval_count; i++)
+            assert_in_range(sim->evals[i]->done_ms, MODULE_MS, 2 * MODULE_MS);
+        sim_free(sim);
+    }
+}
+
+static void twenty_evaluations_get_half_of_one_slot(void **unused)
+{
+    (void)unused;
+    enum { MODULE_MS = 500 };
+    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        struct sim *sim = new_slot(seed);
+        for (uint32_t i = 0; i < 20; i++)
+            add(sim, 1, 0, 1, 4, MODULE_MS);
+        const struct sim_eval *one = add(sim, 2, 5000, 1, 4, MODULE_MS);
+        run(sim, seed);
+        /* Its own four, four of the other, and four more for preparing and for the starts. */
+        assert_in_range(one->done_ms - one->at_ms, 4 * MODULE_MS, 12 * MODULE_MS);
+        sim_free(sim);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(many_small_ones_pass_a_class),
         cmocka_unit_test(forty_evaluations_are_one_turn),
+        cmocka_unit_test(five_small_ones_wait_for_one_module_of_a_backlog),
+        cmocka_unit_test(twenty_evaluations_get_half_of_one_slot),
     };
     return cmocka_run_group_tests_name("turns", tests, NULL, NULL);
 }

@@ -1,0 +1,32 @@
+"""The named parts of `./boot.sh test --full`. Each job belongs to exactly one."""
+from __future__ import annotations
+
+import re
+
+# By suite. The end-to-end suites are divided further.
+WHOLE = {"layers": "c", "unit": "c", "it": "c", "fuzz": "fuzz", "sim": "sim", "pytest-it": "python",
+         "e2e-tsan": "threads"}
+# Files that build a program of their own or start a whole system, by the name between `test_` and `.py`.
+SYSTEMS = {"docker": "docker", "kubernetes": "kubernetes", "slurm": "servers", "server": "servers",
+           "releases": "debian", "built_packages": "packages"}
+# The other end-to-end files. The first match counts.
+TOPICS = {
+    "attacks": r".*attacks",
+    "corpus": r"corpus",
+    "deaths": r"mesh|crash|evidence|faults",
+    "mesh": r"mesh_.*|members|copies|workers|parts|parcels|poor_links|front|upgrade.*|events.*",
+    "classes": r"class|everyday|assignment.*|notebooks|small_disk",
+    "suites": r"differential|plugin.*|editable|index_errors|environments|services|pythons",
+    "stress": r"stress.*|pages.*|git.*",
+    "rest": r".*",
+}
+NAMES = list(dict.fromkeys([*WHOLE.values(), *(name + build for build in ("", "-asan") for name in (*TOPICS, "alone")),
+                            *SYSTEMS.values()]))
+
+
+def part_of(suite: str, path: str = "", is_alone: bool = False) -> str:
+    if suite in WHOLE:
+        return WHOLE[suite]
+    name = path.rpartition("/test_")[2][:-len(".py")]
+    topic = "alone" if is_alone else next(topic for topic, pattern in TOPICS.items() if re.fullmatch(pattern, name))
+    return SYSTEMS.get(name, topic + suite[len("e2e"):])
