@@ -144,8 +144,8 @@ def cut(text):
 
 # ---- builds ----
 
-TARGETS = {"release": ["testmesh", "it_intake_intake"], "debug": ["all"], "sim": ["mesh-sim"], "fuzz": ["fuzzers"],
-           "tsan": ["testmesh"]}
+TARGETS = {"release": ["testmesh", "it_intake_intake"], "debug": ["all", "job-run", "http_testmain", "it_intake_intake"],
+           "sim": ["mesh-sim"], "fuzz": ["fuzzers"], "tsan": ["testmesh"]}
 
 
 def run_step(name, argv, env=None):
@@ -172,7 +172,8 @@ def build_preset(preset, targets=(), name=None):
 def build_for(suites, options):
     """Builds what these jobs need besides the release and debug programs."""
     names = [row[0] for kind in ("unit", "it") if kind in suites for row in wanted_programs(kind, options)]
-    build_preset("debug", ["job-run", "http_testmain", "it_intake_intake", *names], "tests")
+    if names:
+        build_preset("debug", names, "tests")
     for suite, preset in (("sim", "sim"), ("fuzz", "fuzz"), ("e2e-tsan", "tsan")):
         if suite in suites and "ci" in options.sizes:
             build_preset(preset)

@@ -315,7 +315,6 @@ def selectors(expression):
 
 
 @pytest.fixture
-@pytest.mark.soak
 def watched(tmp_path):
     """Four nodes that a Prometheus has asked while they worked."""
     if prometheus.find("prometheus") is None:
@@ -332,6 +331,7 @@ def watched(tmp_path):
             yield mesh, server
 
 
+@pytest.mark.soak
 def test_every_query_has_an_answer(watched):
     mesh, server = watched
 
