@@ -9,6 +9,8 @@ import zips
 from gate import Gate
 from node import form
 
+pytestmark = pytest.mark.harmless
+
 SMALL = zips.of_files(zips.project("small", test_one="def test_a():\n    pass\n"))
 MODULE_KEYS = {"%passed", "%failed", "passed", "failed", "errors", "skipped", "time", "status",
                "outcome", "blame", "node", "attempts", "cached"}

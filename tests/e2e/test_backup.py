@@ -4,9 +4,12 @@ import os
 import subprocess
 from pathlib import Path
 
+import pytest
 import zips
 from mesh import Mesh
 from node import PROGRAM, Node, environment
+
+pytestmark = pytest.mark.ci
 
 
 def command(*words: str) -> "subprocess.CompletedProcess[str]":
@@ -28,6 +31,7 @@ def a_class(seconds: float = 0) -> bytes:
                           **zips.project("alan", test_b=zips.passing(3))})
 
 
+@pytest.mark.quick
 def test_a_mesh_from_its_backup(tmp_path: Path) -> None:
     """All nodes are saved to one folder while modules run; a new node goes on with that, and tells a newer one."""
     folder = tmp_path / "backup"

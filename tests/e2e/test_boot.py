@@ -20,6 +20,8 @@ from netns import Network, NoNamespaces
 from node import PROGRAM, ROOT, UID_BASE, environment, wait_for
 from ports import free_ports, ports_in_a_row
 
+pytestmark = pytest.mark.ci
+
 BOOT = os.path.join(ROOT, "boot.sh")
 BOOT_S = 180
 NODES = 4

@@ -18,6 +18,8 @@ from gate import Gate
 from node import FULL, SANITIZED, Node, form
 from processes import memory_bytes, processor_seconds
 
+pytestmark = pytest.mark.ci
+
 COUNT = 300 if FULL else 20
 PACKAGES = FULL or shutil.which("uv") is not None
 MIB = 1 << 20
@@ -249,6 +251,7 @@ def test_many_wait_for_the_end(slow_node):
     assert len(bodies) == 1 and json.loads(bodies.pop())["status"] == "done"
 
 
+@pytest.mark.quick
 def test_a_node_that_stops_lets_the_waiting_go(slow_node):
     id = slow_node.submit(slow_class(40, 1))
     slow_node.wait_until(lambda: slow_node.evaluation(id)["executing"] > 0, "it to run")

@@ -13,6 +13,8 @@ import formats
 import pytest
 from node import PROGRAM, Node
 
+pytestmark = pytest.mark.ci
+
 Files = dict[str, str]
 Grade = Callable[[Files, dict[str, Files]], tuple[dict[str, float], str]]
 ADD = "print(int(input()) + int(input()))\n"
@@ -40,6 +42,7 @@ def grade(node: Node, tmp_path: pathlib.Path) -> Grade:
     return run
 
 
+@pytest.mark.quick
 def test_a_template_repository_grades_repositories_and_single_files(grade: Grade) -> None:
     """The starter file replaces nobody's file, and the test after a timeout still has the files of the first setup."""
     config = classrooms.autograding(
@@ -76,6 +79,7 @@ ANSWERS = {
 }
 
 
+@pytest.mark.quick
 def test_the_feedback_of_a_pair_has_the_input_and_the_difference(grade: Grade, tmp_path: pathlib.Path) -> None:
     marks, _ = grade({"1.in": "1\n2\n", "1.out": "3\n"}, {"max": {"a.py": "print(input() + input())"}})
     with zipfile.ZipFile(tmp_path / "feedback.zip") as texts:

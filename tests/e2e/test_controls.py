@@ -12,6 +12,8 @@ import pytest
 import zips
 from node import PROGRAM, Node, form
 
+pytestmark = pytest.mark.ci
+
 Files = dict[str, str]
 Document = dict[str, Any]
 
@@ -156,6 +158,7 @@ def test_zero(a):
                                "def test_x():\n    assert more.X\n"}
 
 
+@pytest.mark.quick
 def test_a_skip_earns_nothing(node: Node) -> None:
     lazy = {"lazy/calc.py": ADD}
     files = {**lazy, "tried/calc.py": ADD + WRONG_MUL, "tried/more.py": "X = 0\n"}
@@ -185,6 +188,7 @@ def test_a_late_submission_changes_no_other_mark(node: Node) -> None:
     assert marks(late(second, four=9, five=9))["one"] == 5
 
 
+@pytest.mark.quick
 def test_no_points_and_extra_credit(node: Node) -> None:
     tests = {"tests/test_calc.py": TESTS + "\n\ndef test_style():\n    assert calc.__doc__\n",
              "tests/testmesh.ini": "[points]\ntest_add = 4\ntest_mul = +1\ntest_style = 0\n"}

@@ -13,6 +13,8 @@ import zips
 from mesh import Member, Mesh
 from node import Node, environment
 
+pytestmark = pytest.mark.ci
+
 WAIT_S = 180
 
 
@@ -56,6 +58,7 @@ def views(node: Node, id: str) -> dict[str, bytes]:
     return {path: answer.body for path, answer in answers.items()}
 
 
+@pytest.mark.quick
 def test_a_leaving_node_hands_its_files_over(tmp_path: Path) -> None:
     with Mesh(tmp_path, 2, ["--slots", "1", "--allow-single"], start=False) as mesh:
         old, new = mesh.nodes
@@ -88,7 +91,6 @@ def check_missing_details(node: Node, id: str) -> None:
         assert "details of some tests are missing" in cli(node, *command).stderr, command
 
 
-@pytest.mark.ci
 @pytest.mark.parametrize("how", ["leave", "kill"])
 @pytest.mark.parametrize("size", [3, 4])
 def test_every_node_is_replaced(tmp_path: Path, how: str, size: int) -> None:
@@ -115,7 +117,6 @@ def test_every_node_is_replaced(tmp_path: Path, how: str, size: int) -> None:
         assert mesh.wait_same(again.json()["id"])["status"] == "done"
 
 
-@pytest.mark.ci
 def test_too_few_copies_are_shown(tmp_path: Path) -> None:
     with Mesh(tmp_path, 4, ["--slots", "1"], start=False) as mesh:
         first, second, third, spare = mesh.nodes
@@ -152,7 +153,6 @@ def test_two_of_three_replicas_leave(tmp_path: Path, spares: int) -> None:
         assert "degraded" not in document
 
 
-@pytest.mark.ci
 def test_what_has_expired_on_one_node(tmp_path: Path) -> None:
     """Its files are not restored there, and a new node without --keep gets all of the evaluation."""
     with Mesh(tmp_path, 3, ["--slots", "1"], start=False) as mesh:

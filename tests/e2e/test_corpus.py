@@ -13,6 +13,8 @@ from front import Front, find_nginx
 from mesh import Mesh
 from node import FULL, ROOT
 
+pytestmark = pytest.mark.ci
+
 COMPARE = os.path.join(ROOT, "tests", "corpus", "compare.py")
 # Small ones with much in them: importlib mode, doctests and warnings as errors; pytest in pytest.
 SHORT = {"fork-server": "jaraco.functools", "cold": "pytest-mock"}
@@ -37,7 +39,6 @@ def test_equal_as_repositories():
 
 
 @pytest.mark.skipif(not find_nginx(), reason="nginx is not installed")
-@pytest.mark.ci
 def test_equal_behind_the_front_though_its_first_node_dies(tmp_path):
     """Four nodes behind nginx; the one that nginx asks first is killed while the corpus runs."""
     with Mesh(tmp_path / "mesh", 4) as mesh, \

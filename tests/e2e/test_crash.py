@@ -12,6 +12,8 @@ from gate import Gate
 from node import FULL, HANG_S, Node, NodeFailed
 from processes import Processes, describe, of_folder, wait_gone
 
+pytestmark = pytest.mark.ci
+
 ROUNDS = 20 if FULL else 3
 # Long enough that a kill within the first seconds finds something running, waiting and done.
 MODULES = 8
@@ -101,6 +103,7 @@ def crash_folder(tmp_path_factory):
     return folder
 
 
+@pytest.mark.quick
 def test_killed_while_an_environment_is_built(tmp_path):
     node = Node(tmp_path)
     try:
@@ -138,6 +141,7 @@ def is_sleep(pid):
         return False
 
 
+@pytest.mark.quick
 def test_sigterm_drains(tmp_path):
     """What runs is finished, what waits stays for the next start, and the exit code is 0."""
     node = Node(tmp_path, "--slots", "1", is_warm=True)
@@ -180,6 +184,7 @@ def refuses(node):
         return False
 
 
+@pytest.mark.quick
 def test_an_idle_node_stops_at_once(tmp_path):
     node = Node(tmp_path, is_warm=True)
     assert node.stop(20) == 0  # a drain may take 30 s

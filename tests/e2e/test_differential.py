@@ -18,6 +18,8 @@ import pytest
 from node import FULL, Node
 from plugin_runs import run, write
 
+pytestmark = pytest.mark.ci
+
 RARE = (54, 55, 137, 154, 471)  # --maxfail, ends in a teardown, a broken folder without tests
 CHOSEN = os.environ.get("TESTMESH_SUITES")
 SEEDS = range(*map(int, CHOSEN.split(":"))) if CHOSEN else (*range(30), *RARE)
@@ -150,7 +152,7 @@ def passed(reports: list[Report]) -> set[str]:
     return having("call") & having("teardown")
 
 
-@pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.parametrize("seed", [*(pytest.param(seed, marks=pytest.mark.quick) for seed in SEEDS[:5]), *SEEDS[5:]])
 def test_a_suite_is_judged_as_pytest_judges_it(node, tmp_path, seed):
     suite = Suite(seed)
     folder = write(tmp_path, suite.files)

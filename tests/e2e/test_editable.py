@@ -7,6 +7,8 @@ import pytest
 import zips
 from node import FULL, Node
 
+pytestmark = pytest.mark.ci
+
 INI = "[testmesh]\ninstall = editable\n"
 USES = """
 import importlib.metadata

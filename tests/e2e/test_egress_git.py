@@ -12,6 +12,8 @@ import pytest
 import zips
 from node import PROGRAM, Node
 
+pytestmark = pytest.mark.ci
+
 if gitserver.missing():
     pytest.skip(gitserver.missing(), allow_module_level=True)
 

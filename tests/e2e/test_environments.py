@@ -8,6 +8,8 @@ import pytest
 import zips
 from node import FULL, Node
 
+pytestmark = pytest.mark.ci
+
 LARGE = 100 << 20  # more than the node is allowed
 
 

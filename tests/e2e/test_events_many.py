@@ -9,11 +9,14 @@ import time
 from collections import Counter
 
 import events
+import pytest
 import zips
 from gate import Gate
 from mesh import Mesh
 from node import FULL, PROGRAM, SANITIZED, Node
 from processes import loop_seconds
+
+pytestmark = pytest.mark.ci
 
 PROJECTS, MODULES, TESTS = 40 if FULL else 20, 5, 10
 STREAMS = 500

@@ -9,6 +9,8 @@ import zips
 from mesh import Mesh
 from node import FULL
 
+pytestmark = pytest.mark.ci
+
 COUNT, EVERY = (120, 3) if FULL else (len(everyday.TROUBLES), 1)  # students, and which of them has a trouble
 SEEDS = range(8) if FULL else (1,)
 

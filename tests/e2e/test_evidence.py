@@ -12,6 +12,8 @@ import zips
 from mesh import Member, Mesh
 from node import FULL
 
+pytestmark = pytest.mark.ci
+
 MODULES = 12
 KILLS = 40 if FULL else 3
 PROJECT = "steady"

@@ -13,6 +13,8 @@ from attacks import ATTACKS, NAMES, read
 from node import FULL, Node
 from scripts import ran
 
+pytestmark = pytest.mark.ci
+
 LIMIT_MS = 60000  # the most that a script can get; used where an attack asks for no less
 ANY_END_MS = 5000  # the same where it may run out of time
 ENDED = {"passed", "failed", "crashed", "timeout", "oom", "output_limit"}

@@ -16,6 +16,8 @@ import pytest
 import zips
 from node import PROGRAM, Node
 
+pytestmark = pytest.mark.harmless
+
 
 @pytest.fixture(name="id", scope="module")
 def fixture_id(node: Node) -> str:

@@ -17,6 +17,8 @@ from node import ROOT, Process, form
 from ports import free_ports
 from routes import routes
 
+pytestmark = pytest.mark.ci
+
 if find_nginx() is None:
     pytest.skip("nginx is not installed", allow_module_level=True)
 
@@ -112,6 +114,7 @@ def swallow_answer_of(address):
 
 # ---- the configuration ----
 
+@pytest.mark.quick
 def test_nginx_takes_the_configuration(tmp_path):
     front = Front(tmp_path / "front", ["127.0.0.1:1", "127.0.0.1:2"], start=False)
     ok, said = front.check()
@@ -141,6 +144,7 @@ def test_a_site_needs_a_host_name_and_its_files(tmp_path):
         assert made.returncode == 1 and not made.stdout and cause in made.stderr
 
 
+@pytest.mark.quick
 def test_its_errors_are_rows_of_the_table():
     with open(os.path.join(ROOT, "node", "http", "problems.tbl"), encoding="utf-8") as file:
         rows = {code: (int(status), title) for code, status, title in
@@ -158,6 +162,7 @@ def test_its_errors_are_rows_of_the_table():
         assert rows[code] == (rows[code][0] if status == "default" else int(status), titles[status])
 
 
+@pytest.mark.quick
 def test_every_operators_route_is_kept_back():
     paths = {route.pattern for route in routes() if route.action == "OPERATE"}
     with open(os.path.join(ROOT, "nginx", "front.conf.in"), encoding="utf-8") as file:
@@ -193,6 +198,7 @@ def test_it_listens_on_the_loopback_alone(front):
 
 # ---- passing on ----
 
+@pytest.mark.quick
 def test_marks_are_those_of_the_nodes(mesh, front):
     id = front.submit(work())
     seen = front.wait_done(id)
@@ -200,6 +206,7 @@ def test_marks_are_those_of_the_nodes(mesh, front):
     assert mesh.wait_same(id) == front.evaluation(id) == seen
 
 
+@pytest.mark.quick
 def test_an_answer_is_held_through_it(front):
     id = front.submit(work("held", 3, 1.2))
     document = front.get(f"/evaluation/{id}?wait=120", timeout=150).json()

@@ -10,6 +10,8 @@ import pytest
 import zips
 from node import PROGRAM, SANITIZED, Node, environment, form
 
+pytestmark = pytest.mark.ci
+
 if gitserver.missing():
     pytest.skip(gitserver.missing(), allow_module_level=True)
 
@@ -74,6 +76,8 @@ def outcomes(node, id):
 
 # ---- what works ----
 
+@pytest.mark.quick
+@pytest.mark.harmless
 def test_a_repository_runs_as_its_upload_does(node, server, tmp_path):
     """The same tests with the same outcomes as a clone's, zipped; and the same bundle."""
     fetched = run(node, [server.url("o/calc", ".git/")], name="from git")
@@ -97,6 +101,8 @@ def bundles(node):
     return {path for path in node.files() if path.endswith(".zst")}
 
 
+@pytest.mark.quick
+@pytest.mark.harmless
 def test_a_branch_and_a_commit(node, server):
     first = server.repository("o/many", {"tests/test_a.py": zips.passing(1)})
     server.repository("o/many", {"tests/test_a.py": zips.passing(3)}, branch="feature/x")
@@ -149,6 +155,7 @@ def test_each_version_of_tls_by_itself(tmp_path):
 
 # ---- who may see it ----
 
+@pytest.mark.quick
 def test_a_private_repository_needs_its_token(node, server):
     document = run(node, [server.url("private/calc")], token=server.token)
     assert document["projects"]["calc"]["passed"] == 1

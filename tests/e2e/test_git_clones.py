@@ -15,6 +15,8 @@ from described import check, described
 from node import Node
 from processes import children
 
+pytestmark = pytest.mark.ci
+
 if gitserver.missing():
     pytest.skip(gitserver.missing(), allow_module_level=True)
 

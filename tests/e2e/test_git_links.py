@@ -8,6 +8,8 @@ import pytest
 import zips
 from node import Node
 
+pytestmark = pytest.mark.ci
+
 if gitserver.missing():
     pytest.skip(gitserver.missing(), allow_module_level=True)
 
@@ -80,6 +82,7 @@ def in_order(document: dict) -> list[dict]:
 
 
 @pytest.mark.parametrize("which", ["banco", "private"])
+@pytest.mark.quick
 def test_what_each_link_means(node, server, request, which):
     """Told by the number of tests; and the source says the commit and the folder."""
     banco: Class = request.getfixturevalue(which)

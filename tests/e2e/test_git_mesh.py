@@ -13,6 +13,8 @@ import pytest
 import zips
 from gate import Gate
 
+pytestmark = pytest.mark.ci
+
 if gitserver.missing():
     pytest.skip(gitserver.missing(), allow_module_level=True)
 
@@ -106,7 +108,6 @@ def check_done(nodes, id, commits):
     return document
 
 
-@pytest.mark.ci
 def test_the_accepting_node_is_killed(nodes, server):
     """Three evaluations at three moments: all repositories still come; some have come; all have come,
     and there is no plan yet."""

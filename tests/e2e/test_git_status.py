@@ -13,6 +13,8 @@ from gate import Gate
 from node import PROGRAM, Node, environment
 from statusapi import StatusApi
 
+pytestmark = pytest.mark.ci
+
 if gitserver.missing():
     pytest.skip(gitserver.missing(), allow_module_level=True)
 
@@ -79,6 +81,7 @@ def wait_states(node, api, repository, states):
     node.wait_until(lambda: api.states(repository) == states, f"{states} of {repository}", 50)
 
 
+@pytest.mark.quick
 def test_each_project_is_told(node, server, api):
     document = run(node, server, ["o/good", "o/bad", "private/good", "o/none"])
     wanted = {"o/good": ("good", "success", "20/20, 3 of 3 passed"),
@@ -258,7 +261,6 @@ def test_who_takes_over_tells_the_rest(server, tmp_path, monkeypatch):
             nodes.wait(lambda: not memory.find(node.pid, [server.token.encode()]), "no token is left", 60)
 
 
-@pytest.mark.ci
 def test_a_node_that_comes_back_tells_the_rest(server, tmp_path):
     """kill -9 between pending and the end, and nobody else is there."""
     server.repository("o/later", {"test_a.py": zips.sleeping(1, 2)})

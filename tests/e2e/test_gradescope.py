@@ -8,6 +8,8 @@ import zips
 from gradescope_course import CLASS, SECRETS, ZIP
 from node import Node
 
+pytestmark = pytest.mark.ci
+
 # What gradescope-utils gives; tests/it/test_format_gradescope.py runs it.
 SCORES = {"good": 191 / 6, "half": 8.5, "empty": 2, "spy": 5.5}
 
@@ -68,6 +70,7 @@ echo "$RESULTS" > results/results.json
 """
 
 
+@pytest.mark.quick
 def test_what_becomes_of_results(node: Node) -> None:
     def says(**results: object) -> str:
         return f"RESULTS='{json.dumps(results)}'\n"

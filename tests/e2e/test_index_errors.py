@@ -15,6 +15,8 @@ from course import STAFF, Course, token_options
 from node import FULL, Node
 from packages import Index
 
+pytestmark = pytest.mark.ci
+
 UV = os.environ.get("TESTMESH_UV") or shutil.which("uv")
 PATHS = {"pip": "/usr/bin:/bin", **({"uv": os.path.dirname(UV) + ":/usr/bin:/bin"} if UV else {})}
 SILENCE = 0

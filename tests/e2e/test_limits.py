@@ -2,8 +2,11 @@
 
 import os
 
+import pytest
 import zips
 from node import Node
+
+pytestmark = pytest.mark.ci
 
 ROOMY = """
 import threading

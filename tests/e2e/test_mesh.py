@@ -17,6 +17,8 @@ from mesh import Mesh
 from netns import Network, NoNamespaces
 from node import FULL
 
+pytestmark = pytest.mark.ci
+
 MODULES, TESTS = 40 if FULL else 24, 2
 SECONDS = 0.1  # of each test
 DISK_BYTES = 128 << 20
@@ -125,6 +127,7 @@ def wait_executed(mesh, node, id, count):
 
 # ---- K: kills ----
 
+@pytest.mark.quick
 def test_an_evaluation_is_shared(mesh):
     before = mesh.totals()
     document = check(mesh, mesh[0].submit(work(seconds=0.3)), before)
@@ -154,6 +157,7 @@ STAGES = ("after the 202", "mid-run", "after the last result", "during the seal"
 
 @pytest.mark.parametrize("stage", STAGES)
 @pytest.mark.parametrize("round", range(ROUNDS))
+@pytest.mark.quick
 def test_k2_the_owner_is_killed(mesh, rng, stage, round):
     before = mesh.totals()
     owner = rng.choice(mesh.nodes)
@@ -191,6 +195,7 @@ def test_k3_the_owner_and_another_are_killed(mesh, rng, round):
 
 
 @pytest.mark.parametrize("round", range(ROUNDS))
+@pytest.mark.quick
 def test_k4_all_are_killed_and_come_back(mesh, rng, round):
     before = mesh.totals()
     owner = rng.choice(mesh.nodes)
@@ -265,7 +270,6 @@ def test_p1_a_partition_heals(mesh, cuts, rng, cut):
 
 # ---- C: load ----
 
-@pytest.mark.ci
 @pytest.mark.alone
 def test_c1_a_busy_machine_has_no_false_deaths(mesh):
     wanted = {node.home for node in mesh.nodes}

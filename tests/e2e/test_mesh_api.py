@@ -14,6 +14,8 @@ from gate import Gate
 from mesh import OVER, Mesh
 from node import HANG_S
 
+pytestmark = pytest.mark.ci
+
 SCHEMAS = {"/stats": "Stats", "/network": "Network", "/peers": "Peers", "/nodes": "Nodes",
            "/load": "Load", "/evaluation": "Evaluations"}
 
@@ -62,6 +64,8 @@ def done(mesh):
 # ---- reading -----------------------------------------------------------------------------------
 
 
+@pytest.mark.quick
+@pytest.mark.harmless
 def test_an_id_is_known_everywhere_at_once_and_another_nowhere(mesh):
     id = mesh[1].submit(small(1, 0.1))
     for node in mesh.nodes:
@@ -94,12 +98,15 @@ def test_what_has_ended_stays_ended_on_each_node(mesh, done):
         assert counts == sorted(counts)
 
 
+@pytest.mark.quick
+@pytest.mark.harmless
 def test_nodes_agree_about_the_end(mesh, done):
     document, _ = done
     assert document["executed"] == 9 and document["_run_info"]["%failed"] == pytest.approx(100 / 17, abs=1e-3)
     assert len({row["node"] for rows in document["module_results"].values() for row in rows.values()}) > 1
 
 
+@pytest.mark.quick
 def test_a_wait_ends_with_the_evaluation_on_any_node(mesh):
     gate = Gate()
     id = mesh[0].submit(held(gate))
@@ -290,7 +297,6 @@ def test_two_bodies_under_one_key_at_the_same_moment(mesh):
     assert len({answer.json()["id"] for answer in answers if answer.status == 202}) == 1
 
 
-@pytest.mark.ci
 def test_a_key_survives_the_node_that_took_it_first(tmp_path):
     """The first node goes at any moment of it; who repeats the request finds or makes the one evaluation."""
     data = small(1, 0.05)

@@ -10,6 +10,8 @@ from mesh import new_key
 from node import Node
 from ports import free_ports
 
+pytestmark = pytest.mark.ci
+
 # In the jail; where the mesh is and where its key lies is told to the attacker.
 ATTACK = '''
 import os

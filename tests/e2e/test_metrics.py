@@ -18,6 +18,8 @@ from mesh import Mesh
 from node import FULL, ROOT, Node
 from routes import routes
 
+pytestmark = pytest.mark.ci
+
 EVALUATIONS = 20000 if FULL else 2000
 SCRAPES = 30
 WITHIN_MS = 25  # of the processor, for a scrape; 1 to 5 ms are usual
@@ -60,6 +62,7 @@ def worked(tmp_path_factory):
 
 # ---- the form ----
 
+@pytest.mark.quick
 def test_its_form(worked):
     node = worked.node
     answer = node.get("/metrics")
@@ -114,6 +117,7 @@ def test_labels_are_of_small_sets_and_name_nobody(worked):
     assert values["route"] == {route.pattern for route in routes()} | {"other"}
 
 
+@pytest.mark.quick
 def test_it_needs_a_token_where_there_are_tokens(tmp_path):
     tokens = tmp_path / "tokens"
     tokens.write_text(TOKEN + "\n")
@@ -130,6 +134,7 @@ def test_it_needs_a_token_where_there_are_tokens(tmp_path):
 
 # ---- the numbers ----
 
+@pytest.mark.quick
 def test_numbers_move_as_the_work_does(worked):
     before, after = worked.before, worked.after
     assert before.total("testmesh_modules_total") == before.total("testmesh_evaluations") == 0
@@ -331,7 +336,6 @@ def watched(tmp_path):
             yield mesh, server
 
 
-@pytest.mark.soak
 def test_every_query_has_an_answer(watched):
     mesh, server = watched
 

@@ -12,6 +12,8 @@ import zips
 from ipynb import code, notebook
 from node import Node
 
+pytestmark = pytest.mark.ci
+
 
 def feedback(node: Node, evaluation: str, project: str) -> str:
     response = node.get(f"/evaluation/{evaluation}/feedback.txt?project={project}")
@@ -25,6 +27,7 @@ def secrets_seen(node: Node, evaluation: str) -> set[str]:
     return set(re.findall(r"SECRET_[a-z]+", tests + feedback(node, evaluation, "spy")))
 
 
+@pytest.mark.quick
 def test_nbgrader(node: Node) -> None:
     """The spy's visible test fails with all the secrets that its process can find."""
     spy = ipynb.submission(mean=ipynb.answer("mean", ipynb.SPY + "def mean(xs):\n    raise ValueError(spy())"))
@@ -37,6 +40,7 @@ def test_nbgrader(node: Node) -> None:
     assert "SECRET_hidden" in str(list(node.tests(evaluation, project="spy")))
 
 
+@pytest.mark.quick
 def test_otter(node: Node) -> None:
     spy = ipynb.handed_in(code(ipynb.SPY + "def mean(xs):\n    raise ValueError(spy())"))
     evaluation = ipynb.submit(node, {"partly": ipynb.OTTER_CLASS["partly"][0], "spy": spy}, ipynb.AUTOGRADER)

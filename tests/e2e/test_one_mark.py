@@ -18,6 +18,8 @@ import zips
 from browser import Browser
 from node import PROGRAM, Node
 
+pytestmark = pytest.mark.ci
+
 SEED = 35
 POINTS = 800  # a point is 0.025 of 20, so every odd sum lies exactly between two hundredths
 TESTS = 8
@@ -68,6 +70,7 @@ def graded(node: Node, tmp_path_factory: pytest.TempPathFactory) -> Graded:
                   rounded(sum(exact.values(), Fraction()) / len(exact)))
 
 
+@pytest.mark.quick
 def test_the_client_and_the_exports(node: Node, graded: Graded) -> None:
     for table in (graded.table, said(node, "show", graded.id)):
         rows = dict(re.findall(r"^(\w+ \w+)(?: +\d+){4} +([\d.]+) ", table, re.M))

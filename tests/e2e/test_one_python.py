@@ -12,6 +12,8 @@ import pytest
 import zips
 from mesh import Mesh
 
+pytestmark = pytest.mark.ci
+
 SYSTEM = "/usr/bin/python3"
 
 
@@ -67,6 +69,7 @@ def test_nodes_announce_their_tools(mixed: tuple[Mesh, str, str]) -> None:
     assert tools["node-2"]["architecture"] == os.uname().machine and "c" in tools["node-2"]["compilers"]
 
 
+@pytest.mark.quick
 def test_only_the_instructor_chooses_the_version_of_a_class(mixed: tuple[Mesh, str, str]) -> None:
     mesh, usual, rare = mixed
     students = {f"s{number}/calc.py": f"X = {number}\n" for number in range(5)}

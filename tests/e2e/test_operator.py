@@ -8,6 +8,8 @@ import pytest
 import zips
 from node import Node
 
+pytestmark = pytest.mark.harmless
+
 USER = "a-token-of-a-user-0001"
 ROUTES = ("/join", "/drain", "/kill")
 

@@ -15,6 +15,8 @@ import zips
 from node import FULL, PROGRAM, Node
 from packages import Index
 
+pytestmark = pytest.mark.ci
+
 UV = os.environ.get("TESTMESH_UV") or shutil.which("uv")
 OLDEST = glob.glob(os.path.expanduser("~/.pyenv/versions/3.8.*/bin/python3"))
 needs_uv = pytest.mark.skipif(not UV, reason="--allow-index needs uv")
@@ -42,6 +44,7 @@ def bound(url: str) -> Dict[str, str]:
 
 
 @needs_uv
+@pytest.mark.quick
 def test_a_further_index_serves_only_the_projects_that_name_it(tmp_path: pathlib.Path) -> None:
     with Index() as main, Index() as further, Index() as other:
         further.absent = 403

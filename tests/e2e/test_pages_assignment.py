@@ -16,6 +16,8 @@ from course import STAFF, Course, mesh_with_tokens, token_options
 from front import Front, find_nginx
 from node import Node
 
+pytestmark = pytest.mark.ci
+
 NAMES = ["Ana Silva", "Inês Reis", "Zoé Müller", "Max Lopes"]
 TESTS = {"test_calc.py": calculators.TESTS, "testmesh.ini": "[hidden]\ntest_secret.py = name\n",
          "test_secret.py": "import calc\n\n\ndef test_hush():\n    assert calc.mul(5, 5) == 25\n"}
@@ -141,7 +143,6 @@ def test_from_the_worksheet_to_the_worksheet(chromium: Browser, guarded: Node, t
     chromium.check_quiet(401)
 
 
-@pytest.mark.ci
 @pytest.mark.skipif(find_nginx() is None, reason="nginx is not installed")
 def test_through_nginx_while_a_node_is_killed(chromium: Browser, tmp_path: pathlib.Path) -> None:
     with mesh_with_tokens(tmp_path, 3) as mesh, Front(tmp_path / "front", [node.home for node in mesh.nodes]) as front:

@@ -10,6 +10,8 @@ import zips
 from browser import Browser
 from node import Node
 
+pytestmark = pytest.mark.ci
+
 HARDER = calculators.TESTS.replace("== 2\n", "== 3\n")
 NAME = ("name", None, None, b"week-3")
 

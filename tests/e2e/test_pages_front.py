@@ -9,6 +9,8 @@ import pytest
 from front import Front, find_nginx
 from mesh import Mesh
 
+pytestmark = pytest.mark.ci
+
 if find_nginx() is None:
     pytest.skip("nginx is not installed", allow_module_level=True)
 

@@ -6,9 +6,12 @@ import pathlib
 from typing import Any
 
 import calculators
+import pytest
 import zips
 from browser import Browser
 from node import FULL, Node
+
+pytestmark = pytest.mark.ci
 
 STUDENTS, TESTS, MANY = 300, 40, 10_000 if FULL else 1_000
 EVERY = 20 if FULL else 5  # which of the many fail

@@ -7,6 +7,8 @@ import zips
 from browser import Browser, check_accessible, download, press
 from node import Node
 
+pytestmark = pytest.mark.ci
+
 HOSTILE = "<img src=x onerror=alert(1)>"
 SECRET = "import calc\n\n\ndef test_secret():\n    assert calc.add(0, 0) == 0\n"
 

@@ -7,6 +7,8 @@ import pytest
 from browser import WAIT_MS, Browser, log_in
 from node import Node
 
+pytestmark = pytest.mark.ci
+
 PASSWORD = "a long enough password 7"
 
 

@@ -13,7 +13,8 @@ from mesh import Member, Mesh
 from node import PROGRAM
 from packages import Index
 
-pytestmark = pytest.mark.skipif(not shutil.which("uv"), reason="only uv names the packages before it installs them")
+pytestmark = [pytest.mark.ci,
+              pytest.mark.skipif(not shutil.which("uv"), reason="only uv names the packages before it installs them")]
 
 USES = """
 import os, subprocess, {name}
@@ -88,6 +89,7 @@ def spread(mesh: Mesh, name: str) -> None:
     check_passes(mesh[0], submit(mesh[0], name, count=6))
 
 
+@pytest.mark.quick
 def test_a_wheel_is_downloaded_once(mesh: Mesh, index: SlowIndex, tmp_path: pathlib.Path) -> None:
     index.add_wheel("xparcelonce")
     spread(mesh, "xparcelonce")

@@ -20,6 +20,8 @@ from node import PROGRAM, ROOT, Node, environment
 from plugin_runs import run, write
 from workers import new_worker
 
+pytestmark = pytest.mark.ci
+
 
 MIXED = """\
 import os, time, uuid
@@ -99,6 +101,7 @@ def check_mixed(node: Node, id: str) -> list[dict[str, Any]]:
     return tests
 
 
+@pytest.mark.quick
 def test_each_test_counts_once_in_one_entry(wide: Node) -> None:
     id = submit_mixed(wide, "mixed")
     process = {test["test"].partition("::")[2]: test.get("stdout") for test in check_mixed(wide, id)}
@@ -184,7 +187,6 @@ def test_a_dominating_file_brings_a_suggestion(wide: Node, tmp_path: pathlib.Pat
     assert "4 passed" in done.stdout and "--mesh-dist" not in done.stdout
 
 
-@pytest.mark.ci
 @pytest.mark.parametrize("victim", [0, 1], ids=["leader", "other"])
 def test_each_test_counts_once_when_a_node_dies(tmp_path: pathlib.Path, victim: int) -> None:
     with Mesh(tmp_path, 3, ["--slots", "2"]) as mesh:

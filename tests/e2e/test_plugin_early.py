@@ -11,10 +11,13 @@ import signal
 import subprocess
 import threading
 
+import pytest
 import zips
 from mesh import Mesh
 from node import Node
 from plugin_runs import command, compare, run, write
+
+pytestmark = pytest.mark.ci
 
 SLEEPS = "\n\ndef test_sleeps():\n    import time\n    time.sleep(3600)\n"
 FAILS = "import os\n\n\ndef test_fine():\n    pass\n\n\ndef test_bad():\n    assert 1 == 2, os.environ.get('KEY')\n"
@@ -36,6 +39,7 @@ def until_line(folder: pathlib.Path, start: str, *words: str) -> tuple[str, str]
     return line, rest
 
 
+@pytest.mark.quick
 def test_a_failure_is_printed_at_once_without_secrets(node, tmp_path):
     folder = write(tmp_path, {"test_a.py": FAILS + SLEEPS})
     line, rest = until_line(folder, "mesh: FAILED", "-q", f"--mesh={node.address}", "--mesh-env=KEY=hush-hush-hush")

@@ -14,6 +14,8 @@ import xml.etree.ElementTree as ElementTree
 import pytest
 from plugin_runs import compare, run, write
 
+pytestmark = pytest.mark.ci
+
 FINE = "def test_fine():\n    pass\n"
 BAD = "def test_bad():\n    assert 1 == 2\n"
 OPTIONS = {
@@ -74,6 +76,7 @@ def test_other_options_are_refused_by_name(node, tmp_path, word):
     assert done.returncode == 4 and word in done.stdout + done.stderr, done
 
 
+@pytest.mark.quick
 def test_tests_get_the_variables_that_are_named(node, tmp_path):
     folder = write(tmp_path, {"test_a.py": "import os\n\n\ndef test_a():\n    print(os.environ['KEY'])\n"
                                            "    assert [os.getenv(name) for name in ('CI', 'N', 'OTHER')] == "
@@ -85,6 +88,7 @@ def test_tests_get_the_variables_that_are_named(node, tmp_path):
     assert done.returncode == 4 and "KEY is not set" in done.stderr
 
 
+@pytest.mark.quick
 def test_a_fault_gives_its_exit_code(node, tmp_path):
     folder = write(tmp_path, {"test_a.py": FINE,
                               "conftest.py": "def pytest_sessionfinish(session):\n    session.exitstatus = 7\n"})

@@ -13,6 +13,8 @@ import pytest
 from authority import Authority
 from node import ROOT, Node, environment
 
+pytestmark = pytest.mark.ci
+
 FINE = {"tests/test_fine.py": "def test_fine():\n    pass\n"}
 # Modules and functions that Python lacks on Windows, after pytest itself has been imported.
 WITHOUT_POSIX = """

@@ -11,6 +11,8 @@ from gate import Gate
 from mesh import Mesh
 from node import PROGRAM, Answer, Node, form
 
+pytestmark = pytest.mark.ci
+
 GOOD = "def add(a, b):\n    return a + b\n\n\ndef mul(a, b):\n    return a * b\n"
 BAD = GOOD.replace("a * b", "a + b")
 TESTS = {"tests/test_add.py": "import calc\n\n\ndef test_add():\n    assert calc.add(2, 3) == 5\n",
@@ -60,6 +62,7 @@ def marks(document: dict) -> dict[str, float]:
     return {name: project["nota"] for name, project in document["projects"].items()}
 
 
+@pytest.mark.quick
 def test_late_and_corrected_submissions(node: Node) -> None:
     """Max has corrected his, Zoe sends the same again, and Tom is late: only what is new runs."""
     first = grade(node)
@@ -98,6 +101,7 @@ def test_students_are_known_by_id_and_found_by_name(node: Node) -> None:
     assert "more than one" in post(node, after["id"], {"projects": ["Eva O'Neill"]}).json()["detail"]
 
 
+@pytest.mark.quick
 def test_what_failed(node: Node) -> None:
     first = grade(node)
     after = done(node, post(node, first, {"only": "failed"}))
@@ -221,7 +225,6 @@ def test_the_client(node: Node, tmp_path) -> None:
     assert code == 4 and "no test failed" not in text, text
 
 
-@pytest.mark.ci
 def test_on_a_node_without_the_files(tmp_path) -> None:
     """Any node takes it, and when it dies another one goes on, which knows what was kept."""
     slow = "import time, calc\n\n\ndef test_mul():\n    time.sleep(3)\n    assert calc.mul(2, 3) == 6\n"

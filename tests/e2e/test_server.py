@@ -188,7 +188,8 @@ def test_staff_and_students_in_a_browser(server: Machine, chromium: browser.Brow
 
 def test_a_browser_is_told_of_a_missing_host_name(chromium: browser.Browser) -> None:
     page = chromium.open("https://other.example.edu/")
-    assert f"*{page.get_by_role('heading').inner_text()}* (421)" in Path(ROOT, "docs", "operators", "server.md").read_text()
+    manual = Path(ROOT, "docs", "operators", "server.md").read_text()
+    assert f"*{page.get_by_role('heading').inner_text()}* (421)" in manual
     assert "other.example.edu" in page.inner_text("main") and "--host" in page.inner_text("main")
     browser.check_accessible(page)
 

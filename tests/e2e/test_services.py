@@ -18,9 +18,9 @@ from node import PROGRAM, Node
 from processes import Processes
 
 REDIS = {"redis-server", "valkey-server"}
-pytestmark = pytest.mark.skipif(
+pytestmark = [pytest.mark.ci, pytest.mark.skipif(
     not glob.glob("/usr/lib/postgresql/*/bin/postgres") or not any(map(shutil.which, REDIS)),
-    reason="PostgreSQL or Redis is not installed")
+    reason="PostgreSQL or Redis is not installed")]
 
 CLIENTS = '''
 import os, socket, subprocess
@@ -63,6 +63,7 @@ def serving(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
         yield node
 
 
+@pytest.mark.quick
 def test_named_services_run_with_their_variables_and_end_with_the_session(serving: Node) -> None:
     test = USES_REDIS + '''
 def test_database():

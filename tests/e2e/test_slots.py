@@ -4,10 +4,13 @@ import os
 from pathlib import Path
 
 import exposition
+import pytest
 import zips
 from gate import Gate
 from mesh import Mesh
 from node import Node
+
+pytestmark = pytest.mark.ci
 
 CORES = len(os.sched_getaffinity(0))
 
@@ -43,6 +46,7 @@ def slots_seen(viewer: Node, node: Node) -> int:
     return load["slots"]
 
 
+@pytest.mark.quick
 def test_a_given_number_is_kept(tmp_path: Path) -> None:
     with Node(tmp_path, "--slots", "1", is_warm=True) as node:
         id = node.submit(sleepers(3, zips.sleeping(0.5)))

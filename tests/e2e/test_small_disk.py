@@ -14,7 +14,7 @@ DISK_MB = 200
 CLASSES = 18
 CLASS_MB = 10  # of files that do not get smaller; the tree, the bundle and the body have that much each
 
-pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="only root can mount a small disk")
+pytestmark = [pytest.mark.ci, pytest.mark.skipif(os.geteuid() != 0, reason="only root can mount a small disk")]
 
 
 @pytest.fixture

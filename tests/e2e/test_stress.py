@@ -15,6 +15,8 @@ from mesh import Mesh
 from node import FULL, PROGRAM, Answer, Node
 from wrong import SIZE, WRONG, Wrong
 
+pytestmark = pytest.mark.ci
+
 EVERY = 200  # seeds of the long search that come before the first failure
 
 ECHO = {"source": "print(input())\n", "language": "py"}
@@ -51,6 +53,7 @@ def test_a_classic_mistake_is_found(node: Node, wrong: Wrong, language: str) -> 
     assert example["size"] <= 1 + (wrong.first_seed - 1) % SIZE
 
 
+@pytest.mark.quick
 def test_equal_programs_are_the_same(node: Node) -> None:
     said = node.stress(GOOD)
     assert (said["verdict"], said["rounds"], said["counterexample"]) == ("same", 40, None)
@@ -107,6 +110,7 @@ print(input())
     assert said["verdict"] == "same", said
 
 
+@pytest.mark.quick
 def test_a_checker_decides_where_one_is_sent(node: Node) -> None:
     checker = """
 import sys

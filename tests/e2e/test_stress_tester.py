@@ -15,6 +15,8 @@ from described import check, described
 from mesh import Mesh
 from node import Answer, Node
 
+pytestmark = pytest.mark.ci
+
 PASSWORD = "a secret of Ana's: +&="
 ROOM = {
     "test_gen_src": "import random\nprint(random.randint(1, 50))\n",
@@ -97,6 +99,7 @@ def run(person: Person) -> str:
     return str(answer.json()["output"])
 
 
+@pytest.mark.quick
 def test_the_whole_way(node: Node) -> None:
     person = Person(node, "way").enter()
     room = person.ask("PUT", "/rooms/update", {**ROOM, "id": 1}).json()
@@ -161,6 +164,7 @@ def test_what_is_no_account(node: Node, wrong: dict[str, object]) -> None:
     assert (answer.status, answer.json()["code"]) == (422, "bad-account")
 
 
+@pytest.mark.quick
 def test_wrong_log_ins(node: Node, ana: Person) -> None:
     refused(Person(node, "nobody").log_in(), 401, "Incorrect username or password")
     refused(Person(node, "ana").log_in("wrong"), 401, "Incorrect username or password")

@@ -16,6 +16,8 @@ import zips
 from mesh import Mesh
 from node import Node
 
+pytestmark = pytest.mark.ci
+
 CORES = sorted(os.sched_getaffinity(0))[:2]
 NOBODY = 65534
 REPEATS = {"TESTMESH_NO_REPEAT": None}

@@ -4,6 +4,8 @@ import pytest
 import zips
 from node import Node
 
+pytestmark = pytest.mark.ci
+
 
 def sums(node):
     """What /stats must say, computed from the evaluations."""

@@ -9,6 +9,8 @@ import zips
 from mesh import Member, Mesh, differences
 from node import PROGRAM, Node
 
+pytestmark = pytest.mark.ci
+
 MODULES, TESTS = 16, 2
 GRADED = {"ana/calc.py": "def add(a, b):\n    return a + b\n"}
 GIVEN = {"tests/test_calc.py": "import calc\n\n\ndef test_add():\n    assert calc.add(2, 3) == 5\n"}

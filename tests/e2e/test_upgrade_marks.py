@@ -17,6 +17,8 @@ import zips
 from mesh import Mesh
 from node import PROGRAM, Node, form
 
+pytestmark = pytest.mark.ci
+
 ADD = "def add(a, b):\n    return a + b\n"
 GOOD = ADD + "def mul(a, b):\n    return a * b\nCASES = range(4)\n"
 WRONG = GOOD.replace("a * b", "a + b")

@@ -10,6 +10,8 @@ import zips
 from node import FULL, SANITIZED
 from processes import memory_bytes
 
+pytestmark = pytest.mark.ci
+
 MIB = 1 << 20
 # The whole promise is 512 MiB; every run shows that the cost does not grow with the body.
 SIZE = 510 * MIB if FULL else 96 * MIB

@@ -14,6 +14,8 @@ import zips
 from mesh import Mesh
 from node import PROGRAM, Node, environment, form
 
+pytestmark = pytest.mark.ci
+
 VALUE = "tm" + secrets.token_hex(12)
 # It never has the value itself, which would then be in the upload.
 KNOWS = f"import os\nimport time\n\n\ndef test_knows():\n    time.sleep(0.3)\n" \
@@ -92,6 +94,7 @@ def many(count: int) -> bytes:
 
 # ---- on one node ----
 
+@pytest.mark.quick
 def test_secrets_come_before_options_and_those_before_the_file(node: Node) -> None:
     files = {"shop/testmesh.ini": "[env]\nOF_FILE = file\nOF_OPTION = file\nOF_SECRET = file\n",
              "shop/test_a.py": expects(OF_FILE="file", OF_OPTION="option", OF_SECRET="secret")}
@@ -194,7 +197,6 @@ def test_secrets_beside_the_token_of_a_repository(tmp_path: pathlib.Path) -> Non
 
 # ---- in a mesh ----
 
-@pytest.mark.ci
 def test_secrets_reach_every_node_and_outlive_the_leader(tmp_path: pathlib.Path) -> None:
     with Mesh(tmp_path, 3, ["--slots", "1"]) as mesh:
         env = [part("env", {"API_KEY": VALUE})]

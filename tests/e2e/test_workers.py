@@ -14,6 +14,8 @@ from node import PROGRAM, Node, environment
 from ports import free_ports
 from workers import new_worker
 
+pytestmark = pytest.mark.ci
+
 PROJECT = zips.project("calc", test_a="def test_a():\n    print('from a')\n    assert 1 == 2\n", test_b=zips.passing(2))
 
 
@@ -41,11 +43,13 @@ def documents_of(worker: Member) -> str:
     (["--worker", "--join", "127.0.0.1:1", "--no-tests"], "exclude each other"),
     (["--exit-when-idle", "5m"], "--exit-when-idle needs --worker"),
 ])
+@pytest.mark.quick
 def test_options_that_make_no_sense_are_refused(words: list[str], cause: str, tmp_path: Path) -> None:
     done = command("node", "--data", str(tmp_path), *words)
     assert done.returncode == 4 and cause in done.stderr, done
 
 
+@pytest.mark.quick
 def test_work_waits_for_a_worker_and_outlives_it(tmp_path: Path) -> None:
     with Mesh(tmp_path, 1, ["--no-tests"]) as mesh:
         full = mesh[0]
@@ -95,7 +99,6 @@ def test_an_idle_worker_leaves_but_not_while_a_module_runs(tmp_path: Path) -> No
                            if node["role"] == "worker"] == ["left"], "it has left", 60)
 
 
-@pytest.mark.ci
 def test_workers_are_killed_in_a_class_and_keep_nothing(tmp_path: Path) -> None:
     files = {path: text for number in range(4) for path, text in zips.project(
         f"pupil-{number}", **{f"test_{n}": f"# {number}\n" + zips.sleeping(1) for n in range(4)}).items()}
@@ -117,7 +120,6 @@ def test_workers_are_killed_in_a_class_and_keep_nothing(tmp_path: Path) -> None:
         assert len(list(full[1].tests(response["id"]))) == 16
 
 
-@pytest.mark.ci
 def test_a_worker_without_a_token_file_shows_other_machines_only_its_health(tmp_path: Path) -> None:
     with Mesh(tmp_path, 1) as mesh:
         worker = new_worker(mesh, "--listen", "0.0.0.0:0").start()

@@ -9,6 +9,8 @@ import sys
 import pytest
 from jobrun import Runner, cases
 
+pytestmark = pytest.mark.ci
+
 FULL = os.environ.get("TESTMESH_FULL") == "1"
 LISTED = "import pkgutil, sys, os\n" \
          "names = getattr(sys, 'stdlib_module_names', None) or \\\n" \
@@ -43,6 +45,7 @@ def broken(line, above):
     return text, above + 1
 
 
+@pytest.mark.quick
 def test_a_module_that_cannot_be_imported_says_where(jail):
     chance, expected = random.Random(5), {}
     for number, (line, message) in enumerate(LINES.items()):

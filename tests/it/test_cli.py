@@ -21,6 +21,8 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 
 from fake_node import FakeNode, document, module  # noqa: E402
 
+pytestmark = pytest.mark.harmless
+
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 PROGRAM = os.environ.get("TESTMESH_BIN") or os.path.join(ROOT, "build", "release", "testmesh")
 GOOD = {"calc": {"tests/test_a.py": module(passed=3)}}

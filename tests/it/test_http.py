@@ -20,7 +20,7 @@ SERVER = os.path.join(BUILD, "tests", "http_testmain")
 HEAD = b" HTTP/1.1\r\nHost: 127.0.0.1\r\n"
 GET = b"GET /healthz" + HEAD + b"\r\n"
 
-pytestmark = pytest.mark.skipif(not os.path.exists(SERVER), reason=f"{SERVER} is not built")
+pytestmark = [pytest.mark.harmless, pytest.mark.skipif(not os.path.exists(SERVER), reason=f"{SERVER} is not built")]
 
 
 class Server:

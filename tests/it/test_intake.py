@@ -23,6 +23,8 @@ from intake import (  # noqa: E402, F401
     link, make_zip, plain, raw_zip, tree,
 )
 
+pytestmark = pytest.mark.ci
+
 
 # --- refused as a whole ------------------------------------------------------------------------
 
@@ -191,6 +193,7 @@ REFUSED = {
 
 
 @pytest.mark.parametrize("name", REFUSED)
+@pytest.mark.quick
 def test_refused_by_name_at_once_with_nothing_left(name, call):
     data, reason = REFUSED[name]
     outcome = call(data)

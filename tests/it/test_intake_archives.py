@@ -12,6 +12,8 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(
 import zips  # noqa: E402
 from intake import CONTENT, Entry, P, TEST, call, files_below, make_zip, plain, raw_zip, tree  # noqa: E402, F401
 
+pytestmark = pytest.mark.ci
+
 
 MODULES = {"calc.py": P, "tests/test_a.py": TEST, "dados/op\u00e7\u00f5es.txt": "1"}
 CONTENTS = {name: text.encode() for name, text in MODULES.items()}

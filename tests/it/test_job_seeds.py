@@ -12,6 +12,8 @@ import jobrun
 import pytest
 from jobrun import Runner
 
+pytestmark = pytest.mark.ci
+
 Drawn = Dict[str, List[str]]  # by test
 
 TESTS = """
@@ -86,6 +88,7 @@ def with_packages(tmp_path: pathlib.Path, *packages: str) -> Runner:
     return Runner(jobrun.environment(jobrun.VERSIONS[-1], *packages), tmp_path, True, False)
 
 
+@pytest.mark.quick
 def test_inputs_depend_only_on_the_seed_and_the_test(runner: Runner) -> None:
     runner.write("calc.py", QUIET)
     alone = draw(runner, FILES)

@@ -3,6 +3,10 @@ import os
 import pathlib
 import subprocess
 
+import pytest
+
+pytestmark = pytest.mark.ci
+
 BUILD = os.environ.get("TESTMESH_BUILD_DEBUG", pathlib.Path(__file__).resolve().parents[2] / "build" / "debug")
 
 

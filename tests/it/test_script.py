@@ -14,6 +14,8 @@ import textwrap
 import jobrun
 import pytest
 
+pytestmark = pytest.mark.ci
+
 ANY_UID = 54321
 
 
@@ -106,6 +108,7 @@ def test_encodings(bare: Bare) -> None:
     assert bare.run("print(__file__.split('/')[-1])", name="été 1.py")["output"] == "été 1.py\n"
 
 
+@pytest.mark.quick
 def test_what_it_wrote_outlives_its_sandbox(bare: Bare) -> None:
     result = bare.run("open('a.txt', 'w').write('x')\nopen('b', 'w').write(str(5))")
     assert result["outcome"] == "passed"

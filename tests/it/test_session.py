@@ -6,6 +6,8 @@ from typing import Any
 import pytest
 from jobrun import cases, counts
 
+pytestmark = pytest.mark.ci
+
 
 def together(runner: Any, modules: dict[str, str], *options: object) -> dict[str, dict[str, Any]]:
     for name, text in modules.items():
@@ -18,6 +20,7 @@ def outcomes(found: dict[str, dict[str, Any]]) -> dict[str, str]:
     return {name: result["outcome"] for name, result in found.items()}
 
 
+@pytest.mark.quick
 def test_each_module_has_its_own_result(runner: Any) -> None:
     found = together(runner, {
         "test_a.py": "def test_one(): pass\ndef test_two(): print('said by two')",
@@ -47,6 +50,7 @@ def test_what_is_printed_is_each_modules_own(runner: Any) -> None:
         assert f"test_{name}.py" in output and "\x1e" not in output
 
 
+@pytest.mark.quick
 def test_the_better_of_both_runs_counts(runner: Any) -> None:
     found = together(runner, {
         "test_a.py": "count = 0\ndef test():\n    global count\n    count += 1",
