@@ -132,3 +132,12 @@ const char *arena_text(struct arena *self, const char *text, size_t max)
     memcpy(copy, buf_str(&fixed), fixed.len);
     return copy;
 }
+
+const char *const *arena_texts(struct arena *self, const char *const *texts, size_t count,
+                               size_t max)
+{
+    const char **copies = arena_take_array(self, count, sizeof *copies);
+    for (size_t i = 0; i < count; i++)
+        copies[i] = arena_text(self, texts[i] ? texts[i] : "", max);
+    return copies;
+}

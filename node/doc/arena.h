@@ -27,4 +27,8 @@ void *arena_take_array(struct arena *self, size_t count, size_t size);
 /* Copies text that may be no UTF-8, repaired and cut at `max` bytes. NULL stays NULL. */
 const char *arena_text(struct arena *self, const char *text, size_t max);
 
+/* Copies `count` texts as arena_text() does; NULL becomes "". */
+const char *const *arena_texts(struct arena *self, const char *const *texts, size_t count,
+                               size_t max);
+
 #endif

@@ -1,5 +1,6 @@
 #include "node/doc/doc_copy.h"
 
+#include "node/doc/doc_options.h"
 #include "proto/base/mem.h"
 
 #include <assert.h>
@@ -13,39 +14,16 @@ static const char *required(struct arena *arena, const char *text, size_t max)
     return arena_text(arena, text ? text : "", max);
 }
 
-static const char *const *copy_texts(struct arena *arena, const char *const *from, size_t count)
-{
-    const char **to = arena_take_array(arena, count, sizeof *to);
-    for (size_t i = 0; i < count; i++)
-        to[i] = required(arena, from[i], DOC_TEXT_MAX);
-    return to;
-}
-
 static void copy_words(struct arena *arena, struct doc_words *words)
 {
     assert(words->count <= DOC_WORDS_MAX);
-    words->items = copy_texts(arena, words->items, words->count);
+    words->items = arena_texts(arena, words->items, words->count, DOC_TEXT_MAX);
 }
 
 static void copy_fault(struct arena *arena, struct doc_fault *fault)
 {
     fault->text = arena_text(arena, fault->text, DOC_TEXT_MAX);
     fault->exit_code = fault->text ? fault->exit_code : 0;
-}
-
-static void copy_options(struct arena *arena, struct doc_options *to)
-{
-    assert(to->pytest_arg_count <= DOC_ARGS_MAX);
-    assert(to->path_count <= DOC_PATHS_MAX);
-    to->pytest_args = copy_texts(arena, to->pytest_args, to->pytest_arg_count);
-    to->paths = copy_texts(arena, to->paths, to->path_count);
-    to->directory = arena_text(arena, to->directory, DOC_TEXT_MAX);
-    to->python = arena_text(arena, to->python, DOC_NAME_MAX);
-    to->prefer_python = arena_text(arena, to->prefer_python, DOC_NAME_MAX);
-    copy_words(arena, &to->extras);
-    copy_words(arena, &to->groups);
-    copy_words(arena, &to->fetch);
-    copy_words(arena, &to->variables);
 }
 
 static struct student_facts copy_student(struct arena *arena, const struct student_facts *from)
@@ -97,7 +75,7 @@ struct doc_req *doc_copy_req(struct arena *arena, const struct doc_req *from)
     to->by = arena_text(arena, to->by, DOC_BY_MAX);
     to->user.id = capped(to->user.id);
     to->user.name = arena_text(arena, to->user.name, DOC_BY_MAX);
-    copy_options(arena, &to->options);
+    doc_options_copy(&to->options, arena);
     copy_words(arena, &to->env);
     copy_words(arena, &to->given_variables);
     copy_words(arena, &to->pythons);
@@ -188,7 +166,7 @@ struct doc_plan *doc_copy_plan(struct arena *arena, const struct doc_plan *from)
     struct doc_plan *to = arena_take(arena, sizeof *to);
     *to = *from;
     to->requirements = arena_text(arena, from->requirements, DOC_TEXT_MAX);
-    to->notes = copy_texts(arena, from->notes, from->note_count);
+    to->notes = arena_texts(arena, from->notes, from->note_count, DOC_TEXT_MAX);
     to->setup.message = arena_text(arena, from->setup.message, DOC_TEXT_MAX);
     to->setup.addr = arena_text(arena, from->setup.addr, DOC_ADDR_MAX);
     copy_fault(arena, &to->fault);

@@ -2,6 +2,7 @@
 #include "node/doc/arena.h"
 #include "node/doc/doc_copy.h"
 #include "node/doc/doc_json.h"
+#include "node/doc/doc_options.h"
 #include "node/doc/take.h"
 #include "proto/base/mem.h"
 
@@ -23,30 +24,6 @@ static struct doc_fault take_fault(struct take *in, const json_t *object)
     return from ? (struct doc_fault){.text = take_text(in, from, "text", DOC_TEXT_MAX),
                                      .exit_code = take_int(in, from, "exit_code", INT32_MAX)}
                 : (struct doc_fault){0};
-}
-
-static void take_options(struct take *in, const json_t *req, struct doc_options *out)
-{
-    const json_t *object = take_object(in, req, "options");
-    out->timeout_s = (uint32_t)take_uint(in, object, "timeout_s", UINT32_MAX);
-    out->retries = (uint32_t)take_uint(in, object, "retries", UINT32_MAX);
-    out->priority = take_int(in, object, "priority", INT32_MAX);
-    out->network = take_flag(in, object, "network");
-    out->is_strict = take_flag(in, object, "strict_requirements");
-    out->pytest_args = take_texts(in, object, "pytest_args", DOC_ARGS_MAX, &out->pytest_arg_count);
-    out->paths = take_texts(in, object, "paths", DOC_PATHS_MAX, &out->path_count);
-    out->has_strict_verdicts = take_flag(in, object, "strict");
-    out->is_undivided = take_flag(in, object, "undivided");
-    out->dist = (enum doc_dist)take_uint(in, object, "dist", DOC_DIST_LOAD);
-    out->coverage = (enum doc_coverage)take_uint(in, object, "coverage", DOC_COVERAGE_REPORT);
-    out->directory = take_optional(in, object, "directory", DOC_TEXT_MAX);
-    out->python = take_optional(in, object, "python", DOC_NAME_MAX);
-    out->prefer_python = take_optional(in, object, "prefer_python", DOC_NAME_MAX);
-    out->extras = take_words(in, object, "extras");
-    out->groups = take_words(in, object, "groups");
-    out->fetch = take_words(in, object, "fetch");
-    out->variables = take_words(in, object, "variables");
-    out->services = (uint32_t)take_uint(in, object, "services", UINT32_MAX);
 }
 
 static void take_projects(struct take *in, const json_t *req, struct doc_req *out)
@@ -100,7 +77,7 @@ static const struct doc_req *take_req(struct take *in, const json_t *delta)
     to->kind = strcmp(kind, "git") == 0 ? DOC_GIT : DOC_ZIP;
     to->created_ms = take_uint(in, from, "created_ms", ID_EVAL_MAX);
     to->name = take_text(in, from, "name", DOC_NAME_MAX);
-    take_options(in, from, &to->options);
+    doc_options_take(&to->options, in, from);
     to->body = take_hash(in, from, "body");
     to->key = take_optional(in, from, "key", DOC_NAME_MAX);
     to->overlay = take_hash(in, from, "overlay");

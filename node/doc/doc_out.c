@@ -2,6 +2,7 @@
  * equal values have equal text. */
 #include "node/doc/doc_copy.h"
 #include "node/doc/doc_json.h"
+#include "node/doc/doc_options.h"
 #include "node/doc/doc_part.h"
 #include "node/doc/put.h"
 #include "proto/base/mem.h"
@@ -19,33 +20,6 @@ static void put_fault(struct json_out *json, const struct doc_fault *fault)
     json_out_open_object(json);
     json_out_key_str(json, "text", fault->text);
     json_out_key_int(json, "exit_code", fault->exit_code);
-    json_out_close_object(json);
-}
-
-static void put_options(struct json_out *json, const struct doc_options *options)
-{
-    json_out_key(json, "options");
-    json_out_open_object(json);
-    put_count(json, "timeout_s", options->timeout_s);
-    put_texts(json, "pytest_args", options->pytest_args, options->pytest_arg_count);
-    put_texts(json, "paths", options->paths, options->path_count);
-    put_count(json, "retries", options->retries);
-    if (options->priority)
-        json_out_key_int(json, "priority", options->priority);
-    put_flag(json, "network", options->network);
-    put_flag(json, "strict_requirements", options->is_strict);
-    put_flag(json, "strict", options->has_strict_verdicts);
-    put_flag(json, "undivided", options->is_undivided);
-    put_count(json, "dist", options->dist);
-    put_count(json, "coverage", options->coverage);
-    put_optional(json, "directory", options->directory);
-    put_optional(json, "python", options->python);
-    put_optional(json, "prefer_python", options->prefer_python);
-    put_words(json, "extras", options->extras);
-    put_words(json, "groups", options->groups);
-    put_words(json, "fetch", options->fetch);
-    put_words(json, "variables", options->variables);
-    put_count(json, "services", options->services);
     json_out_close_object(json);
 }
 
@@ -88,7 +62,7 @@ static void put_req(struct json_out *json, const struct doc_req *req)
     json_out_key_uint(json, "created_ms", req->created_ms);
     json_out_key_str(json, "kind", req->kind == DOC_GIT ? "git" : "zip");
     json_out_key_str(json, "name", req->name);
-    put_options(json, &req->options);
+    doc_options_put(&req->options, json);
     put_hash(json, "body", &req->body);
     put_optional(json, "key", req->key);
     put_hash(json, "overlay", &req->overlay);

@@ -1,5 +1,6 @@
 #include "node/doc/doc.h"
 
+#include "node/doc/doc_options.h"
 #include "proto/base/mem.h"
 
 unsigned doc_req_version(const struct doc_req *req)
@@ -8,16 +9,15 @@ unsigned doc_req_version(const struct doc_req *req)
         bool applies;
         unsigned version;
     } needs[] = {
-        {req->grading || req->options.is_strict, 2},
+        {req->grading != NULL, 2},
         {req->search != NULL, DOC_VERSION_SEARCH},
         {req->by || req->rerun_of, DOC_VERSION_RERUN},
-        {req->options.path_count > 0, DOC_VERSION_PATHS},
         {req->who != 0, DOC_VERSION_WHO},
         {req->hand_in.assignment != 0, DOC_VERSION_HAND_IN},
         {req->rules != 0, DOC_VERSION_RULES},
         {req->user.id || req->user.name || req->user.is_limited, DOC_VERSION_USER},
     };
-    unsigned version = 1;
+    unsigned version = doc_options_version(&req->options);
     for (size_t i = 0; i < countof(needs); i++)
         if (needs[i].applies && needs[i].version > version)
             version = needs[i].version;

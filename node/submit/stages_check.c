@@ -29,17 +29,17 @@ static int check_controls(const struct submit *self, const struct given *given, 
 /* The paths of repositories are known only after they are cloned. */
 static int check_paths(struct submit *self, struct err *err)
 {
-    const struct submit_paths *paths = &self->input.options.paths;
+    const struct doc_options *options = &self->input.options.doc;
     uint32_t found =
         self->unpacked[SUBMIT_PROJECTS].paths_found | self->unpacked[SUBMIT_TESTS].paths_found;
     size_t at = 0;
-    while (at < paths->count && found >> at & 1)
+    while (at < options->path_count && found >> at & 1)
         at++;
-    if (at == paths->count || !self->input.has_archive[SUBMIT_PROJECTS])
+    if (at == options->path_count || !self->input.has_archive[SUBMIT_PROJECTS])
         return 0;
     self->outcome.field = "options.paths";
     return err_refuse(err, ERR_UNPROCESSABLE, "path-missing", "no project has %.200s",
-                      paths->items[at]);
+                      options->paths[at]);
 }
 
 static int check(struct submit *self, const struct submit_facts *facts, struct submit_effect *out,

@@ -9,11 +9,7 @@
 #include <string.h>
 #include <strings.h>
 
-#define NAMES                                                                                      \
-    "timeout_s priority strict_requirements layout own_tests test_timeout_s scale "                \
-    "paths " SUBMIT_RUN_NAMES
 #define TIMEOUT_MAX_S 86400
-#define PRIORITY_MAX  100
 #define BY_MAX        100
 
 static int bad(struct err *err, const char *what)
@@ -30,16 +26,13 @@ static int read_number(const json_t *value, int64_t min, int64_t max, int64_t *o
     return 0;
 }
 
-static int read_paths(struct submit_options *self, const json_t *list, struct err *err)
+/* Returns owned: the names of all options, separated by spaces. */
+static char *list_names(void)
 {
-    union {
-        char **in;
-        const char *const *out;
-    } paths = {.in = self->paths.items};
-    int rc = submit_paths_read(&self->paths, list, err);
-    self->doc.paths = paths.out;
-    self->doc.path_count = self->paths.count;
-    return rc;
+    struct buf names = BUF_INIT;
+    submit_run_put_names(&names);
+    buf_puts(&names, "layout own_tests test_timeout_s scale");
+    return buf_steal(&names);
 }
 
 int submit_check_by(const char *text, struct err *err)
@@ -100,47 +93,20 @@ static int read_grading(struct submit_options *self, const char *name, const jso
         return 0;
     }
     size_t len = 0;
-    const char *nearest = opt_nearest(name, NAMES, &len);
+    owned_mem char *names = list_names();
+    const char *nearest = opt_nearest(name, names, &len);
     return nearest ? err_refuse(err, ERR_UNPROCESSABLE, "bad-option",
                                 "options: unknown option \"%.40s\"; did you mean \"%.*s\"?", name,
                                 (int)len, nearest)
                    : err_refuse(err, ERR_UNPROCESSABLE, "bad-option",
-                                "options: unknown option \"%.40s\"; known are " NAMES, name);
+                                "options: unknown option \"%.40s\"; known are %s", name, names);
 }
 
 static int read_option(struct submit_options *self, const char *name, const json_t *value,
                        struct err *err)
 {
-    int64_t number = 0;
-    if (strcmp(name, "timeout_s") == 0) {
-        if (read_number(value, 1, TIMEOUT_MAX_S, &number))
-            return bad(err, "timeout_s must be a whole number from 1 to 86400");
-        self->doc.timeout_s = (uint32_t)number;
-        return 0;
-    }
-    if (strcmp(name, "priority") == 0) {
-        if (read_number(value, -PRIORITY_MAX, PRIORITY_MAX, &number))
-            return bad(err, "priority must be a whole number from -100 to 100");
-        self->doc.priority = (int32_t)number;
-        return 0;
-    }
     int rc = submit_run_read(&self->doc, self->arena, name, value, err);
-    if (rc != ERR_NOT_FOUND)
-        return rc;
-    if (strcmp(name, "paths") == 0)
-        return read_paths(self, value, err);
-    if (strcmp(name, "strict_requirements") == 0) {
-        self->doc.is_strict = json_is_true(value);
-        return json_is_boolean(value) ? 0 : bad(err, "strict_requirements must be true or false");
-    }
-    if (strcmp(name, "network") == 0)
-        return json_is_false(value) ? 0
-                                    : bad(err, "network: modules have no access to other networks");
-    if (strcmp(name, "retries") == 0)
-        return read_number(value, 0, 0, &number) == 0
-                   ? 0
-                   : bad(err, "retries: a module runs once, and again only if it is lost");
-    return read_grading(self, name, value, err);
+    return rc == ERR_NOT_FOUND ? read_grading(self, name, value, err) : rc;
 }
 
 int submit_options_read(struct submit_options *self, const char *text, size_t len, struct err *err)
@@ -163,7 +129,8 @@ int submit_options_read(struct submit_options *self, const char *text, size_t le
 bool submit_option_is(const char *name)
 {
     size_t len = 0;
-    const char *nearest = opt_nearest(name, NAMES, &len);
+    owned_mem char *names = list_names();
+    const char *nearest = opt_nearest(name, names, &len);
     return nearest && strlen(name) == len && strncmp(nearest, name, len) == 0;
 }
 
@@ -171,5 +138,4 @@ void submit_options_fini(struct submit_options *self)
 {
     if (self->arena)
         arena_free(self->arena);
-    submit_paths_fini(&self->paths);
 }

@@ -3,7 +3,7 @@
 #define NODE_SUBMIT_SUBMIT_OPTIONS_H
 
 #include "node/doc/doc.h"
-#include "node/submit/submit_paths.h"
+#include "proto/base/json.h"
 #include "runner/intake/intake.h"
 
 #define SUBMIT_OPTIONS_MAX 65536 /* bytes of JSON */
@@ -11,14 +11,13 @@
 enum submit_own { SUBMIT_OWN_UNSAID, SUBMIT_OWN_SKIP, SUBMIT_OWN_COUNT, SUBMIT_OWN_KEEP };
 
 struct submit_options {
-    struct doc_options doc; /* borrows from `arena` and `paths` */
+    struct doc_options doc; /* borrows from `arena` */
     enum submit_own own_tests;
     uint32_t test_timeout_s; /* 0: unsaid, as are the next ones */
     uint32_t scale;
     enum intake_layout layout;
     bool has_solution;   /* the form has that field */
     struct arena *arena; /* owned; or NULL */
-    struct submit_paths paths;
 };
 
 /* Says whether `text` can tell who asked: at most 100 characters. Errors: ERR_UNPROCESSABLE. */
@@ -27,9 +26,9 @@ int submit_check_by(const char *text, struct err *err) ERR_CHECKED;
 /* Reads the word of a form's field or an option. False for anything but a layout's name. */
 bool submit_read_layout(const char *word, enum intake_layout *out);
 
-/* Reads a JSON object: timeout_s, paths, priority, strict_requirements, layout, own_tests,
- * test_timeout_s, scale, and those of submit_run.h. Empty text is no options. Errors: ERR_INVALID
- * "bad-json", ERR_UNPROCESSABLE "bad-option" with the option's name. */
+/* Reads a JSON object: layout, own_tests, test_timeout_s, scale, and the options of submit_run.h.
+ * Empty text is no options. Errors: ERR_INVALID "bad-json", ERR_UNPROCESSABLE "bad-option" with
+ * the option's name. */
 int submit_options_read(struct submit_options *self, const char *text, size_t len,
                         struct err *err) ERR_CHECKED;
 

@@ -1,74 +1,71 @@
 #include "node/submit/submit_run.h"
 
 #include "node/doc/arena.h"
+#include "node/doc/doc_options.h"
 #include "node/prepare/asked.h"
+#include "node/submit/submit_paths.h"
 #include "proto/base/mem.h"
-#include "proto/base/path.h"
 #include "runner/services/services.h"
 
+#include <assert.h>
 #include <string.h>
 
 #define EARLIER_ARGS_MAX 32 /* that nodes of earlier releases pass on */
 
 static int bad(struct err *err, const char *name, const char *why)
 {
+    assert(why);
     return err_refuse(err, ERR_UNPROCESSABLE, "bad-option", "options: %s %s", name, why);
 }
 
-static bool is_anything(const char *text) { return text != NULL; }
-
-static bool is_package_name(const char *text)
-{
-    static const char letters[] =
-        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-";
-    return *text != '\0' && text[strspn(text, letters)] == '\0';
-}
-
-static bool is_minor_version(const char *text)
-{
-    size_t digits = strncmp(text, "3.", 2) == 0 ? strspn(text + 2, "0123456789") : 0;
-    return digits > 0 && digits < 3 && text[2 + digits] == '\0';
-}
-
-/* What a text must be, and the words for one that is not. */
-struct form {
-    bool (*fits)(const char *text);
-    const char *why;
-};
-
-static const struct form argument = {is_anything, "must be a list of strings"};
-static const struct form names = {is_package_name, "must be a list of names"};
-static const struct form patterns = {path_is_below, "must be a list of patterns in the project"};
-static const struct form folder = {path_is_below, "must be a folder of the project"};
-static const struct form version = {is_minor_version, "must be a version such as \"3.13\""};
-
-static int read_text(const char **out, struct arena *arena, const char *name, const json_t *value,
-                     const struct form *form, struct err *err)
+static int read_text(const char **out, struct arena *arena, const struct doc_option *row,
+                     const json_t *value, struct err *err)
 {
     const char *text = json_string_value(value);
-    if (!text || !form->fits(text))
-        return bad(err, name, form->why);
-    if (strlen(text) > DOC_TEXT_MAX)
-        return bad(err, name, "has a string of more than 2048 bytes");
-    *out = arena_text(arena, text, DOC_TEXT_MAX);
+    size_t most = row->type == DOC_OPTION_TEXT ? row->limit : DOC_TEXT_MAX;
+    if (!text || (row->fits && !row->fits(text)))
+        return bad(err, row->name, row->why);
+    if (strlen(text) > most)
+        return err_refuse(err, ERR_UNPROCESSABLE, "bad-option",
+                          "options: %s has a string of more than %zu bytes", row->name, most);
+    *out = arena_text(arena, text, most);
     return 0;
 }
 
-static int read_words(struct doc_words *out, struct arena *arena, const char *name,
-                      const json_t *list, const struct form *form, struct err *err)
+static int read_list(struct doc_words *out, struct arena *arena, const struct doc_option *row,
+                     const json_t *list, struct err *err)
 {
-    size_t most = form == &argument ? DOC_ARGS_MAX : DOC_WORDS_MAX;
     if (!json_is_array(list))
-        return bad(err, name, form->why);
-    if (json_array_size(list) > most)
+        return bad(err, row->name, row->why);
+    if (json_array_size(list) > row->limit)
         return err_refuse(err, ERR_UNPROCESSABLE, "bad-option",
-                          "options: %s must be a list of at most %zu strings", name, most);
+                          "options: %s must be a list of at most %u strings", row->name,
+                          row->limit);
     const char **items = arena_take_array(arena, json_array_size(list), sizeof *items);
     for (size_t i = 0; i < json_array_size(list); i++)
-        if (read_text(&items[i], arena, name, json_array_get(list, i), form, err))
+        if (read_text(&items[i], arena, row, json_array_get(list, i), err))
             return (int)err->code;
     *out = (struct doc_words){items, json_array_size(list)};
     return 0;
+}
+
+static int read_plain(struct doc_option_value *out, struct arena *arena,
+                      const struct doc_option *row, const json_t *value, struct err *err)
+{
+    if (row->type == DOC_OPTION_TEXT)
+        return read_text(&out->text, arena, row, value, err);
+    if (row->type == DOC_OPTION_LIST)
+        return read_list(&out->list, arena, row, value, err);
+    if (row->type == DOC_OPTION_FLAG) {
+        out->number = json_is_true(value);
+        return json_is_boolean(value) ? 0 : bad(err, row->name, "must be true or false");
+    }
+    out->number = json_integer_value(value);
+    if (json_is_integer(value) && out->number >= row->min && out->number <= row->max)
+        return 0;
+    return err_refuse(err, ERR_UNPROCESSABLE, "bad-option",
+                      "options: %s must be a whole number from %d to %d", row->name, row->min,
+                      row->max);
 }
 
 static int read_variables(struct doc_words *out, struct arena *arena, const json_t *value,
@@ -91,7 +88,7 @@ static int read_variables(struct doc_words *out, struct arena *arena, const json
     return 0;
 }
 
-static int read_services(uint32_t *out, const json_t *list, struct err *err)
+static int read_services(int64_t *out, const json_t *list, struct err *err)
 {
     owned_mem char *known = service_name_set(UINT32_MAX);
     owned_mem char *why = mem_printf("must be a list of these names: %s", known);
@@ -105,72 +102,71 @@ static int read_services(uint32_t *out, const json_t *list, struct err *err)
     return json_is_array(list) ? 0 : bad(err, "services", why);
 }
 
-static bool is_word(const json_t *value, const char *word)
-{
-    return json_is_string(value) && strcmp(json_string_value(value), word) == 0;
-}
-
-static int read_choice(struct doc_options *out, const char *name, const json_t *value,
+static int read_choice(int64_t *out, const struct doc_option *row, const json_t *value,
                        struct err *err)
 {
-    if (strcmp(name, "strict") == 0) {
-        out->has_strict_verdicts = json_is_true(value);
-        return json_is_boolean(value) ? 0 : bad(err, name, "must be true or false");
+    const char *word = json_string_value(value);
+    for (*out = 0; word && *out < DOC_OPTION_CHOICES_MAX; ++*out)
+        if (row->choices[*out] && strcmp(row->choices[*out], word) == 0)
+            return 0;
+    return bad(err, row->name, row->why);
+}
+
+static int read_value(struct doc_option_value *out, struct arena *arena,
+                      const struct doc_option *row, const json_t *value, struct err *err)
+{
+    switch (row->form) {
+    case DOC_FORM_PLAIN:
+        return read_plain(out, arena, row, value, err);
+    case DOC_FORM_CHOICE:
+        return read_choice(&out->number, row, value, err);
+    case DOC_FORM_PATHS:
+        return submit_paths_read(&out->list, arena, value, err);
+    case DOC_FORM_VARIABLES:
+        return read_variables(&out->list, arena, value, err);
+    case DOC_FORM_SERVICES:
+        return read_services(&out->number, value, err);
+    case DOC_FORM_RESERVED:
+        if (read_plain(out, arena, row, value, &(struct err)ERR_INIT) == 0 && out->number == 0)
+            return 0;
+        return err_refuse(err, ERR_UNPROCESSABLE, "bad-option", "options: %s: %s", row->name,
+                          row->why);
+    case DOC_FORM_DERIVED:
+        break;
     }
-    if (strcmp(name, "dist") == 0) {
-        out->is_undivided = is_word(value, "no");
-        out->dist = is_word(value, "load")       ? DOC_DIST_LOAD
-                    : is_word(value, "loadfile") ? DOC_DIST_LOADFILE
-                                                 : DOC_DIST_AS_SET;
-        return out->is_undivided || out->dist != DOC_DIST_AS_SET
-                   ? 0
-                   : bad(err, name, "must be \"loadfile\", \"load\" or \"no\"");
-    }
-    if (strcmp(name, "coverage") != 0)
-        return ERR_NOT_FOUND;
-    out->coverage = is_word(value, "data") ? DOC_COVERAGE_DATA : DOC_COVERAGE_REPORT;
-    return is_word(value, "data") || is_word(value, "report")
-               ? 0
-               : bad(err, name, "must be \"report\" or \"data\"");
+    return ERR_NOT_FOUND;
 }
 
 int submit_run_read(struct doc_options *out, struct arena *arena, const char *name,
                     const json_t *value, struct err *err)
 {
-    if (strcmp(name, "pytest_args") == 0) {
-        struct doc_words args = {0};
-        int rc = read_words(&args, arena, name, value, &argument, err);
-        out->pytest_args = args.items;
-        out->pytest_arg_count = args.count;
+    const struct doc_option *row = doc_options_rows, *end = row + doc_options_row_count;
+    struct doc_option_value read = {0};
+    while (row < end && strcmp(row->name, name) != 0)
+        row++;
+    int rc = row < end ? read_value(&read, arena, row, value, err) : ERR_NOT_FOUND;
+    if (rc)
         return rc;
+    doc_options_set(out, row, read);
+    if (strcmp(name, "dist") == 0) /* documents store "no" under a key of its own */
+        out->is_undivided = out->dist == DOC_DIST_AS_SET;
+    return 0;
+}
+
+void submit_run_put_names(struct buf *out)
+{
+    for (size_t i = 0; i < doc_options_row_count; i++) {
+        const struct doc_option *row = &doc_options_rows[i];
+        if (row->form != DOC_FORM_RESERVED && row->form != DOC_FORM_DERIVED)
+            buf_printf(out, "%s ", row->name);
     }
-    if (strcmp(name, "directory") == 0)
-        return read_text(&out->directory, arena, name, value, &folder, err);
-    if (strcmp(name, "python") == 0)
-        return read_text(&out->python, arena, name, value, &version, err);
-    if (strcmp(name, "prefer_python") == 0)
-        return read_text(&out->prefer_python, arena, name, value, &version, err);
-    if (strcmp(name, "extras") == 0)
-        return read_words(&out->extras, arena, name, value, &names, err);
-    if (strcmp(name, "groups") == 0)
-        return read_words(&out->groups, arena, name, value, &names, err);
-    if (strcmp(name, "fetch") == 0)
-        return read_words(&out->fetch, arena, name, value, &patterns, err);
-    if (strcmp(name, "variables") == 0)
-        return read_variables(&out->variables, arena, value, err);
-    if (strcmp(name, "services") == 0)
-        return read_services(&out->services, value, err);
-    return read_choice(out, name, value, err);
 }
 
 bool submit_run_needs_rules(const struct doc_req *req)
 {
     const struct doc_options *options = &req->options;
-    size_t words = options->extras.count + options->groups.count + options->fetch.count +
-                   options->variables.count + req->env.count + req->given_variables.count;
-    return words > 0 || options->services || req->given_services || options->has_strict_verdicts ||
-           options->is_undivided || options->dist != DOC_DIST_AS_SET ||
-           options->coverage != DOC_COVERAGE_AS_SET || options->python || options->prefer_python ||
+    return doc_options_version(options) >= DOC_VERSION_RULES || req->env.count > 0 ||
+           req->given_variables.count > 0 || req->given_services ||
            options->pytest_arg_count > EARLIER_ARGS_MAX || asked_is_command(options);
 }
 
