@@ -5,7 +5,6 @@
 #include "proto/base/saved.h"
 
 #include <string.h>
-#include <strings.h>
 
 struct key {
     struct buf value;
@@ -16,8 +15,7 @@ static int take_row(void *arg, const struct ini_row *row, struct err *err)
 {
     struct key *self = arg;
     (void)err;
-    bool is_ours = row->section[0] == '\0' || strcasecmp(row->section, "testmesh") == 0;
-    if (is_ours && strcasecmp(row->key, "solution") == 0) {
+    if (row->kind == INI_SOLUTION) {
         buf_clear(&self->value);
         buf_puts(&self->value, row->value);
         self->line = row->line;

@@ -6,7 +6,6 @@
 #include "proto/base/mem.h"
 
 #include <string.h>
-#include <strings.h>
 
 /* The instructor's tests; NULL if there are none. */
 static struct intake_project *tests_of(struct submit *self)
@@ -27,14 +26,8 @@ static int put_row(void *arg, const struct ini_row *row, struct err *err)
 {
     struct question *self = arg;
     (void)err;
-    json_out_open_array(&self->json);
-    json_out_str(&self->json, row->section);
-    json_out_str(&self->json, row->key);
-    json_out_str(&self->json, row->value);
-    json_out_uint(&self->json, row->line);
-    json_out_close_array(&self->json);
-    if ((row->section[0] == '\0' || strcasecmp(row->section, "testmesh") == 0) &&
-        strcasecmp(row->key, "test_timeout") == 0)
+    ini_put_row(&self->json, row);
+    if (row->kind == INI_TEST_TIMEOUT)
         self->has_timeout = submit_read_timeout(row->value, &self->timeout_ms);
     return 0;
 }

@@ -11,9 +11,6 @@
 #include <strings.h>
 
 #define FIELDS "file tests solution name by options layout projects env"
-#define KEYS                                                                                       \
-    "own_tests solution test_timeout scale requirements dependencies python install services "     \
-    "dist submission accept"
 #define TIMEOUT_MAX_MS 86400000u
 #define SURVEY_PATH    "tests" /* of its notes: a rerun drops those without a path */
 
@@ -169,86 +166,68 @@ static int take_test_timeout(struct submit_grading *self, const struct ini_row *
     return 0;
 }
 
-/* What runner/describe/describe.py reads of the same file, for each project. */
-static bool is_of_projects(const char *key)
+static int take_own_tests(struct submit_grading *self, const struct ini_row *row, struct err *err)
 {
-    static const char *const keys[] = {"requirements", "dependencies", "python", "install", "dist"};
-    for (size_t i = 0; i < countof(keys); i++)
-        if (strcasecmp(key, keys[i]) == 0)
-            return true;
-    return false;
+    self->doc.counts_own = strcasecmp(row->value, "count") == 0;
+    self->doc.keeps_own = strcasecmp(row->value, "keep") == 0;
+    return self->doc.counts_own || self->doc.keeps_own || strcasecmp(row->value, "skip") == 0
+               ? 0
+               : refuse(self, row, "must be skip, keep or count", err);
+}
+
+static int take_scale(struct submit_grading *self, const struct ini_row *row, struct err *err)
+{
+    int64_t number;
+    if (!opt_read_int(row->value, &number) || number < 1 || number > DOC_SCALE_MAX)
+        return refuse(self, row, "must be the maximum mark, a whole number from 1 to 1000", err);
+    self->doc.scale = (uint32_t)number;
+    return 0;
+}
+
+static int take_services(struct submit_grading *self, const struct ini_row *row, struct err *err)
+{
+    struct err why = ERR_INIT;
+    return service_read_set(row->value, &self->services, &why) ? refuse(self, row, why.text, err)
+                                                               : 0;
 }
 
 static void note_unknown(struct submit_grading *self, const struct ini_row *row)
 {
-    size_t len = 0;
-    owned_mem char *keys = mem_printf(KEYS "%s ", buf_str(&self->keys));
-    owned_mem char *word = mem_printf(" %s ", row->key);
-    if (!strchr(row->key, ' ') && strcasestr(keys, word)) /* a format's */
-        return;
-    const char *nearest = opt_nearest(row->key, keys, &len);
-    note(self, self->path,
-         nearest ? mem_printf("line %u: unknown key \"%.100s\"; did you mean \"%.*s\"?", row->line,
-                              row->key, (int)len, nearest)
-                 : mem_printf("line %u: unknown key \"%.100s\"", row->line, row->key));
+    owned_mem char *why =
+        row->kind == INI_UNKNOWN_KEY
+            ? ini_keys_explain(row->key, buf_str(&self->keys))
+            : mem_printf("unknown section [%.100s]; known are testmesh, env, points and hidden",
+                         row->section);
+    if (why)
+        note(self, self->path, mem_printf("line %u: %s", row->line, why));
 }
 
-static int take_key(struct submit_grading *self, const struct ini_row *row, struct err *err)
-{
-    int64_t number;
-    if (strcasecmp(row->key, "test_timeout") == 0)
-        return take_test_timeout(self, row, err);
-    if (strcasecmp(row->key, "own_tests") == 0) {
-        self->doc.counts_own = strcasecmp(row->value, "count") == 0;
-        self->doc.keeps_own = strcasecmp(row->value, "keep") == 0;
-        return self->doc.counts_own || self->doc.keeps_own || strcasecmp(row->value, "skip") == 0
-                   ? 0
-                   : refuse(self, row, "must be skip, keep or count", err);
-    }
-    if (strcasecmp(row->key, "solution") == 0)
-        return self->solution_problem ? refuse(self, row, self->solution_problem, err) : 0;
-    if (strcasecmp(row->key, "submission") == 0 || strcasecmp(row->key, "accept") == 0) {
-        const char *why = placement_add(&self->placement, row->key, row->value);
-        return why ? refuse(self, row, why, err) : 0;
-    }
-    if (strcasecmp(row->key, "scale") == 0) {
-        if (!opt_read_int(row->value, &number) || number < 1 || number > DOC_SCALE_MAX)
-            return refuse(self, row, "must be the maximum mark, a whole number from 1 to 1000",
-                          err);
-        self->doc.scale = (uint32_t)number;
-        return 0;
-    }
-    if (strcasecmp(row->key, "services") == 0) {
-        struct err why = ERR_INIT;
-        return service_read_set(row->value, &self->services, &why)
-                   ? refuse(self, row, why.text, err)
-                   : 0;
-    }
-    if (strcasecmp(row->key, "python") == 0) {
-        free(self->python);
-        self->python = mem_strndup(row->value, strcspn(row->value, "\n"));
-    }
-    if (!is_of_projects(row->key))
-        note_unknown(self, row);
-    return 0;
-}
-
+/* The survey has checked the values that Python reads. */
 static int take_row(void *arg, const struct ini_row *row, struct err *err)
 {
     struct submit_grading *self = arg;
-    if (strcasecmp(row->section, "points") == 0)
-        return take_points(self, row, err);
-    if (strcasecmp(row->section, "hidden") == 0)
-        return take_hidden(self, row, err);
-    if (strcasecmp(row->section, "env") == 0)
-        return take_variable(self, row, err);
-    if (row->section[0] == '\0' || strcasecmp(row->section, "testmesh") == 0)
-        return take_key(self, row, err);
-    note(self, self->path,
-         mem_printf("line %u: unknown section [%.100s]; known are testmesh, env, points and "
-                    "hidden",
-                    row->line, row->section));
-    return 0;
+    const char *why = NULL;
+    assert(row->kind != INI_MISTAKE);
+    switch (row->kind) {
+    case INI_POINTS: return take_points(self, row, err);
+    case INI_HIDDEN: return take_hidden(self, row, err);
+    case INI_ENV: return take_variable(self, row, err);
+    case INI_TEST_TIMEOUT: return take_test_timeout(self, row, err);
+    case INI_OWN_TESTS: return take_own_tests(self, row, err);
+    case INI_SCALE: return take_scale(self, row, err);
+    case INI_SERVICES: return take_services(self, row, err);
+    case INI_SOLUTION: why = self->solution_problem; break;
+    case INI_PLACEMENT: why = placement_add(&self->placement, row->key, row->value); break;
+    case INI_PYTHON:
+        free(self->python);
+        self->python = mem_strndup(row->value, strcspn(row->value, "\n"));
+        break;
+    case INI_UNKNOWN_KEY:
+    case INI_UNKNOWN_SECTION: note_unknown(self, row); break;
+    case INI_DESCRIBED:
+    case INI_MISTAKE: break;
+    }
+    return why ? refuse(self, row, why, err) : 0;
 }
 
 /* ---- the survey ------------------------------------------------------------------------------ */

@@ -1,39 +1,78 @@
 #include "proto/base/ini.h"
 
 #include "proto/base/buf.h"
+#include "proto/base/json.h"
 #include "proto/base/saved.h"
 
+#include <assert.h>
+#include <stdint.h>
 #include <string.h>
 
 struct reader {
     ini_row_fn *fn;
     void *arg;
     struct err *err;
+    bool is_lenient; /* ini_read_all() */
+    size_t value_max;
     struct buf section;
     struct buf key;
     struct buf value;
+    struct buf text;
+    const struct ini_key *known; /* the row of `key` in the table */
+    bool has_semicolon_comment;
+    unsigned section_line;
     unsigned line;     /* at hand */
     unsigned key_line; /* 0: there is no key whose value may go on */
     size_t key_indent;
+    size_t empty_lines; /* since the last line of the value */
 };
 
 static int refuse(const struct reader *self, const char *why)
 {
-    return err_set(self->err, ERR_INVALID, "line %u: %s", self->line, why);
+    if (!self->is_lenient)
+        return err_set(self->err, ERR_INVALID, "line %u: %s", self->line, why);
+    struct ini_row row = {"", "", why, why, .line = self->line, .kind = INI_MISTAKE};
+    return self->fn(self->arg, &row, self->err);
 }
 
 static bool is_blank(char c) { return c == ' ' || c == '\t'; }
 
-/* A comment begins the line, or stands behind a blank outside of quotes. */
-static size_t without_comment(const char *text, size_t len)
+static bool is_one_of(char c, const char *set) { return c != '\0' && strchr(set, c); }
+
+static const char *skip_word(const char *text, const char *word)
 {
-    char quote = '\0';
-    for (size_t i = 0; i < len; i++) {
-        if (quote ? text[i] == quote : (text[i] == '"' || text[i] == '\'') && i == 0)
-            quote = quote ? '\0' : text[i];
-        else if (!quote && (text[i] == '#' || text[i] == ';') && (i == 0 || is_blank(text[i - 1])))
-            return i;
-    }
+    size_t len = strlen(word);
+    return strncmp(text, word, len) == 0 ? text + len + strspn(text + len, " \t") : text;
+}
+
+/* Whether the rest of a line begins as an environment marker does (PEP 508): with a string, or with
+ * a name and an operator. The name is not checked, so that a misspelt one is reported. */
+static bool is_marker(const char *text)
+{
+    const char *name = text + strspn(text, " \t(");
+    const char *next = name + strspn(name, "abcdefghijklmnopqrstuvwxyz_.");
+    if (next == name)
+        return is_one_of(*name, "\"'");
+    next += strspn(next, " \t");
+    const char *in = skip_word(next, "not"), *string = skip_word(in, "in");
+    return is_one_of(*next, "<>=") || (is_one_of(*next, "!~") && next[1] == '=') ||
+           (string > in && is_one_of(*string, "\"'"));
+}
+
+/* A comment stands behind a blank, outside of the quotes that the value begins with. With
+ * `has_markers`, `text` is the rest of a line. */
+static size_t without_comment(const char *text, size_t len, bool has_markers)
+{
+    size_t at = 0;
+    while (at < len && is_blank(text[at]))
+        at++;
+    size_t quoted = saved_quoted_length(text + at, len - at);
+    if (quoted == 0 && at < len && is_one_of(text[at], "\"'"))
+        return len;
+    for (at += quoted; at < len; at++)
+        if (at > 0 && is_blank(text[at - 1]) &&
+            (text[at] == '#' || (text[at] == ';' && !(has_markers && is_marker(text + at + 1)))))
+            return at;
     return len;
 }
 
@@ -46,7 +85,20 @@ static void keep(struct buf *to, const char *text, size_t len)
 void ini_value(const char *text, size_t len, struct buf *out)
 {
     saved_trim(&text, &len);
-    keep(out, text, without_comment(text, len));
+    if (len > 0 && !is_one_of(text[0], "#;"))
+        keep(out, text, without_comment(text, len, false));
+}
+
+/* Appends the rest of a line to the value of the key at hand. */
+static void take_value(struct reader *self, const char *text, size_t len)
+{
+    assert(self->key_line > 0 && self->known);
+    size_t kept = without_comment(text, len, self->known->has_markers);
+    self->has_semicolon_comment |= kept < len && text[kept] == ';';
+    self->empty_lines = 0;
+    saved_trim(&text, &kept);
+    buf_append(&self->text, text, kept);
+    keep(&self->value, text, kept);
 }
 
 static int tell(struct reader *self)
@@ -56,7 +108,11 @@ static int tell(struct reader *self)
     struct ini_row row = {.section = buf_str(&self->section),
                           .key = buf_str(&self->key),
                           .value = buf_str(&self->value),
-                          .line = self->key_line};
+                          .text = buf_str(&self->text),
+                          .line = self->key_line,
+                          .section_line = self->section_line,
+                          .kind = self->known->kind,
+                          .has_semicolon_comment = self->has_semicolon_comment};
     self->key_line = 0;
     return self->fn(self->arg, &row, self->err);
 }
@@ -68,38 +124,62 @@ static int take_section(struct reader *self, const char *text, size_t len)
         return refuse(self, "a section's name ends with ]");
     if ((size_t)(end - text) > INI_NAME_MAX)
         return refuse(self, "the section's name is too long");
+    self->section_line = self->line;
     buf_clear(&self->section);
     keep(&self->section, text + 1, (size_t)(end - text) - 1);
     return 0;
 }
 
-/* The first "=", else the first colon that is alone: "test_calc.py::test_add = 2" has a key. */
-static size_t key_length(const char *text, size_t len)
+/* A key ends at the first "=" or colon, or at a comment. The name of a test may contain colons and
+ * "#", so there an "=" wins. Only in [env] does a double colon end a key: "DISPLAY::0". */
+static size_t key_length(const char *text, size_t len, enum ini_kind section)
 {
+    bool is_test = section == INI_POINTS || section == INI_HIDDEN;
     const char *equals = memchr(text, '=', len);
-    if (equals)
-        return (size_t)(equals - text);
-    for (size_t i = 1; i < len; i++)
-        if (text[i] == ':' && text[i - 1] != ':' && (i + 1 == len || text[i + 1] != ':'))
+    size_t end = equals ? (size_t)(equals - text) : len;
+    if (is_test && equals)
+        return end;
+    if (!is_test)
+        end = without_comment(text, end, false);
+    for (size_t i = 1; i < end; i++)
+        if (text[i] == ':' && (section == INI_ENV || (text[i - 1] != ':' && text[i + 1] != ':')))
             return i;
-    return len;
+    return end;
 }
 
-/* A comment is looked for in the value alone: a key may be quoted otherwise. */
+static void keep_key(struct buf *to, const char *text, size_t len, enum ini_kind section)
+{
+    saved_unquote(&text, &len);
+    if (section == INI_ENV) {
+        saved_trim(&text, &len);
+        size_t prefix = (size_t)(skip_word(text, "export") - text);
+        if (prefix > strlen("export") && prefix < len) {
+            text += prefix;
+            len -= prefix;
+        }
+    }
+    buf_append(to, text, len);
+}
+
 static int take_key(struct reader *self, const char *text, size_t len, size_t indent)
 {
-    size_t key_len = key_length(text, len);
-    if (key_len > INI_NAME_MAX || len - key_len > INI_VALUE_MAX)
+    assert(self->key_line == 0 && len > 0);
+    enum ini_kind section = ini_keys_find(buf_str(&self->section), "")->kind;
+    size_t key_len = key_length(text, len, section);
+    if (key_len > INI_NAME_MAX || len - key_len > self->value_max)
         return refuse(self, "the line is too long");
     buf_clear(&self->key);
     buf_clear(&self->value);
-    keep(&self->key, text, key_len);
+    buf_clear(&self->text);
+    keep_key(&self->key, text, key_len, section);
     if (self->key.len == 0)
         return refuse(self, "the value has no key");
-    if (key_len < len)
-        ini_value(text + key_len + 1, len - key_len - 1, &self->value);
+    self->known = ini_keys_find(buf_str(&self->section), buf_str(&self->key));
+    self->has_semicolon_comment = false;
     self->key_line = self->line;
     self->key_indent = indent;
+    size_t start = key_len < len && is_one_of(text[key_len], "=:") ? key_len + 1 : len;
+    take_value(self, text + start, len - start);
     return 0;
 }
 
@@ -108,13 +188,16 @@ static int take_line(struct reader *self, const char *line, size_t len)
     size_t indent = strspn(line, " \t");
     const char *text = line;
     saved_trim(&text, &len);
+    self->empty_lines += len == 0;
     if (len == 0 || text[0] == '#' || text[0] == ';')
         return 0;
     if (self->key_line > 0 && indent > self->key_indent) {
-        if (self->value.len + len > INI_VALUE_MAX)
+        if (self->value.len + len > self->value_max)
             return refuse(self, "the value is too long");
         buf_putc(&self->value, '\n');
-        ini_value(text, len, &self->value);
+        for (size_t i = 0; i <= self->empty_lines; i++)
+            buf_putc(&self->text, '\n');
+        take_value(self, text, len);
         return 0;
     }
     int rc = tell(self);
@@ -125,9 +208,8 @@ static int take_line(struct reader *self, const char *line, size_t len)
     return take_key(self, text, len, indent);
 }
 
-int ini_read(const char *text, ini_row_fn *fn, void *arg, struct err *err)
+static int read_lines(struct reader self, const char *text)
 {
-    struct reader self = {.fn = fn, .arg = arg, .err = err};
     int rc = 0;
     while (*text && !rc) {
         size_t len = strcspn(text, "\n");
@@ -140,5 +222,30 @@ int ini_read(const char *text, ini_row_fn *fn, void *arg, struct err *err)
     buf_fini(&self.section);
     buf_fini(&self.key);
     buf_fini(&self.value);
+    buf_fini(&self.text);
     return rc;
+}
+
+int ini_read(const char *text, ini_row_fn *fn, void *arg, struct err *err)
+{
+    return read_lines((struct reader){fn, arg, err, .value_max = INI_VALUE_MAX}, text);
+}
+
+void ini_read_all(const char *text, ini_row_fn *fn, void *arg)
+{
+    int rc = read_lines((struct reader){fn, arg, .is_lenient = true, .value_max = SIZE_MAX}, text);
+    assert(rc == 0);
+}
+
+void ini_put_row(struct json_out *json, const struct ini_row *row)
+{
+    if (row->kind == INI_MISTAKE || row->kind == INI_UNKNOWN_SECTION)
+        return;
+    json_out_open_array(json);
+    json_out_str(json, ini_keys_find(row->section, row->key)->section);
+    json_out_str(json, row->key);
+    json_out_str(json, row->value);
+    json_out_uint(json, row->line);
+    json_out_str(json, row->text);
+    json_out_close_array(json);
 }

@@ -203,6 +203,23 @@ static size_t find_quote(const char *text, size_t len, bool at_end)
     return i;
 }
 
+static bool is_pair(size_t first, size_t last)
+{
+    return first < countof(quotes) && last < countof(quotes) &&
+           (first == last || (first >= STRAIGHT && last >= STRAIGHT));
+}
+
+size_t saved_quoted_length(const char *text, size_t len)
+{
+    size_t first = find_quote(text, len, false);
+    for (size_t at = 1; first < countof(quotes) && at < len; at++) {
+        size_t last = find_quote(text + at, len - at, false);
+        if (is_pair(first, last))
+            return at + strlen(quotes[last]);
+    }
+    return 0;
+}
+
 static bool is_blank(char c) { return c == ' ' || c == '\t' || c == '\n' || c == '\r'; }
 
 void saved_trim(const char **text, size_t *len)
@@ -219,8 +236,7 @@ void saved_unquote(const char **text, size_t *len)
 {
     saved_trim(text, len);
     size_t first = find_quote(*text, *len, false), last = find_quote(*text, *len, true);
-    if (first == countof(quotes) || last == countof(quotes) ||
-        ((first < STRAIGHT || last < STRAIGHT) && first != last))
+    if (!is_pair(first, last))
         return;
     size_t both = strlen(quotes[first]) + strlen(quotes[last]);
     if (both > *len)

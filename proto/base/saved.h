@@ -27,4 +27,8 @@ void saved_blanks(struct buf *text, size_t start);
 void saved_trim(const char **text, size_t *len);
 void saved_unquote(const char **text, size_t *len);
 
+/* Returns the length of the quoted part that a text begins with, quotes included; 0 if there is
+ * none, or if it is not closed. */
+size_t saved_quoted_length(const char *text, size_t len);
+
 #endif

@@ -90,16 +90,16 @@ class Tree:
 
     def __init__(self, root: str, modules: Sequence[str] = (), rows: Sequence[Sequence[Any]] = (),
                  settings_path: str = "", test_timeout: float | None = None) -> None:
-        """`rows` are those of testmesh.ini: section, key, value and line."""
+        """`rows` are those of testmesh.ini: see ini_put_row() in proto/base/ini.h."""
         self.root = root
         self.modules = list(modules)  # the ordinary test modules, by their names
         self.settings_path = settings_path
         self.test_timeout = test_timeout  # seconds, if the instructor set it; 0: no limit
-        own = [(key.lower(), value, line) for section, key, value, line in rows if section.lower() in ("", "testmesh")]
+        own = [(key.lower(), value, line) for section, key, value, line, *_ in rows if section == "testmesh"]
         self.options: dict[str, str] = {key: value for key, value, _ in own}
         self.lines: dict[str, int] = {key: line for key, _, line in own}
         self.hidden: dict[str, str] = {key: HIDDEN if value.lower() == "count" else NO_MESSAGES
-                                       for section, key, value, _ in rows if section.lower() == "hidden"}
+                                       for section, key, value, *_ in rows if section == "hidden"}
 
     @functools.cached_property
     def paths(self) -> list[str]:

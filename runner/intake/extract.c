@@ -41,6 +41,7 @@ void extract_close(struct extract *self)
     for (size_t i = 0; i < self->folder_count; i++)
         free(self->folders[i]);
     free(self->folders);
+    opt_list_fini(&self->settings);
 }
 
 /* Opens a folder below the root one part at a time. Returns a descriptor, or -1 with errno. */
@@ -231,6 +232,8 @@ static int add_item(struct extract *self, struct tar_item *item, struct bundle_r
         return rc;
     if (item->kind == ARCHIVE_FOLDER)
         return make_folder(self, item->path, base, err);
+    if (strcmp(base, "testmesh.ini") == 0)
+        opt_list_add(&self->settings, item->path);
     if (item->kind == ARCHIVE_LINK)
         return make_link(self, item, base, err);
     return make_file(self, item, base, reader, err);
@@ -255,6 +258,7 @@ static int make_placement_folder(struct extract *self, struct err *err)
 
 int extract_bundle(struct extract *self, int fd, const struct hash *want, struct err *err)
 {
+    opt_list_fini(&self->settings);
     if (!self->replace && make_placement_folder(self, err))
         return err->code;
     struct bundle_reader reader;

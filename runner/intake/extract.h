@@ -3,6 +3,7 @@
 #ifndef INTAKE_EXTRACT_H
 #define INTAKE_EXTRACT_H
 
+#include "proto/base/opt.h"
 #include "runner/intake/archive.h"
 #include "runner/intake/bundle.h"
 #include "runner/intake/placement.h"
@@ -21,6 +22,7 @@ struct extract {
     char **folders; /* all that were made, for their times at the end */
     size_t folder_count;
     size_t folder_capacity;
+    struct opt_list settings; /* the paths of the last bundle's testmesh.ini files */
 };
 
 /* Begins in an existing empty folder. Borrows `root`. */

@@ -356,6 +356,9 @@ int given_take_survey(struct given *self, const char *report, struct err *err)
     if (fault)
         return err_set(err, ERR_INTERNAL, "a bug in testmesh stopped it from reading the tests: %s",
                        fault);
+    const char *mistake = json_in_str(self->survey, "bad_settings", NULL);
+    if (mistake)
+        return err_refuse(err, ERR_UNPROCESSABLE, "bad-settings", "%s", mistake);
     if (refusal)
         return err_refuse(err, ERR_UNPROCESSABLE, "tests-refused", "%s", refusal);
     if (json_array_size(json_object_get(self->survey, "formats")) == 0)

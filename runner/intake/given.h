@@ -51,8 +51,8 @@ struct given *given_from_json(const json_t *project);
 
 /* Keeps the report of runner/formats/_survey.py. If that names formats, its lists of modules and
  * files replace those of `self`. Errors: ERR_UNPROCESSABLE "tests-refused" with the report's
- * refusal, or if the lists are too long or have invalid paths; ERR_INTERNAL with its fault, or
- * if it is no JSON. */
+ * refusal, or if the lists are too long or have invalid paths; "bad-settings" with its
+ * `bad_settings`; ERR_INTERNAL with its fault, or if it is no JSON. */
 int given_take_survey(struct given *self, const char *report, struct err *err) ERR_CHECKED;
 
 /* Says whether pytest would take a file of this name, or another system or unittest. `patterns` are

@@ -4,6 +4,7 @@
 #include "runner/intake/bundle_walk.h"
 #include "runner/intake/clashes.h"
 #include "runner/intake/extract.h"
+#include "runner/intake/ini_files.h"
 #include "runner/intake/intake.h"
 #include "runner/intake/limits.h"
 #include "runner/intake/lockin.h"
@@ -33,6 +34,7 @@ struct task {
     bool replaces_tests;
     bool compares;
     struct placement *placement; /* or NULL */
+    const char *settings_dir;    /* or NULL */
     struct json_out answer;
 };
 
@@ -100,8 +102,21 @@ static int place(struct task *self, struct err *err)
     return 0;
 }
 
+static int write_settings(const struct task *self, const struct buf *list, struct err *err)
+{
+    if (strcmp(buf_str(list), "[]") == 0)
+        return 0;
+    owned_mem char *path = mem_printf("%s/" INI_FILES_NAME, self->settings_dir);
+    int rc = file_make_dirs(self->settings_dir, 0755, err);
+    return rc ? rc : file_replace(path, list->data, list->len, 0644, err);
+}
+
 static int write_tree(struct task *self, struct err *err)
 {
+    owned_buf settings = BUF_INIT;
+    struct json_out json;
+    json_out_init(&json, &settings);
+    json_out_open_array(&json);
     struct extract extract;
     int rc = extract_open(&extract, self->temporary, &self->limits, err);
     extract.placement = self->placement;
@@ -112,7 +127,12 @@ static int write_tree(struct task *self, struct err *err)
         rc = extract_bundle(&extract, self->layers[i].fd, &self->layers[i].hash, err);
         if (rc)
             err_wrap(err, "%s", self->layers[i].path);
+        else if (self->settings_dir)
+            rc = ini_files_read(&json, self->temporary, &extract.settings, i > 0, err);
     }
+    json_out_close_array(&json);
+    if (!rc)
+        rc = write_settings(self, &settings, err);
     if (!rc)
         rc = extract_finish(&extract, err);
     extract_close(&extract);
@@ -163,6 +183,10 @@ static bool parse_arguments(struct task *self, int argc, char **argv)
             return false;
         at += 2;
     }
+    if (argc > at + 1 && strcmp(argv[at], "--settings") == 0) {
+        self->settings_dir = argv[at + 1][0] ? argv[at + 1] : NULL;
+        at += 2;
+    }
     self->compares = argc > at && strcmp(argv[at], "--compare") == 0;
     at += self->compares || (argc > at && strcmp(argv[at], "--no-compare") == 0);
     self->replaces_tests = argc > at && strcmp(argv[at], "--replace-tests") == 0;
@@ -183,7 +207,7 @@ int helper_materialise_main(int argc, char **argv)
 {
     struct task task = {.limits = ARCHIVE_LIMITS_DEFAULT};
     if (!parse_arguments(&task, argc, argv)) {
-        fputs("usage: materialise [--limits N,...] [--placement RULES] [--compare] [--replace-tests] OUT_DIR BUNDLE HASH [OVERLAY HASH]\n", stderr);
+        fputs("usage: materialise [--limits N,...] [--placement RULES] [--settings DIR] [--compare] [--replace-tests] OUT_DIR BUNDLE HASH [OVERLAY HASH]\n", stderr);
         return 2;
     }
     umask(022);

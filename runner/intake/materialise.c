@@ -63,6 +63,8 @@ struct materialise *materialise_start(struct event_base *base, const struct mate
                           limits_owned,
                           "--placement",
                           spec->placement ? spec->placement : "",
+                          "--settings",
+                          spec->settings_dir ? spec->settings_dir : "",
                           spec->clashes_path ? "--compare" : "--no-compare",
                           spec->replaces_tests ? "--replace-tests" : "--",
                           spec->out_dir,

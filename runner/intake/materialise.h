@@ -16,6 +16,9 @@ struct materialise_spec {
     /* If not NULL, and the overlay clashes with the project, this file gets a JSON object that says
      * how (clashes.h). With `placement` its key "notes" lists those of placement_decide(). */
     const char *clashes_path;
+    /* If not NULL, and the tree has a testmesh.ini, this folder is made before `out_dir` appears,
+     * with the file of ini_files.h in it. Both folders have the same parent. */
+    const char *settings_dir;
     const char *out_dir; /* appears whole, by a rename; one that exists already is a success */
     bool limits_set;     /* use those of `limits` for a project, not the default ones */
     struct archive_limits limits;

@@ -10,7 +10,6 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
-#include <strings.h>
 
 #define REST_FILE "rest.zst.tmp"
 
@@ -65,8 +64,7 @@ static int take_row(void *arg, const struct ini_row *row, struct err *err)
 {
     struct splitter *self = arg;
     (void)err;
-    if ((row->section[0] && strcasecmp(row->section, "testmesh") != 0) ||
-        strcasecmp(row->key, "solution") != 0)
+    if (row->kind != INI_SOLUTION)
         return 0;
     for (const char *at = row->value; *at; at += strspn(at, ",\n")) {
         owned_buf said = BUF_INIT;

@@ -108,7 +108,7 @@ def survey(tmp_path: pathlib.Path, tests: Files, options: Mapping[str, str] = {}
     root = write(folder / "tests", tests)
     paths = load().Tree(str(root)).paths
     modules = [path for path in paths if any(map(pathlib.PurePath(path).match, ("test_*.py", "*_test.py", "tests.py")))]
-    rows = [(section, *row) for section, keys in (("", options), ("hidden", hidden)) for row in keys.items()]
+    rows = [(section, *row) for section, keys in (("testmesh", options), ("hidden", hidden)) for row in keys.items()]
     question = {"modules": modules, "rows": [(*row, line) for line, row in enumerate(rows, 1)],
                 "settings_path": "testmesh.ini", "test_timeout": test_timeout}
     out = os.open(folder, os.O_RDONLY)

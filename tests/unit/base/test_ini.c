@@ -45,6 +45,40 @@ static void test_what_people_write(void **unused)
     reads("a = 1\n= 2\n", "line 2: the value has no key");
 }
 
+static void test_where_a_key_ends(void **unused)
+{
+    (void)unused;
+    reads("python: >=3.10\nconceal # a=b", "1 [] python=>=3.10|2 [] conceal=|");
+    reads("[env]\nA: b=c\nB = c:d\nDISPLAY::0", "2 [env] A=b=c|3 [env] B=c:d|4 [env] DISPLAY=:0|");
+    reads("[env]\nexport A=1\nexport = 2\nexports=3",
+          "2 [env] A=1|3 [env] export=2|4 [env] exports=3|");
+    reads("[points]\nQ1: sum #2 = 3\na.py::b: 4", "2 [points] Q1: sum #2=3|3 [points] a.py::b=4|");
+}
+
+static void test_where_a_value_ends(void **unused)
+{
+    (void)unused;
+    static const char *const markers[] = {"python_version<'3'", "(os.name != \"nt\")",
+                                          "'x' in sys_platform", "os_name not in 'a b'"};
+    for (size_t i = 0; i < countof(markers); i++) {
+        owned_mem char *text = mem_printf("dependencies = six ; %s ; why", markers[i]);
+        owned_mem char *want = mem_printf("1 [] dependencies=six ; %s|", markers[i]);
+        reads(text, want);
+    }
+    reads("requirements = a ; used in tests\n b ; it's new\n c ; needed!\n d ;",
+          "1 [] requirements=a\nb\nc\nd|");
+    reads("[env]\nA = b ; c == 'd'\nB=#fff\nC = “a #1” # c",
+          "2 [env] A=b|3 [env] B=#fff|4 [env] C=a #1|");
+}
+
+static void test_reading_goes_on_after_a_mistake(void **unused)
+{
+    (void)unused;
+    owned_buf got = BUF_INIT;
+    ini_read_all("[env]\n= 1\nA = 2\n", put_row, &got);
+    assert_string_equal(buf_str(&got), "2 [] =the value has no key|3 [env] A=2|");
+}
+
 static void is_text(const void *bytes, size_t len, const char *want)
 {
     owned_buf got = BUF_INIT;
@@ -82,6 +116,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_what_people_write),
+        cmocka_unit_test(test_where_a_key_ends),
+        cmocka_unit_test(test_where_a_value_ends),
+        cmocka_unit_test(test_reading_goes_on_after_a_mistake),
         cmocka_unit_test(test_how_people_save_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

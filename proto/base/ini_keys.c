@@ -1,0 +1,62 @@
+#include "proto/base/ini_keys.h"
+
+#include "proto/base/buf.h"
+#include "proto/base/mem.h"
+#include "proto/base/opt.h"
+
+#include <assert.h>
+#include <string.h>
+#include <strings.h>
+
+/* The first row that matches applies. */
+static const struct ini_key keys[] = {
+    {"testmesh", "requirements", .kind = INI_DESCRIBED, .has_markers = true},
+    {"testmesh", "dependencies", .kind = INI_DESCRIBED, .has_markers = true},
+    {"testmesh", "install", .kind = INI_DESCRIBED},
+    {"testmesh", "dist", .kind = INI_DESCRIBED},
+    {"testmesh", "python", .kind = INI_PYTHON},
+    {"testmesh", "services", .kind = INI_SERVICES},
+    {"testmesh", "own_tests", .kind = INI_OWN_TESTS},
+    {"testmesh", "solution", .kind = INI_SOLUTION},
+    {"testmesh", "test_timeout", .kind = INI_TEST_TIMEOUT},
+    {"testmesh", "scale", .kind = INI_SCALE},
+    {"testmesh", "submission", .kind = INI_PLACEMENT},
+    {"testmesh", "accept", .kind = INI_PLACEMENT},
+    {"testmesh", NULL, .kind = INI_UNKNOWN_KEY},
+    {"env", NULL, .kind = INI_ENV},
+    {"points", NULL, .kind = INI_POINTS},
+    {"hidden", NULL, .kind = INI_HIDDEN},
+    {NULL, NULL, .kind = INI_UNKNOWN_SECTION},
+};
+
+static bool matches(const char *wanted, const char *name)
+{
+    return !wanted || strcasecmp(wanted, name) == 0;
+}
+
+const struct ini_key *ini_keys_find(const char *section, const char *name)
+{
+    const struct ini_key *key = keys;
+    while (!matches(key->section, *section ? section : "testmesh") || !matches(key->name, name)) {
+        key++;
+        assert(key < keys + countof(keys));
+    }
+    return key;
+}
+
+char *ini_keys_explain(const char *name, const char *more)
+{
+    assert(ini_keys_find("", name)->kind == INI_UNKNOWN_KEY);
+    owned_buf known = BUF_INIT;
+    for (size_t i = 0; keys[i].name; i++)
+        buf_printf(&known, "%s%s", i > 0 ? " " : "", keys[i].name);
+    buf_printf(&known, "%s ", more);
+    owned_mem char *word = mem_printf(" %s ", name);
+    if (!strchr(name, ' ') && strcasestr(buf_str(&known), word))
+        return NULL;
+    size_t len = 0;
+    const char *nearest = opt_nearest(name, buf_str(&known), &len);
+    if (!nearest)
+        return mem_printf("unknown key \"%.100s\"", name);
+    return mem_printf("unknown key \"%.100s\"; did you mean \"%.*s\"?", name, (int)len, nearest);
+}

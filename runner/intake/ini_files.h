@@ -1,0 +1,32 @@
+/* ini_files: the testmesh.ini files of a tree, parsed for runner/describe/describe_settings.py.
+ *
+ * Only the description knows which folder is the project, so the helper that unpacks the tree
+ * parses every such file. The result is a JSON list, in which a later file replaces an earlier one
+ * with the same path:
+ *
+ *     [{"path": str, "is_given": bool, "rows": [see ini_put_row()], "notes": [str]}]
+ *
+ * `is_given` marks the instructor's files. A mistake in a file is a note, never an error. */
+#ifndef INTAKE_INI_FILES_H
+#define INTAKE_INI_FILES_H
+
+#include "proto/base/json.h"
+#include "proto/base/opt.h"
+
+#define INI_FILES_NAME ".testmesh-settings.json"
+/* The argument of describe.py, if that file is at the top of the tree. */
+#define INI_FILES_FLAG "--settings=" INI_FILES_NAME
+
+#define INI_FILES_BYTES_MAX ((size_t)1 << 20) /* of all files of one bundle */
+#define INI_FILES_NOTES_MAX 40                /* of one file */
+
+/* Adds one file to the open list. `bytes` are in any encoding of proto/base/saved.h. Pure. */
+void ini_files_put(struct json_out *json, const char *path, bool is_given, const void *bytes,
+                   size_t len);
+
+/* Adds the files of one bundle. `paths` are relative to `root`, and are sorted in place. Links that
+ * lead to no file in the tree are skipped. Blocks. Errors: ERR_IO. */
+int ini_files_read(struct json_out *json, const char *root, struct opt_list *paths, bool is_given,
+                   struct err *err) ERR_CHECKED;
+
+#endif
