@@ -4,14 +4,16 @@ from __future__ import annotations
 
 import json
 import os
+import pathlib
 import re
 import shlex
 import shutil
 import subprocess
+import sys
 
 import pytest
 from node import ROOT, Node
-from plugin_runs import compare, counts, run, said, write
+from plugin_runs import command, compare, counts, run, said, write
 
 MIXED = {
     "tests/test_many.py": '''
@@ -216,17 +218,33 @@ def test_a_mesh_that_has_not_the_other_files_gets_all(node, tmp_path):
     assert json.loads(note.read_text())["evaluation"] != "4711"
 
 
-def test_the_recipes_for_continuous_integration(node, tmp_path):
-    """Their steps, but for the one that installs pytest and the plugin."""
+def steps_of_the_recipes() -> list[list[str]]:
+    """The arguments of pip and of pytest, which are the same in both recipes for continuous integration."""
     with open(os.path.join(ROOT, "docs", "teams", "pytest.md"), encoding="utf-8") as file:
-        recipes = re.findall(r"```yaml\n(.*?)```", file.read(), re.S)
+        github, gitlab = (re.findall(r"^ +- (?:run: )?((?:pip|pytest) .*)$", recipe, re.M)
+                          for recipe in re.findall(r"```yaml\n(.*?)```", file.read(), re.S))
+    assert github == gitlab and [step.split()[0] for step in github] == ["pip", "pytest"]
+    return [shlex.split(step)[1:] for step in github]
+
+
+def test_the_recipes_without_the_projects_packages(node: Node, tmp_path: pathlib.Path) -> None:
     only_there = f"import os\n\nassert os.getcwd() != {str(tmp_path)!r}\n"  # as if its imports were not installed here
     folder = write(tmp_path, {"conftest.py": only_there, "test_fine.py": BROKEN["test_fine.py"]})
-    assert len(recipes) == 2
-    for recipe in recipes:
-        steps = re.findall(r"^ +- (?:run: )?((?:pip|pytest) .*)$", recipe, re.M)
-        assert [step.split()[0] for step in steps] == ["pip", "pytest"]
-        done = run(folder, *shlex.split(steps[1])[1:], TESTMESH_NODE=str(node.address))
-        assert done.returncode == 0, done.stdout + done.stderr
-        assert counts(folder / "report.xml")[0]["tests"] == "1"
-        (folder / "report.xml").unlink()
+    done = run(folder, *steps_of_the_recipes()[1], TESTMESH_NODE=str(node.address))
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert counts(folder / "report.xml")[0]["tests"] == "1"
+
+
+@pytest.mark.ci
+def test_the_recipes_with_a_packages_warning_filter(node: Node, tmp_path: pathlib.Path) -> None:
+    """pytest imports the warning class before any plugin. With `-S` it has only the packages of the recipe."""
+    folder = write(tmp_path / "project", {
+        "pytest.ini": "[pytest]\nfilterwarnings =\n  error\n  ignore::coverage.exceptions.CoverageWarning\n",
+        "requirements.txt": "coverage\n", "test_fine.py": BROKEN["test_fine.py"]})
+    install, test = steps_of_the_recipes()
+    install.remove("$TESTMESH_WHEEL")
+    subprocess.run([sys.executable, "-m", "pip", *install, "--no-compile", "--target", tmp_path / "site"], cwd=folder,
+                   check=True)
+    (python, *words), env = command(*test, TESTMESH_NODE=str(node.address), PYTHONPATH=f"{tmp_path}/site:{ROOT}/python")
+    subprocess.run([python, "-S", *words], cwd=folder, env=env, timeout=300, check=True)
+    assert counts(folder / "report.xml")[0]["tests"] == "1"
