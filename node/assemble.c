@@ -468,6 +468,15 @@ static int open_mesh(struct node *self, struct err *err)
     return host_start(self->host, self->address, &addr, self->port, err);
 }
 
+/* Returns the items and a NULL. The array is owned, the strings are borrowed. */
+static const char **terminated(const struct opt_list *list)
+{
+    const char **items = mem_new_array(list->count + 1, sizeof *items);
+    for (size_t i = 0; i < list->count; i++)
+        items[i] = list->items[i];
+    return items;
+}
+
 static int open_server(struct node *self, struct err *err)
 {
     const struct node_options *options = &self->options;
@@ -479,14 +488,12 @@ static int open_server(struct node *self, struct err *err)
         config.adopt = host_adopt;
         config.adopt_arg = self->host;
     }
-    owned_mem const char **hosts = mem_new_array(options->host.count + 1, sizeof *hosts);
-    for (size_t i = 0; i < options->host.count; i++)
-        hosts[i] = options->host.items[i];
+    owned_mem const char **hosts = terminated(&options->host);
+    owned_mem const char **origins = terminated(&options->origin);
+    owned_mem const char **write_origins = terminated(&options->write_origin);
     config.hosts = hosts;
-    owned_mem const char **origins = mem_new_array(options->origin.count + 1, sizeof *origins);
-    for (size_t i = 0; i < options->origin.count; i++)
-        origins[i] = options->origin.items[i];
     config.origins = origins;
+    config.write_origins = write_origins;
     config.limits.connections = (size_t)options->connections_max;
     config.routes = self->api->routes;
     config.route_count = self->api->route_count;

@@ -29,6 +29,8 @@ static const struct opt_row rows[] = {
      .help = "Host name accepted in requests, in addition to addresses and localhost"},
     {ROW("origin", "ORIGIN", OPT_LIST, origin), .metavar = "URL",
      .help = "Origin whose web pages may read results, such as https://grades.example"},
+    {ROW("write-origin", "WRITE_ORIGIN", OPT_LIST, write_origin), .metavar = "URL",
+     .help = "Origin whose web pages may use the whole API, with bearer tokens but no cookies"},
     {ROW("trusted-proxy", "TRUSTED_PROXY", OPT_LIST, trusted_proxy), .metavar = "CIDR",
      .help = "Address or range of a reverse proxy whose X-Forwarded-For says who sends a request"},
     {ROW("open", "OPEN", OPT_BOOL, open), .help = "Serve other machines without a token"},
@@ -236,6 +238,18 @@ static void make_whole(char **path)
     *path = whole;
 }
 
+static int check_origins(const char *flag, const struct opt_list *origins, struct err *err)
+{
+    for (size_t i = 0; i < origins->count; i++) {
+        const char *host = strstr(origins->items[i], "://");
+        if (host == NULL || host[3] == '\0' || strchr(host + 3, '/') != NULL)
+            return err_set(err, ERR_INVALID,
+                           "%s %.100s: expected a URL without a path, as https://grades.example",
+                           flag, origins->items[i]);
+    }
+    return 0;
+}
+
 /* Checks what no single row can say. */
 static int check(const struct node_options *self, struct err *err)
 {
@@ -260,14 +274,9 @@ static int check(const struct node_options *self, struct err *err)
             return err_set(err, ERR_INVALID, "--listen %.100s: expected HOST:PORT",
                            self->listen.items[i]);
     }
-    for (size_t i = 0; i < self->origin.count; i++) {
-        const char *host = strstr(self->origin.items[i], "://");
-        if (host == NULL || host[3] == '\0' || strchr(host + 3, '/') != NULL)
-            return err_set(err, ERR_INVALID,
-                           "--origin %.100s: expected a URL without a path, as https://grades.example",
-                           self->origin.items[i]);
-    }
-    return 0;
+    if (check_origins("--origin", &self->origin, err))
+        return err->code;
+    return check_origins("--write-origin", &self->write_origin, err);
 }
 
 int node_options_load(struct node_options *self, int argc, char *const *argv, bool *help,

@@ -19,6 +19,7 @@ struct node_options {
     char *advertise;        /* host:port told to others; NULL: the first listen address */
     struct opt_list trusted_proxy; /* "10.0.0.0/8": who may say for whom it asks */
     struct opt_list origin; /* "https://grades.example": pages that may read answers */
+    struct opt_list write_origin; /* pages that may use all methods */
     struct opt_list host;   /* Host names that are answered besides addresses and localhost */
     struct opt_list join;   /* where other nodes may be */
     char *mesh;             /* address for the mesh alone; NULL: the first of `listen` */

@@ -11,6 +11,13 @@
 
 static void set_cookie(struct http_exchange *x, const char *value, int seconds)
 {
+    if (http_is_cross_origin(x)) {
+        struct err err = ERR_INIT;
+        err_refuse(&err, ERR_FORBIDDEN, "origin-not-allowed",
+                   "a page of another origin cannot use the session cookie");
+        http_reply_problem(x, &err);
+        return;
+    }
     const char *scheme = http_header(x, "X-Forwarded-Proto");
     bool is_encrypted = scheme && strcmp(scheme, "https") == 0;
     http_set_headerf(x, "Set-Cookie",

@@ -117,14 +117,15 @@ static void add_framing(struct http_exchange *x, struct buf *head, uint64_t leng
 static void put_origin(const struct http_exchange *x, struct buf *head)
 {
     const char *const *origins = x->server->config.origins;
+    const char *const *write_origins = x->server->config.write_origins;
     const char *origin = x->has_head ? http_header(x, "origin") : NULL;
-    if (!*origins)
+    if (!*origins && !*write_origins)
         return;
     buf_puts(head, "Vary: Origin\r\n");
-    if (origin && guard_is_listed(origin, origins))
+    if (origin && (guard_is_listed(origin, origins) || guard_is_listed(origin, write_origins)))
         buf_printf(head,
                    "Access-Control-Allow-Origin: %s\r\n"
-                   "Access-Control-Expose-Headers: ETag, Retry-After\r\n",
+                   "Access-Control-Expose-Headers: ETag, Location, Retry-After\r\n",
                    origin);
 }
 

@@ -107,6 +107,7 @@ struct http_server {
     struct http_config config;
     char **hosts;
     char **origins;
+    char **write_origins;
     struct evconnlistener **listeners;
     size_t listener_count;
     struct event *retry_accept;

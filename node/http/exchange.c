@@ -1,5 +1,6 @@
 #include "node/http/chars.h"
 #include "node/http/conn.h"
+#include "node/http/guard.h"
 #include "node/http/media.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
@@ -92,6 +93,14 @@ const char *http_header(const struct http_exchange *x, const char *name)
         if (chars_same(http_head_text(head, head->fields[i].name), name))
             return http_head_text(head, head->fields[i].value);
     return NULL;
+}
+
+bool http_is_cross_origin(const struct http_exchange *x)
+{
+    const char *origin = http_header(x, "origin");
+    const char *host = http_header(x, "host");
+    return origin && guard_is_listed(origin, x->server->config.write_origins) &&
+           !guard_origin_ok(origin, http_header(x, "sec-fetch-site"), host ? host : "", NULL);
 }
 
 size_t http_header_count(const struct http_exchange *x) { return head_of(x)->field_count; }

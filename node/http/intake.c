@@ -28,10 +28,13 @@ static void answer_options(struct http_exchange *x, void *arg)
 {
     (void)arg;
     const char *origin = http_header(x, "origin");
-    if (origin && guard_is_listed(origin, x->server->config.origins)) {
-        http_set_header(x, "Access-Control-Allow-Methods", "GET, HEAD");
-        http_set_header(x, "Access-Control-Allow-Headers",
-                        "Authorization, If-None-Match, Last-Event-ID");
+    bool may_write = origin && guard_is_listed(origin, x->server->config.write_origins);
+    if (may_write || (origin && guard_is_listed(origin, x->server->config.origins))) {
+        http_set_header(x, "Access-Control-Allow-Methods",
+                        may_write ? "GET, HEAD, POST, PUT, PATCH, DELETE" : "GET, HEAD");
+        http_set_headerf(x, "Access-Control-Allow-Headers",
+                         "Authorization, If-None-Match, Last-Event-ID%s",
+                         may_write ? ", Content-Type, Idempotency-Key" : "");
         http_set_header(x, "Access-Control-Max-Age", "600");
     }
     http_reply_empty(x, 204);
@@ -82,7 +85,7 @@ static int check_door(struct http_exchange *x, struct err *err)
         return rc;
     const char *origin = http_header(x, "origin");
     if (!guard_is_safe(http_method(x)) &&
-        !guard_origin_ok(origin, http_header(x, "sec-fetch-site"), host, NULL))
+        !guard_origin_ok(origin, http_header(x, "sec-fetch-site"), host, config->write_origins))
         return err_refuse(err, ERR_FORBIDDEN, "origin-not-allowed",
                           "a page of %.128s may not send this request",
                           origin ? origin : "another site");

@@ -177,8 +177,10 @@ struct http_server *http_server_new(struct event_base *base, const struct http_c
     self->config.limits.connections = fit_connections(config->limits.connections);
     self->hosts = copy_list(config->hosts);
     self->origins = copy_list(config->origins);
+    self->write_origins = copy_list(config->write_origins);
     self->config.hosts = (const char *const *)self->hosts;
     self->config.origins = (const char *const *)self->origins;
+    self->config.write_origins = (const char *const *)self->write_origins;
     self->retry_accept = evtimer_new(base, on_retry_accept, self);
     self->drained = event_new(base, -1, 0, on_drained, self);
     TAILQ_INIT(&self->conns);
@@ -207,6 +209,7 @@ void http_server_free(struct http_server *self)
     event_free(self->drained);
     free_list(self->hosts);
     free_list(self->origins);
+    free_list(self->write_origins);
     free(self->listeners);
     free(self);
 }

@@ -133,6 +133,10 @@ int http_query_int(const struct http_exchange *x, const char *name, int64_t fall
 
 /* The first header of that name (any case), trimmed; NULL for none. */
 const char *http_header(const struct http_exchange *x, const char *name);
+
+/* Whether the sender is a page of `write_origins` other than our own pages. Its cookies must not
+ * count: a browser adds them unasked if both origins belong to one site. */
+bool http_is_cross_origin(const struct http_exchange *x);
 size_t http_header_count(const struct http_exchange *x);
 /* Header `at` in the order sent; the name in lower case. */
 void http_header_at(const struct http_exchange *x, size_t at, const char **name,
@@ -295,6 +299,7 @@ struct http_config {
     /* Origins ("https://grades.example") whose pages may read the answers. They may not write.
      * NULL-terminated, copied; "*" for any. */
     const char *const *origins;
+    const char *const *write_origins; /* like `origins`, but for all methods */
     struct http_limits limits;
 };
 

@@ -161,7 +161,7 @@ static const struct token *find_session(const struct auth *self, const char *ses
 static const char *sent(const struct http_exchange *x, char cookie[SESSION_MAX])
 {
     const char *token = http_bearer(x);
-    if (token)
+    if (token || http_is_cross_origin(x))
         return token;
     return session_find(http_header(x, "Cookie"), cookie) ? cookie : NULL;
 }
