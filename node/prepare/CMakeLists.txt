@@ -1,7 +1,7 @@
 # From a bundle to a project that can run.
 testmesh_room(prepare
-    SOURCES prepare.c prepare_editable.c prepare_host.c prepare_layer.c prepare_modules.c prepare_python.c
-            prepare_search.c prepare_services.c prepare_static.c codes.c
+    SOURCES prepare.c stage_install.c prepare_host.c prepare_layer.c stage_collect.c stage_python.c
+            stage_search.c stage_services.c stage_setup.c codes.c
     USES loadbalance store wire_core env job intake languages services search_core asked_core)
 
 # Pure: what a request asks of its jobs.

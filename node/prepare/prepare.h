@@ -10,9 +10,9 @@
  *   DIR/<unit>/src/             the tree; <unit> = H(tree, overlay, how that is laid over it)
  *   DIR/<unit>/describe-….json  what the project says of itself
  *   DIR/<unit>/pyc-…/           byte code for one environment, a layer over src (codes.h)
- *   DIR/<unit>/installed-…/     what `install = editable` left (prepare_editable.c)
+ *   DIR/<unit>/installed-…/     what `install = editable` left (stage_install.c)
  *   DIR/<unit>/collected-…      what pytest collected from, by environment and arguments
- *   DIR/<program>/built/        a compiled program of a search (prepare_search.c)
+ *   DIR/<program>/built/        a compiled program of a search (stage_search.c)
  *
  * One tree is worked on by one at a time in the first half: a hundred copies of a hand-in are
  * unpacked once. What fails by the cluster's fault is tried once more after a while, when the
