@@ -8,22 +8,28 @@ testmesh_room(job
     SOURCES engine.c load.c job.c job_prepare.c job_result.c job_next.c job_script.c job_together.c session.c server.c environment.c spec.c
             runtime.c engine_cores.c job_time.c job_early.c
     USES job_core child jail PkgConfig::EVENT)
-foreach(part server records payload plugin names cause fresh given late source together watch compiler installer plain script
-             build rounds run_main begin excerpt rewritten hidden caches ending syntax seeds slices services formats grades)
-    testmesh_embed(job harness_${part} ../harness/${part}.py)
-    list(APPEND harness ${CMAKE_CURRENT_SOURCE_DIR}/../harness/${part}.py)
+
+# The files that runtime.c writes to disk: the harness, two tables that it shares with describe.py, the byte code of
+# these, and describe.zip.
+file(GLOB harness CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/runner/harness/*.py)
+foreach(table servers skip)
+    list(APPEND harness ${PROJECT_SOURCE_DIR}/runner/describe/describe_${table}.py)
 endforeach()
-foreach(table servers skip) # which describe.py has, too
-    testmesh_embed(job harness_${table} ../describe/describe_${table}.py)
-    list(APPEND harness ${CMAKE_CURRENT_SOURCE_DIR}/../describe/describe_${table}.py)
-endforeach()
-list(POP_FRONT harness) # the server itself is run from its source
+set(compiled ${harness})
+list(REMOVE_ITEM compiled ${PROJECT_SOURCE_DIR}/runner/harness/server.py) # it is run from its source
 set(codes ${CMAKE_CURRENT_BINARY_DIR}/codes)
 add_custom_command(OUTPUT ${codes}
-    COMMAND python3 ${PROJECT_SOURCE_DIR}/cmake/bytecode.py ${codes} ${harness}
-    DEPENDS ${harness} ${PROJECT_SOURCE_DIR}/cmake/bytecode.py VERBATIM)
-testmesh_embed(job harness_codes ${codes})
-testmesh_embed(job harness_describe ${describe_zip})
+    COMMAND python3 ${PROJECT_SOURCE_DIR}/cmake/bytecode.py ${codes} ${compiled}
+    DEPENDS ${compiled} ${PROJECT_SOURCE_DIR}/cmake/bytecode.py VERBATIM)
+set(rows "")
+foreach(path ${harness} ${codes} ${describe_zip})
+    cmake_path(GET path FILENAME name)
+    cmake_path(GET path STEM stem)
+    testmesh_embed(job harness_${stem} ${path})
+    string(APPEND rows "RUNTIME_FILE(\"${name}\", harness_${stem})\n")
+endforeach()
+file(CONFIGURE OUTPUT runtime_files.tbl CONTENT "${rows}")
+set_source_files_properties(runtime.c PROPERTIES INCLUDE_DIRECTORIES ${CMAKE_CURRENT_BINARY_DIR})
 add_dependencies(job describe_zip)
 
 # What tests/it/test_job.py drives.
