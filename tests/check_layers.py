@@ -179,3 +179,21 @@ def test_no_name_is_defined_in_two_rooms():
             owners.setdefault(name, set()).add(library)
     twice = {name: sorted(libraries) for name, libraries in owners.items() if len(libraries) > 1}
     assert not twice
+
+
+def test_preparation_has_no_cycle():
+    """Its files share a header, which would hide a cycle of calls; so the symbols of the objects count, too."""
+    assert not cycle_in(uses("node/prepare"))
+    if not os.path.isdir(BUILD):
+        pytest.skip(f"{os.path.relpath(BUILD, ROOT)} is not built")
+    archives = glob.glob(os.path.join(BUILD, "node", "prepare", "lib*.a"))
+    text = subprocess.check_output(["nm", "-g", "-A", "-P", *archives], text=True)
+    found = re.findall(r"\[(\w+)\.c\.o\]: (\S+) (\w)", text)
+    homes = {name: module for module, name, kind in found if kind != "U"}
+    graph = {module: set() for module in homes.values()}
+    for module, name, kind in found:
+        if kind == "U" and name in homes:
+            graph[module].add(homes[name])
+    assert not cycle_in(graph)
+    stages = {module for module in graph if module.startswith("stage_")}
+    assert {module: used & stages for module, used in graph.items() if used & stages} == {"prepare": stages}

@@ -8,7 +8,6 @@
 #include "node/eval/divide.h"
 #include "node/eval/early.h"
 #include "node/eval/suite.h"
-#include "node/prepare/asked.h"
 #include "proto/base/clock.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
@@ -102,15 +101,15 @@ static void on_timer(evutil_socket_t fd, short what, void *arg)
         look(self);
 }
 
-/* What all modules of the project have in common. `variables` is as asked_fill() needs it. */
-static struct job_spec spec_of(const struct shift *self, const struct doc *doc, bool is_given,
-                               const char **variables)
+/* What all modules of the project have in common. */
+static struct job_spec spec_of(const struct shift *self, const struct doc *doc, bool is_given)
 {
     const struct executor *executor = self->project->owner;
     const struct doc_options *options = &doc->req->options;
     struct job_spec spec = {.kind = JOB_RUN, .limits = executor->config.limits, .slot = self->slot};
-    prepare_fill(project_prepared(self->project, is_given), &spec);
-    asked_fill(doc->req, &self->project->secrets, variables, &spec);
+    const struct prepared *prepared = project_prepared(self->project, is_given);
+    prepare_fill(prepared, &spec);
+    recipe_fill_job(&prepared->recipe, options, &self->project->secrets, &spec);
     spec.asked.is_undivided = doc_plan(doc, self->project->p)->is_undivided;
     /* A request may shorten what the operator allows, never lengthen it. */
     uint64_t wanted_ms = (uint64_t)options->timeout_s * 1000;
@@ -285,8 +284,7 @@ static void run_suite(struct shift *self, const struct doc *doc)
     owned_mem uint32_t *known_ms = mem_new_array(plan->module_count, sizeof *known_ms);
     owned_mem struct slices *slices = mem_new_array(plan->module_count, sizeof *slices);
     owned_mem size_t *modules = mem_new_array(self->next - self->first, sizeof *modules);
-    const char *variables[2 * DOC_WORDS_MAX];
-    struct job_spec job = spec_of(self, doc, which != SUITE_OWN, variables);
+    struct job_spec job = spec_of(self, doc, which != SUITE_OWN);
     job.is_quiet = self->is_quiet;
     job.early = early_of(self->project, doc);
     struct suite_rules rules;

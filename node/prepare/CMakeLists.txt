@@ -1,8 +1,13 @@
 # From a bundle to a project that can run.
+file(GLOB stages CONFIGURE_DEPENDS stage_*.c)
 testmesh_room(prepare
-    SOURCES prepare.c stage_install.c prepare_host.c prepare_layer.c stage_collect.c stage_python.c
-            stage_search.c stage_services.c stage_setup.c codes.c
-    USES loadbalance store wire_core env job intake languages services search_core asked_core)
+    SOURCES prepare.c prepare_host.c stage.c operation.c codes.c ${stages}
+    USES loadbalance store wire_core env job intake languages services search_core prepare_core)
+
+# Pure: the order of the stages, and the recipe.
+testmesh_room(prepare_core
+    SOURCES order.c recipe.c
+    USES asked_core)
 
 # Pure: what a request asks of its jobs.
 testmesh_room(asked_core

@@ -13,15 +13,6 @@
  */
 bool asked_is_command(const struct doc_options *options);
 
-/* Lists the request's variables that are for the tests. `out` has room for DOC_WORDS_MAX, and
- * borrows from `options`. Returns how many. */
-size_t asked_variables(const struct doc_options *options, const char **out);
-
-/* Sets `args` and `asked` of a job. They borrow from `req`, `secrets` and `variables`, which has
- * room for 2 * DOC_WORDS_MAX texts. */
-void asked_fill(const struct doc_req *req, const struct variables *secrets, const char **variables,
-                struct job_spec *spec);
-
 /* Says whether one process can run all of these modules. */
 bool asked_fits_one_process(const struct doc_module *modules, size_t count);
 

@@ -4,6 +4,8 @@
  *            └─────────── prepare_start() ─────────────┘ └── prepare_modules() ────┘
  *            some at a time, beside the slots             in a slot: it works the processor
  *
+ * stages.tbl lists the stages in full, and prepare.c drives them.
+ *
  * What is learnt of a tree is kept beside it, by content, so that the same sources cost nothing
  * twice:
  *
@@ -21,6 +23,7 @@
 #ifndef NODE_PREPARE_PREPARE_H
 #define NODE_PREPARE_PREPARE_H
 
+#include "node/prepare/recipe.h"
 #include "node/prepare/variables.h"
 #include "node/doc/doc.h"
 #include "proto/base/opt.h"
@@ -100,6 +103,7 @@ struct prepared {
     struct doc_setup setup; /* how it went wrong; OUTCOME_NONE: it did not. addr is not set */
     struct buf setup_log;   /* the installer's, for a blob; may be empty */
     struct describe describe;
+    struct recipe recipe;       /* zeroed for a search, and until the project is described */
     char *requirements;         /* which file was used and why */
     const struct env *env;      /* NULL until it is there */
     struct doc_module *modules; /* from prepare_modules(), or the static candidates with a setup */
@@ -119,7 +123,8 @@ struct prepared {
 struct prepared *prepare_start(struct prepare_host *host, const struct prepare_spec *spec,
                                prepare_done_fn *done, void *arg);
 
-/* The second half, once the first ended without a setup failure; `slot` is the caller's to lend. */
+/* The second half, once the first ended without a setup failure; `slot` is the caller's to lend.
+ * It may be repeated after its end. */
 void prepare_modules(struct prepared *self, unsigned slot, prepare_done_fn *done, void *arg);
 
 /* Says whether it has the plan's Python and services, and lacks the same packages. */

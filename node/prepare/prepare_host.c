@@ -8,6 +8,7 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <event2/event.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
@@ -58,10 +59,10 @@ static bool is_of(const struct prepare_work *work, const char *path)
 {
     if (strcmp(work->unit, path) == 0)
         return true;
-    for (size_t i = 0; i < SEARCH_PROGRAMS; i++)
-        if (work->programs[i].path && strncmp(work->programs[i].path, path, strlen(path)) == 0)
+    for (size_t i = 0; i < work->above.count; i++)
+        if (strncmp(work->above.items[i], path, strlen(path)) == 0)
             return true;
-    return false;
+    return work->output.path && strncmp(work->output.path, path, strlen(path)) == 0;
 }
 
 static bool is_in_use(const struct prepare_host *self, const char *path)
@@ -221,7 +222,7 @@ static void start_waiting(struct prepare_host *self)
         prepare_leave_queue(work);
         work->describe_slot = (int)slot;
         self->busy[slot] = work;
-        prepare_later(work, prepare_first_half);
+        event_active(work->wake, EV_TIMEOUT, 0);
     }
 }
 

@@ -3,9 +3,9 @@
 #define NODE_PREPARE_PREPARE_WORK_H
 
 #include "node/prepare/codes.h"
+#include "node/prepare/operation.h"
+#include "node/prepare/order.h"
 #include "node/prepare/prepare.h"
-#include "node/prepare/search_report.h"
-#include "runner/intake/intake.h"
 
 /* One describe, compile or discover job may take as long as a module, within these: a large project
  * is not unknown because its modules are short, and one that never answers does not hold a slot for
@@ -31,34 +31,41 @@ struct prepare_host {
     struct codes codes;
 };
 
-/* What a job leaves, beside the tree: it is filled under another name. */
-struct prepare_layer {
-    char *path;  /* NULL: none is wanted */
-    char *fresh; /* being filled; or NULL */
+enum prepare_state {
+    PREPARE_DUE,        /* `wake` starts the current item: at once, after a pause or with a slot */
+    PREPARE_RUNNING,    /* inside a stage or the driver */
+    PREPARE_PENDING,    /* the stage waits for its operation */
+    PREPARE_CANCELLING, /* `wake`, or the end of the job, reports the cancellation */
+    PREPARE_IDLE,       /* a half has ended */
+};
+
+/* The cached output of the current item. Owns its texts. */
+struct prepare_output {
+    char *path;   /* NULL: the item has none */
+    char *fresh;  /* the temporary folder that is being filled; or NULL */
+    bool is_kept; /* `path` was found, or `fresh` was renamed to it */
+};
+
+/* The last failure of a stage; it reaches `struct prepared` only if it is final. Owns its texts. */
+struct prepare_failure {
+    char *message;
+    char *log; /* the installer's; or NULL */
+    bool lists_modules;
 };
 
 struct prepare_work {
     struct prepared self;
     struct prepare_host *host;
-    struct prepare_work *next; /* of all */
-    struct prepare_work *next_waiting;
-    bool is_waiting;
-    bool was_retried;
-    bool is_strict;          /* all that it requires is installed, or it fails */
-    struct arena *arena;     /* owns `req` */
+
+    /* The input: constant after prepare_start(). */
+    struct arena *arena;       /* owns `req`, `plan` and `placement` */
     const struct doc_req *req; /* only its options and variables */
-    bool has_given_tests;    /* the request has, though this tree may not */
+    struct recipe_plan plan;
+    bool has_given_tests; /* the request has, though this tree may not */
     struct variables secrets;
-    char *fault; /* owns self.fault.text */
     bool is_search;
     struct doc_search search;
-    struct prepare_layer programs[SEARCH_PROGRAMS]; /* of a search: those that are compiled */
-    unsigned built;                                 /* how many of the programs were looked at */
-    unsigned list;        /* that is tried: describe.full, where there is one, then describe.list */
-    char *wished_python;  /* while the node's first one is tried in its place; or NULL */
-    bool was_asked_again; /* for its modules or static files */
     uint64_t group;
-    int describe_slot; /* -1: none held */
     char *project;
     char *bundle_path;
     char *overlay_path;
@@ -66,134 +73,53 @@ struct prepare_work {
     struct hash overlay;
     char **given; /* test modules that came with the overlay */
     size_t given_count;
-    const char *planned_python; /* in `arena`; NULL without a plan that names one */
-    const char *planned_list;   /* `requirements` of a plan that binds the packages; else NULL */
-    const char *leave_out;      /* with it: as in struct env_request */
-    bool is_python_unmet;       /* none is what the project asks for */
-    bool compares;  /* the overlay with the project */
-    const char *placement; /* the rules of placement.h, in `arena`; or NULL */
-    bool keeps_own; /* the project's folder of tests */
-    char *unit; /* DIR/<unit> */
+    bool compares;         /* the overlay with the project */
+    const char *placement; /* the rules of placement.h; or NULL */
+    bool keeps_own;        /* the project's folder of tests */
+    char *unit;            /* DIR/<unit> */
     char *src;
-    char *src_fresh; /* being unpacked */
-    char *run;       /* a layer with what a run of the tests needs besides; or NULL */
-    struct prepare_layer pyc;
-    struct prepare_layer installed;
-    struct prepare_layer collected; /* Django's static files */
-    struct prepare_layer initial;   /* the data of a service, which belongs to no tree */
-    uint32_t usable_services;       /* those of the plan, if there is one; else of the mesh */
-    char *services;                 /* as in `job_spec`; or NULL */
-    const struct env *build_env;    /* what its build asks for, while that is due */
-    void (*build_ready)(struct prepare_work *work);
-    unsigned rounds; /* in which the build asked for more */
-    struct materialise *materialise;
-    struct env_ticket *ticket;
-    struct job *job;
-    struct event *later; /* calls `then` from the loop */
-    void (*then)(struct prepare_work *work);
+
+    /* Written by prepare_host.c. */
+    struct prepare_work *next; /* of all */
+    struct prepare_work *next_waiting;
+    bool is_waiting;
+    int describe_slot; /* -1: none held */
+
+    /* Written by the driver. */
+    enum prepare_state state;
+    struct order order;
+    struct event *wake;
     bool is_cancelled;
-    unsigned slot;
+    unsigned slot;                /* of the current stage, if it has one */
+    struct opt_list below, above; /* the layers around the tree, bottom first */
     prepare_done_fn *done;
     void *arg;
-    char *message; /* owns setup.message */
+
+    /* Of the current item. */
+    struct operation operation;
+    struct prepare_output output;
+    struct prepare_failure failure;
     struct job_bind env_binds[ENV_BINDS_MAX];
+
+    /* The results of stages, besides those in `self`. */
+    uint64_t description_key;
+    const char *python;         /* the version of one of the node's interpreters; NULL: the first */
+    const char *other_python;   /* a second one to try for the packages; or NULL */
+    const struct env *held_env; /* of the other Python, later of the project's build; or NULL */
+    char *run;                  /* a layer with what a run of the tests needs besides; or NULL */
+    char *services;             /* as in `job_spec`; or NULL */
+    size_t service_count;
+    bool is_installed; /* the project itself */
+    char *fault;       /* owns self.fault.text */
 };
 
 /* prepare_host.c: all works, and the queue for the first half. Leaving and giving back what one has
- * not is harmless. */
+ * not is harmless. A work that gets its slot is woken through `wake`. */
 void prepare_add_work(struct prepare_work *work);
 void prepare_drop_work(struct prepare_work *work);
 void prepare_enter_queue(struct prepare_work *work);
 void prepare_leave_queue(struct prepare_work *work);
 void prepare_give_slot_back(struct prepare_work *work);
 void prepare_remove(struct prepare_host *self, const char *path); /* logs what goes wrong */
-
-/* prepare.c */
-void prepare_first_half(struct prepare_work *work);
-void prepare_later(struct prepare_work *work, void (*then)(struct prepare_work *work));
-char *prepare_in_unit(const struct prepare_work *work, const char *name); /* returns owned */
-
-/* How a half ends: well, badly, or because nobody wants it any more. */
-void prepare_finish(struct prepare_work *work);
-void prepare_fail(struct prepare_work *work, enum blame blame, const char *message);
-void prepare_cancelled(struct prepare_work *work);
-
-/* Fails by the mesh's fault, for something that waiting here does not bring. Returns false. */
-bool prepare_fail_without(struct prepare_work *work, char *why_owned);
-
-void prepare_set_modules(struct prepared *self, char *const *paths, const uint64_t *sizes,
-                         size_t count);
-void prepare_use_candidates(struct prepared *self);
-void prepare_use_given(struct prepared *self);
-void prepare_note(struct prepared *self, char *text_owned); /* for the user */
-
-/* prepare_layer.c. `open` makes the folder for a job, `keep` gives it its name, where the first to
- * end stays: equal projects may be prepared side by side. `drop` removes what was begun, if
- * anything. */
-void prepare_layer_name(struct prepare_layer *self, char *path_owned);
-
-/* For the environment and the folder's name, since what a job leaves may contain the paths of both.
- */
-void prepare_layer_name_here(const struct prepare_work *work, struct prepare_layer *self,
-                             const char *kind);
-bool prepare_layer_is_there(const struct prepare_layer *self);
-int prepare_layer_open(struct prepare_layer *self, struct err *err) ERR_CHECKED;
-int prepare_layer_keep(struct prepare_work *work, struct prepare_layer *self,
-                       struct err *err) ERR_CHECKED;
-void prepare_layer_drop(struct prepare_work *work, struct prepare_layer *self);
-void prepare_layer_fini(struct prepare_layer *self);
-
-/* prepare_modules.c */
-void prepare_compile(struct prepare_work *work);
-void prepare_discover(struct prepare_work *work);
-/* In the environment of the tests, on all layers that are there; sets the rest of `spec`. */
-void prepare_start_job(struct prepare_work *work, struct job_spec *spec,
-                       const struct job_callbacks *callbacks);
-void prepare_fill_environment(struct prepare_work *work, const struct env *env,
-                              struct job_spec *spec);
-
-/* prepare_editable.c. In the first half, once there is an environment: returns false when nothing
- * is to be installed; else the half ends when all is there that the installation needs. In the
- * second: installs where that is due, and goes on with prepare_compile(). */
-bool prepare_editable_begin(struct prepare_work *work);
-void prepare_editable_install(struct prepare_work *work);
-void prepare_editable_free(struct prepare_work *work);
-
-/* prepare_search.c. Instead of all that pytest needs: compiles the programs, and plans the batches.
- */
-void prepare_search(struct prepare_work *work);
-void prepare_fill_search(struct prepare_work *work, struct job_spec *spec);
-
-/* prepare_static.c: runs `manage.py collectstatic` where tests cannot do without, and goes on with
- * prepare_discover(). */
-void prepare_static(struct prepare_work *work);
-
-/* ---- prepare_services.c ---------------------------------------------------------------------- */
-
-/* Appends the arguments of describe.py that name the request's services, one on each line. */
-void prepare_put_services(const struct prepare_work *work, struct buf *out);
-
-/* Sets `self.services` and `services` from the description, with notes. Ends the first half, and
- * returns false, if the project cannot run here with them. */
-bool prepare_choose_services(struct prepare_work *work);
-
-/* In the second half: makes the initial data that is missing, and goes on with
- * prepare_editable_install(). */
-void prepare_services(struct prepare_work *work);
-
-/* ---- prepare_python.c ------------------------------------------------------------------------ */
-
-/* Appends the arguments of describe.py that name interpreters, one on each line. */
-void prepare_put_pythons(const struct prepare_work *work, struct buf *out);
-
-/* Sets `describe.python` to this node's interpreter of the version that the project runs on. Ends
- * the first half, and returns false, if there is none. */
-bool prepare_pin_python(struct prepare_work *work);
-
-/* This node's version that is equal, else its first with the same minor one, borrowed; NULL if it has none. */
-const char *prepare_own_python(const struct prepare_work *work, const char *version);
-
-/* Sets `self->python`. */
-void prepare_name_python(struct prepared *self, const char *version);
 
 #endif

@@ -1,4 +1,4 @@
-/* prepare_editable: installs the project itself, where `install = editable` in testmesh.ini asks
+/* stage_install: installs the project itself, where `install = editable` in testmesh.ini asks
  * for it, or where its tests need what only its build makes. The build runs in a job, in an
  * environment of what it asks for; what it leaves is a layer beside the tree, for jobs of this tree
  * alone:
@@ -7,196 +7,163 @@
  *
  * The environment of the tests, which others share, never sees any of it. Without the layer the
  * tests are run as they are. */
-#include "node/prepare/prepare_work.h"
+#include "node/prepare/stage.h"
 
-#include "proto/base/file.h"
-#include "proto/base/json.h"
-#include "proto/base/log.h"
 #include "proto/base/mem.h"
 
-#include <stdio.h>
+#include <assert.h>
 #include <string.h>
-
-#define REPORT_MAX 65536
-#define ROUNDS_MAX 2 /* a build backend may ask for more once it sees the project */
-
-static void release_build_env(struct prepare_work *work)
-{
-    if (work->build_env)
-        env_release(work->host->config.envs, steal_ptr(&work->build_env));
-}
 
 /* Whoever asked for all or nothing, or for what the cluster failed to do, has nothing. */
 static bool is_fatal(const struct prepare_work *work, enum blame blame)
 {
+    const struct recipe *recipe = &work->self.recipe;
     return work->req->options.has_strict_verdicts ||
-           (work->self.describe.editable && (work->is_strict || blame == BLAME_CLUSTER));
+           (recipe->build.is_explicit && (recipe->packages.is_strict || blame == BLAME_CLUSTER));
 }
 
-static void fail(struct prepare_work *work, enum blame blame, const char *words)
+static enum stage_result fail(struct prepare_work *work, enum blame blame, const char *words)
 {
-    const char *makes = work->self.describe.build_makes;
-    prepare_layer_drop(work, &work->installed);
+    const char *makes = work->self.recipe.build.makes;
+    stage_release_env(work);
     if (is_fatal(work, blame)) {
         owned_mem char *text = mem_printf("installing the project: %s", words);
-        if (work->self.module_count == 0)
-            prepare_use_candidates(&work->self);
-        prepare_fail(work, blame, text);
-        return;
+        return stage_fail_modules(work, blame, text);
     }
-    prepare_note(
-        &work->self,
-        mem_printf("the project could not be built, and its tests are run without %s: %.600s",
-                   makes ? makes : "that", words));
-    release_build_env(work);
-    prepare_layer_name(&work->installed, NULL);
-    if (work->build_ready == prepare_finish)
-        prepare_finish(work);
-    else
-        prepare_compile(work);
+    stage_note(
+        work, mem_printf("the project could not be built, and its tests are run without %s: %.600s",
+                         makes ? makes : "that", words));
+    return STAGE_DONE;
 }
 
-static void on_build_env(void *arg, const struct env *env, const struct env_failure *failure)
+static bool has_sandbox(const struct prepare_work *work)
 {
-    struct prepare_work *work = arg;
-    work->ticket = NULL;
-    work->build_env = env;
-    if (env) {
-        work->build_ready(work);
-        return;
-    }
-    buf_puts(&work->self.setup_log, failure->log ? failure->log : "");
-    fail(work, failure->blame, failure->message);
+    return strcmp(work->self.env->root, ENV_ROOT) == 0;
 }
 
-static void ask_for_build_env(struct prepare_work *work, const char *more,
-                              void (*ready)(struct prepare_work *work))
+/* Of both stages: a project that is installed needs no packages for its build. */
+static char *key(struct prepare_work *work)
 {
-    const struct describe *describe = &work->self.describe;
-    owned_buf lines = BUF_INIT;
-    owned_buf notes = BUF_INIT;
-    struct err err = ERR_INIT;
-    work->build_ready = ready;
-    if (env_store_read(work->host->config.envs, &describe->build, true, &lines, &notes, &err)) {
-        fail(work, BLAME_PROJECT, err.text);
-        return;
-    }
-    buf_puts(&lines, more);
-    work->ticket = env_acquire(work->host->config.envs,
-                               &(struct env_request){.requirements = buf_str(&lines),
-                                                     .python = describe->python,
-                                                     .name = work->project,
-                                                     .is_strict = true},
-                               on_build_env, work);
+    return has_sandbox(work) ? stage_layer_key(work, "installed") : NULL;
 }
 
-bool prepare_editable_begin(struct prepare_work *work)
+static bool load(struct prepare_work *work)
 {
-    const struct env *env = work->self.env;
-    if (!work->self.describe.editable && !work->self.describe.build_makes)
-        return false;
-    if (strcmp(env->root, ENV_ROOT) != 0) {
-        if (work->self.describe.editable)
-            prepare_note(&work->self, mem_strdup("install = editable needs a sandbox; the project "
-                                                 "is on the path, but not installed"));
-        return false;
-    }
-    prepare_layer_name_here(work, &work->installed, "installed");
-    if (prepare_layer_is_there(&work->installed))
-        return false;
-    ask_for_build_env(work, "", prepare_finish);
+    stage_release_env(work);
+    work->is_installed = true;
     return true;
 }
 
-static void install(struct prepare_work *work);
+/* ---- the packages of the build --------------------------------------------------------------- */
 
-static void take_requires(struct prepare_work *work, const char *requires)
+static size_t count_wanted(const struct prepare_work *work)
 {
-    if (++work->rounds == ROUNDS_MAX) {
-        fail(work, BLAME_PROJECT, "its build keeps asking for more packages");
-        return;
-    }
-    release_build_env(work);
-    prepare_layer_drop(work, &work->installed);
-    ask_for_build_env(work, requires, install);
+    return work->self.recipe.build.packages != NULL;
 }
 
-static void take_report(struct prepare_work *work, const struct buf *blob)
+static enum stage_result ask_for_build_env(struct prepare_work *work, const char *more)
+{
+    struct env_store *envs = work->host->config.envs;
+    owned_buf lines = BUF_INIT;
+    owned_buf notes = BUF_INIT;
+    struct err err = ERR_INIT;
+    if (env_store_read(envs, work->self.recipe.build.packages, true, &lines, &notes, &err))
+        return fail(work, BLAME_PROJECT, err.text);
+    buf_puts(&lines, more);
+    operation_acquire(&work->operation, envs,
+                      &(struct env_request){.requirements = buf_str(&lines),
+                                            .python = work->python,
+                                            .name = work->project,
+                                            .is_strict = true});
+    return STAGE_PENDING;
+}
+
+static enum stage_result start_packages(struct prepare_work *work)
+{
+    if (has_sandbox(work))
+        return ask_for_build_env(work, "");
+    if (work->self.recipe.build.is_explicit)
+        stage_note(work, mem_strdup("install = editable needs a sandbox; the project "
+                                    "is on the path, but not installed"));
+    return STAGE_DONE;
+}
+
+static enum stage_result finish_packages(struct prepare_work *work, const struct operation_end *end)
+{
+    const struct env_failure *failure = end->env_failure;
+    assert(!work->held_env);
+    work->held_env = end->env;
+    if (end->env)
+        return STAGE_DONE;
+    buf_puts(&work->self.setup_log, failure->log ? failure->log : "");
+    return fail(work, failure->blame, failure->message);
+}
+
+const struct stage stage_build_packages = {.count = count_wanted,
+                                           .key = key,
+                                           .load = load,
+                                           .start = start_packages,
+                                           .finish = finish_packages,
+                                           .layer = STAGE_BELOW_TREE};
+
+/* ---- the build ------------------------------------------------------------------------------- */
+
+static size_t count_ready(const struct prepare_work *work) { return work->held_env != NULL; }
+
+static enum stage_result start_build(struct prepare_work *work)
+{
+    const struct recipe_build *build = &work->self.recipe.build;
+    struct err err = ERR_INIT;
+    assert(build->packages && build->backend_path.count < JOB_ARGS_MAX);
+    if (stage_open_output(work, &err))
+        return fail(work, BLAME_CLUSTER, err.text);
+    struct job_spec spec = stage_job(work, JOB_INSTALL, work->held_env);
+    if (work->run) /* run.json names the folder to build */
+        spec.layers[spec.layer_count++] = work->run;
+    spec.args[spec.arg_count++] = build->backend;
+    for (size_t i = 0; i < build->backend_path.count; i++)
+        spec.args[spec.arg_count++] = build->backend_path.items[i];
+    if (operation_start_job(&work->operation, work->host->config.engine, &spec, &err))
+        return fail(work, BLAME_CLUSTER, err.text);
+    return STAGE_PENDING;
+}
+
+/* A backend may ask for more packages once, when it has seen the project. */
+static enum stage_result take_report(struct prepare_work *work, const struct job_result *result)
 {
     struct err err = ERR_INIT;
-    owned_json *report =
-        blob->len <= REPORT_MAX ? json_in_parse(buf_str(blob), blob->len, &err) : NULL;
-    const char *requires = json_in_str(report, "requires", NULL);
-    if (requires) {
-        take_requires(work, requires);
-        return;
-    }
-    release_build_env(work);
+    owned_json *report = stage_read_report(result);
+    const char *more = json_in_str(report, "requires", NULL);
+    stage_release_env(work);
+    if (more && work->order.attempt > 0)
+        return fail(work, BLAME_PROJECT, "its build keeps asking for more packages");
+    if (more)
+        return ask_for_build_env(work, more);
     if (json_in_int(report, "installed", 0) <= 0)
-        fail(work, BLAME_PROJECT, json_in_str(report, "error", "its build returned nothing"));
-    else if (prepare_layer_keep(work, &work->installed, &err))
-        fail(work, BLAME_CLUSTER, err.text);
-    else
-        prepare_compile(work);
+        return fail(work, BLAME_PROJECT,
+                    json_in_str(report, "error", "its build returned nothing"));
+    if (stage_keep_output(work, &err))
+        return fail(work, BLAME_CLUSTER, err.text);
+    work->is_installed = true;
+    return STAGE_DONE;
 }
 
-static void on_installed(void *arg, struct job *job, struct job_result *result)
+static enum stage_result finish_build(struct prepare_work *work, const struct operation_end *end)
 {
-    (void)job;
-    struct prepare_work *work = arg;
-    const struct verdict_result *verdict = &result->verdict;
-    work->job = NULL;
-    if (work->is_cancelled) {
-        prepare_layer_drop(work, &work->installed);
-        prepare_cancelled(work);
-        return;
+    const struct job_result *job = end->job;
+    if (!job) {
+        enum stage_result result = finish_packages(work, end);
+        return work->held_env ? STAGE_AGAIN : result;
     }
-    buf_append(&work->self.setup_log, buf_str(&result->output.kept), result->output.kept.len);
-    if (verdict->outcome == OUTCOME_PASSED)
-        take_report(work, &result->blob);
-    else if (verdict->blame == BLAME_CLUSTER)
-        fail(work, BLAME_CLUSTER, verdict->message);
-    else
-        fail(work, BLAME_PROJECT, verdict->message);
+    buf_append(&work->self.setup_log, buf_str(&job->output.kept), job->output.kept.len);
+    if (job->verdict.outcome != OUTCOME_PASSED)
+        return fail(work, job->verdict.blame, job->verdict.message);
+    return take_report(work, job);
 }
 
-static void install(struct prepare_work *work)
-{
-    static const struct job_callbacks callbacks = {.done = on_installed};
-    const struct describe *describe = &work->self.describe;
-    struct err err = ERR_INIT;
-    struct job_spec spec = {.kind = JOB_INSTALL,
-                            .layers = {work->src, work->run}, /* run.json names the folder to build */
-                            .layer_count = work->run ? 2 : 1,
-                            .args = {describe->build_backend},
-                            .arg_count = 1,
-                            .limits = work->host->config.limits,
-                            .project = work->project,
-                            .slot = work->slot};
-    for (size_t i = 0; i < describe->build_path_count; i++)
-        spec.args[spec.arg_count++] = describe->build_path[i];
-    prepare_fill_environment(work, work->build_env, &spec);
-    if (prepare_layer_open(&work->installed, &err) == 0) {
-        spec.output_dir = work->installed.fresh;
-        work->job = engine_start(work->host->config.engine, &spec, &callbacks, work, &err);
-    }
-    if (!work->job)
-        fail(work, BLAME_CLUSTER, err.text);
-}
-
-void prepare_editable_install(struct prepare_work *work)
-{
-    work->build_ready = install;
-    if (work->build_env && !prepare_layer_is_there(&work->installed)) {
-        install(work);
-        return;
-    }
-    release_build_env(work);
-    prepare_compile(work);
-}
-
-void prepare_editable_free(struct prepare_work *work)
-{
-    release_build_env(work);
-    prepare_layer_fini(&work->installed);
-}
+const struct stage stage_install = {.count = count_ready,
+                                    .key = key,
+                                    .load = load,
+                                    .start = start_build,
+                                    .finish = finish_build,
+                                    .layer = STAGE_BELOW_TREE};

@@ -1,4 +1,4 @@
-/* prepare_search: the programs of a search. Those in a compiled language are built once for each
+/* stage_search: the programs of a search. Those in a compiled language are built once for each
  * source, compiler and its words, and kept beside the trees:
  *
  *   DIR/<program>/built/.built/<name>           the program, or …
@@ -6,12 +6,14 @@
  *
  * That a source does not compile is no failure here: the first batch tells it, as it tells all that
  * is wrong with the programs. */
-#include "node/prepare/prepare_work.h"
+#include "node/prepare/stage.h"
 
+#include "node/prepare/search_report.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
 #include "runner/languages/languages.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -23,21 +25,27 @@
 #define BUILD_WALL_MS 120000
 #define BATCH_SHARE   5 /* of a module's time limit: four runs of a seed, and a smaller example */
 
+static_assert(1 + SEARCH_PROGRAMS <= JOB_LAYERS_MAX, "each program is a layer above the tree");
+
 struct source {
     const struct language *language;
     char *file; /* "tested.cpp"; owned */
 };
 
-/* Of one of the programs; no language: there is none, as of a checker that was not sent. */
-static struct source find_source(const struct prepare_work *work, const char *program)
+/* Of the current program. No language: it needs no compiler, or was not sent. */
+static struct source find_source(const struct prepare_work *work)
 {
+    const char *program = search_programs[work->order.item];
     size_t count;
     const struct language *all = language_all(&count);
     for (size_t i = 0; i < count; i++) {
         owned_mem char *file = mem_printf("%s.%s", program, all[i].ending);
         owned_mem char *path = mem_printf("%s/%s", work->src, file);
-        if (file_exists(path))
-            return (struct source){.language = &all[i], .file = steal_ptr(&file)};
+        if (!file_exists(path))
+            continue;
+        if (!all[i].compiler)
+            break;
+        return (struct source){.language = &all[i], .file = steal_ptr(&file)};
     }
     return (struct source){0};
 }
@@ -75,96 +83,80 @@ static char *unit_of(const struct prepare_work *work, const struct source *sourc
     return mem_printf("%s/%s", work->host->dir, hash_hex(&unit, hex));
 }
 
-static void go_on(struct prepare_work *work) { prepare_later(work, prepare_search); }
+static size_t count_programs(const struct prepare_work *work)
+{
+    return work->is_search ? SEARCH_PROGRAMS : 0;
+}
+
+/* start() reports the errors. */
+static char *key(struct prepare_work *work)
+{
+    struct source source = find_source(work);
+    owned_mem char *unit = source.language ? unit_of(work, &source, NULL) : NULL;
+    free(source.file);
+    return unit ? mem_printf("%s/built", unit) : NULL;
+}
+
+static bool load(struct prepare_work *work)
+{
+    owned_mem char *unit = mem_printf("%s/..", work->output.path);
+    (void)utimensat(AT_FDCWD, unit, NULL, 0); /* the least recently used is evicted first */
+    return true;
+}
+
+static enum stage_result start(struct prepare_work *work)
+{
+    struct source source = find_source(work);
+    owned_mem char *file = source.file;
+    struct err err = ERR_INIT;
+    if (!source.language)
+        return STAGE_DONE;
+    owned_mem char *unit = unit_of(work, &source, &err);
+    if (unit && !work->output.path)
+        return stage_fail(work, BLAME_CLUSTER, "%s or its compiler could not be read", file);
+    if (!unit || file_make_dirs(unit, 0755, &err) || stage_open_output(work, &err))
+        return stage_fail(work, BLAME_CLUSTER, "%s", err.text);
+    struct job_spec spec = stage_job(work, JOB_BUILD, NULL);
+    spec.limits.cpu_ms = BUILD_CPU_MS;
+    spec.limits.wall_ms = BUILD_WALL_MS;
+    spec.args[spec.arg_count++] = search_programs[work->order.item];
+    for (const char *const *word = source.language->compiler; *word; word++)
+        spec.args[spec.arg_count++] = *word;
+    spec.args[spec.arg_count++] = file;
+    for (const char *const *word = source.language->libraries; word && *word; word++)
+        spec.args[spec.arg_count++] = *word;
+    return stage_start_job(work, &spec);
+}
 
 /* A compiler that was stopped has said nothing: its limit is told instead. */
-static int keep_words(const struct prepare_layer *layer, const char *program, const char *words,
-                      struct err *err)
+static int keep_words(const struct prepare_work *work, const char *limit, struct err *err)
 {
-    owned_mem char *folder = mem_printf("%s/.built", layer->fresh);
-    owned_mem char *path = mem_printf("%s/%s.errors", folder, program);
+    owned_mem char *folder = mem_printf("%s/.built", work->output.fresh);
+    owned_mem char *path = mem_printf("%s/%s.errors", folder, search_programs[work->order.item]);
+    owned_mem char *words = mem_printf("the compiler was stopped: %s", limit);
     if (file_make_dirs(folder, 0755, err))
         return err->code;
     return file_replace(path, words, strlen(words), 0644, err);
 }
 
-static void on_built(void *arg, struct job *job, struct job_result *result)
+static enum stage_result finish(struct prepare_work *work, const struct operation_end *end)
 {
-    (void)job;
-    struct prepare_work *work = arg;
-    struct prepare_layer *layer = &work->programs[work->built];
-    const struct verdict_result *verdict = &result->verdict;
+    const struct verdict_result *verdict = &end->job->verdict;
     struct err err = ERR_INIT;
-    work->job = NULL;
-    if (work->is_cancelled) {
-        prepare_layer_drop(work, layer);
-        prepare_cancelled(work);
-        return;
-    }
-    if (verdict->blame == BLAME_CLUSTER || result->limit == JOB_LIMIT_WALL) /* a busy machine's */
-        err_set(&err, ERR_UNAVAILABLE, "compiling: %s", verdict->message);
-    else if (verdict->outcome != OUTCOME_PASSED) {
-        owned_mem char *words = mem_printf("the compiler was stopped: %s", verdict->message);
-        (void)keep_words(layer, search_programs[work->built], words, &err);
-    }
-    if (err.code == ERR_NONE && prepare_layer_keep(work, layer, &err) == 0) {
-        work->built++;
-        go_on(work);
-        return;
-    }
-    prepare_layer_drop(work, layer);
-    prepare_fail(work, BLAME_CLUSTER, err.text);
+    if (verdict->blame == BLAME_CLUSTER || end->job->limit == JOB_LIMIT_WALL) /* a busy machine's */
+        return stage_fail(work, BLAME_CLUSTER, "compiling: %s", verdict->message);
+    if ((verdict->outcome != OUTCOME_PASSED && keep_words(work, verdict->message, &err)) ||
+        stage_keep_output(work, &err))
+        return stage_fail(work, BLAME_CLUSTER, "%s", err.text);
+    return STAGE_DONE;
 }
 
-static int start_compiler(struct prepare_work *work, const struct source *source, struct err *err)
-{
-    static const struct job_callbacks callbacks = {.done = on_built};
-    struct prepare_layer *layer = &work->programs[work->built];
-    struct job_spec spec = {.kind = JOB_BUILD,
-                            .environment = work->host->bare,
-                            .layers = {work->src},
-                            .layer_count = 1,
-                            .project = work->project,
-                            .args = {search_programs[work->built]},
-                            .arg_count = 1,
-                            .limits = work->host->config.limits,
-                            .slot = work->slot};
-    spec.limits.cpu_ms = BUILD_CPU_MS;
-    spec.limits.wall_ms = BUILD_WALL_MS;
-    for (const char *const *word = source->language->compiler; *word; word++)
-        spec.args[spec.arg_count++] = *word;
-    spec.args[spec.arg_count++] = source->file;
-    for (const char *const *word = source->language->libraries; word && *word; word++)
-        spec.args[spec.arg_count++] = *word;
-    if (prepare_layer_open(layer, err))
-        return err->code;
-    spec.output_dir = layer->fresh;
-    work->job = engine_start(work->host->config.engine, &spec, &callbacks, work, err);
-    return work->job ? 0 : err->code;
-}
-
-/* Says whether it is there, or needs none; else it is under way, or has failed. */
-static bool has_program(struct prepare_work *work)
-{
-    struct source source = find_source(work, search_programs[work->built]);
-    owned_mem char *file = source.file;
-    if (!source.language || !source.language->compiler)
-        return true;
-    struct err err = ERR_INIT;
-    owned_mem char *unit = unit_of(work, &source, &err);
-    if (unit) {
-        prepare_layer_name(&work->programs[work->built], mem_printf("%s/built", unit));
-        if (prepare_layer_is_there(&work->programs[work->built])) {
-            (void)utimensat(AT_FDCWD, unit, NULL, 0); /* of several the least used goes first */
-            return true;
-        }
-        if (file_make_dirs(unit, 0755, &err) == 0 && start_compiler(work, &source, &err) == 0)
-            return false;
-        prepare_layer_drop(work, &work->programs[work->built]);
-    }
-    prepare_fail(work, BLAME_CLUSTER, err.text);
-    return false;
-}
+const struct stage stage_programs = {.count = count_programs,
+                                     .key = key,
+                                     .load = load,
+                                     .start = start,
+                                     .finish = finish,
+                                     .layer = STAGE_ABOVE_TREE};
 
 /* ---- the plan -------------------------------------------------------------------------------- */
 
@@ -176,7 +168,9 @@ static uint32_t batch_size(const struct prepare_work *work)
     return count < 1 ? 1 : count > DOC_BATCH_MAX ? DOC_BATCH_MAX : (uint32_t)count;
 }
 
-static void plan(struct prepare_work *work)
+static size_t once_for_search(const struct prepare_work *work) { return work->is_search; }
+
+static enum stage_result plan(struct prepare_work *work)
 {
     uint32_t size = batch_size(work);
     uint32_t rounds = work->search.rounds;
@@ -189,26 +183,8 @@ static void plan(struct prepare_work *work)
         doc_batch_name(first, last, names[i]);
         paths[i] = names[i];
     }
-    prepare_set_modules(&work->self, paths, NULL, count);
-    prepare_finish(work);
+    stage_set_modules(work, paths, NULL, count);
+    return STAGE_DONE;
 }
 
-void prepare_search(struct prepare_work *work)
-{
-    work->was_retried = true; /* what fails from here on is for another node to try */
-    for (; work->built < SEARCH_PROGRAMS; work->built++)
-        if (!has_program(work))
-            return;
-    plan(work);
-}
-
-void prepare_fill_search(struct prepare_work *work, struct job_spec *spec)
-{
-    spec->environment = work->host->bare;
-    spec->project = work->project;
-    spec->layer_count = 0;
-    spec->layers[spec->layer_count++] = work->src;
-    for (size_t i = 0; i < SEARCH_PROGRAMS; i++)
-        if (prepare_layer_is_there(&work->programs[i]))
-            spec->layers[spec->layer_count++] = work->programs[i].path;
-}
+const struct stage stage_batches = {.count = once_for_search, .start = plan};

@@ -1,4 +1,4 @@
-/* prepare_services: the servers that run beside a project's tests (runner/harness/services.py).
+/* stage_services: the servers that run beside a project's tests (runner/harness/services.py).
  *
  * The request lists the services that the mesh had when it was accepted, so every node decides
  * alike which of them a project gets. A node that lacks one names them in the plan of its failed
@@ -7,26 +7,16 @@
  * A service's initial data is made when it is first needed, in a folder that all jobs can read:
  *
  *   RUNTIME/services/<name>-<hash of the program's path and time>/data/ */
-#include "node/prepare/prepare_work.h"
+#include "node/prepare/stage.h"
 
 #include "proto/base/file.h"
-#include "proto/base/json.h"
 #include "proto/base/mem.h"
 #include "runner/services/installed.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <string.h>
 #include <sys/stat.h>
-
-void prepare_put_services(const struct prepare_work *work, struct buf *out)
-{
-    uint32_t asked = work->req->options.services | work->req->given_services;
-    size_t count;
-    const struct service *all = service_all(&count);
-    for (size_t i = 0; i < count; i++)
-        if (asked >> i & 1)
-            buf_printf(out, "--service=%s\n", all[i].name);
-}
 
 static const struct service *row_of(uint32_t one)
 {
@@ -68,104 +58,93 @@ static char *say_started(const json_t *wanted)
                       json_in_str(wanted, "details", ""));
 }
 
-bool prepare_choose_services(struct prepare_work *work)
+/* Sets `self.services` and `services`, with notes. */
+static enum stage_result choose(struct prepare_work *work)
 {
     struct prepared *self = &work->self;
-    const char *text = self->describe.services;
+    const char *text = self->recipe.services.wanted;
     owned_json *all = text ? json_in_parse(text, strlen(text), NULL) : NULL;
     owned_json *chosen = json_array();
     uint32_t lacking = 0;
     self->services = 0;
-    mem_free_at(&work->services);
+    assert(!work->services);
     for (size_t i = 0; i < json_array_size(all); i++) {
         json_t *wanted = json_array_get(all, i);
         const char *name = json_in_str(wanted, "name", "");
         uint32_t one = service_find(name);
-        owned_mem char *absent = one & work->usable_services ? NULL : say_absent(work, one);
+        owned_mem char *absent = one & self->recipe.services.usable ? NULL : say_absent(work, one);
         if (absent && json_in_bool(wanted, "is_explicit", false)) {
             self->services = 0;
-            return prepare_fail_without(work, mem_printf("the service %.60s %s", name, absent));
+            return stage_fail(work, BLAME_CLUSTER, "the service %.60s %s", name, absent);
         }
         if (absent) {
-            prepare_note(self, mem_printf("%s is left out: the service %s %s",
-                                          json_in_str(wanted, "source", ""), name, absent));
+            stage_note(work, mem_printf("%s is left out: the service %s %s",
+                                        json_in_str(wanted, "source", ""), name, absent));
             continue;
         }
         self->services |= one;
         lacking |= complete(work, one, wanted) ? 0 : one;
         json_array_append(chosen, wanted);
-        prepare_note(self, say_started(wanted));
+        stage_note(work, say_started(wanted));
     }
     if (lacking) {
         owned_mem char *names = service_name_set(lacking);
-        return prepare_fail_without(
-            work, mem_printf("the project needs %s, which this node does not have", names));
+        return stage_fail(work, BLAME_CLUSTER,
+                          "the project needs %s, which this node does not have", names);
     }
     work->services = self->services ? json_dumps(chosen, JSON_COMPACT) : NULL;
-    return true;
+    work->service_count = json_array_size(chosen);
+    return STAGE_DONE;
 }
+
+const struct stage stage_services = {.count = stage_once_for_tests, .start = choose};
 
 /* ---- initial data ---------------------------------------------------------------------------- */
 
-static void on_initialised(void *arg, struct job *job, struct job_result *result)
+static size_t count_services(const struct prepare_work *work) { return work->service_count; }
+
+/* Returns owned. */
+static json_t *current_service(const struct prepare_work *work)
 {
-    (void)job;
-    struct prepare_work *work = arg;
+    assert(work->services);
+    owned_json *all = json_in_parse(work->services, strlen(work->services), NULL);
+    return json_incref(json_array_get(all, work->order.item));
+}
+
+static char *key(struct prepare_work *work)
+{
+    owned_json *service = current_service(work);
+    return mem_printf("%s/%s", work->host->services_dir, json_in_str(service, "template", ""));
+}
+
+static enum stage_result start(struct prepare_work *work)
+{
+    struct err err = ERR_INIT;
+    if (file_make_dirs(work->host->services_dir, 0755, &err) || stage_open_output(work, &err))
+        return stage_fail(work, BLAME_CLUSTER, "%s", err.text);
+    owned_json *only = json_pack("[o]", current_service(work));
+    owned_mem char *text = json_dumps(only, JSON_COMPACT);
+    struct job_spec spec = stage_job(work, JOB_BUILD, NULL);
+    spec.layer_count = 0; /* all projects share the data, so none has a file in this job */
+    spec.project = "service";
+    spec.services = text;
+    return stage_start_job(work, &spec);
+}
+
+static enum stage_result finish(struct prepare_work *work, const struct operation_end *end)
+{
+    const struct job_result *result = end->job;
     struct err err = ERR_INIT;
     owned_json *report = json_in_parse(buf_str(&result->blob), result->blob.len, NULL);
     const char *error = result->verdict.outcome == OUTCOME_PASSED
                             ? json_in_str(report, "error", NULL)
                             : result->verdict.message;
-    work->job = NULL;
-    if (!error && !work->is_cancelled && prepare_layer_keep(work, &work->initial, &err) == 0) {
-        prepare_services(work);
-        return;
-    }
-    prepare_layer_drop(work, &work->initial);
-    owned_mem char *why = mem_printf("the initial data of a service could not be made: %.600s",
-                                     error ? error : err.text);
-    if (work->is_cancelled)
-        prepare_cancelled(work);
-    else
-        prepare_fail(work, BLAME_CLUSTER, why);
+    if (!error && stage_keep_output(work, &err) == 0)
+        return STAGE_DONE;
+    return stage_fail(work, BLAME_CLUSTER,
+                      "the initial data of a service could not be made: %.600s",
+                      error ? error : err.text);
 }
 
-/* No file of the project is in this job. */
-static int initialise(struct prepare_work *work, json_t *service, struct err *err)
-{
-    static const struct job_callbacks callbacks = {.done = on_initialised};
-    const struct prepare_host *host = work->host;
-    if (file_make_dirs(host->services_dir, 0755, err) || prepare_layer_open(&work->initial, err))
-        return (int)err->code;
-    owned_json *only = json_pack("[O]", service);
-    owned_mem char *text = json_dumps(only, JSON_COMPACT);
-    struct job_spec spec = {.kind = JOB_BUILD,
-                            .environment = host->bare,
-                            .output_dir = work->initial.fresh,
-                            .project = "service",
-                            .services = text,
-                            .limits = host->config.limits,
-                            .slot = work->slot};
-    work->job = engine_start(host->config.engine, &spec, &callbacks, work, err);
-    return work->job ? 0 : (int)err->code;
-}
-
-void prepare_services(struct prepare_work *work)
-{
-    const char *text = work->services;
-    owned_json *all = text ? json_in_parse(text, strlen(text), NULL) : NULL;
-    for (size_t i = 0; i < json_array_size(all); i++) {
-        json_t *service = json_array_get(all, i);
-        struct err err = ERR_INIT;
-        prepare_layer_name(&work->initial, mem_printf("%s/%s", work->host->services_dir,
-                                                      json_in_str(service, "template", "")));
-        if (prepare_layer_is_there(&work->initial))
-            continue;
-        if (initialise(work, service, &err)) {
-            prepare_layer_drop(work, &work->initial);
-            prepare_fail(work, BLAME_CLUSTER, err.text);
-        }
-        return;
-    }
-    prepare_editable_install(work);
-}
+const struct stage stage_service_data = {
+    .count = count_services, .key = key, .start = start, .finish = finish};

@@ -1,74 +1,51 @@
-/* prepare_static: `manage.py collectstatic`, which people run before the tests of a Django project
- * whose pages name static files by a manifest. What it leaves is a layer beside the tree:
+/* stage_setup: runs the recipe's set-up commands in the environment of the tests. A command that
+ * fails costs a note. The files that each writes are a layer:
  *
- *   DIR/<unit>/static-<environment>-<folder's name>/ */
-#include "node/prepare/prepare_work.h"
+ *   DIR/<unit>/<layer>-<environment>-<folder's name>/ */
+#include "node/prepare/stage.h"
 
-#include "proto/base/json.h"
 #include "proto/base/mem.h"
 
-#define REPORT_MAX 65536
-
-static void leave_out(struct prepare_work *work, const char *words)
+static const struct recipe_command *command_of(const struct prepare_work *work)
 {
-    prepare_layer_drop(work, &work->collected);
-    prepare_note(&work->self, mem_printf("collectstatic: %.800s", words));
+    return &work->self.recipe.commands[work->order.item];
 }
 
-static void take(struct prepare_work *work, struct job_result *result)
+static enum stage_result leave_out(struct prepare_work *work, const char *why)
+{
+    stage_note(work, mem_printf("%s: %.800s", command_of(work)->name, why));
+    return STAGE_DONE;
+}
+
+static size_t count(const struct prepare_work *work) { return work->self.recipe.command_count; }
+
+static char *key(struct prepare_work *work)
+{
+    return stage_layer_key(work, command_of(work)->layer);
+}
+
+static enum stage_result start(struct prepare_work *work)
 {
     struct err err = ERR_INIT;
-    const struct buf *blob = &result->blob;
-    if (result->verdict.outcome != OUTCOME_PASSED) {
-        leave_out(work, result->verdict.message);
-        return;
-    }
-    owned_json *report =
-        blob->len <= REPORT_MAX ? json_in_parse(buf_str(blob), blob->len, &err) : NULL;
+    if (stage_open_output(work, &err))
+        return leave_out(work, err.text);
+    struct job_spec spec = stage_job(work, command_of(work)->kind, work->self.env);
+    prepare_fill(&work->self, &spec);
+    spec.args[spec.arg_count++] = command_of(work)->argument;
+    return stage_start_job(work, &spec);
+}
+
+static enum stage_result finish(struct prepare_work *work, const struct operation_end *end)
+{
+    struct err err = ERR_INIT;
+    if (end->job->verdict.outcome != OUTCOME_PASSED)
+        return leave_out(work, end->job->verdict.message);
+    owned_json *report = stage_read_report(end->job);
     const char *error = json_in_str(report, "error", report ? NULL : "it gave no response");
     if (error)
-        leave_out(work, error);
-    else if (prepare_layer_keep(work, &work->collected, &err))
-        leave_out(work, err.text);
+        return leave_out(work, error);
+    return stage_keep_output(work, &err) ? leave_out(work, err.text) : STAGE_DONE;
 }
 
-static void on_collected(void *arg, struct job *job, struct job_result *result)
-{
-    (void)job;
-    struct prepare_work *work = arg;
-    work->job = NULL;
-    if (work->is_cancelled) {
-        prepare_layer_drop(work, &work->collected);
-        prepare_cancelled(work);
-        return;
-    }
-    if (result->verdict.blame == BLAME_CLUSTER && !work->was_asked_again) {
-        work->was_asked_again = true; /* as a module that was lost */
-        prepare_layer_drop(work, &work->collected);
-        prepare_static(work);
-        return;
-    }
-    take(work, result);
-    prepare_discover(work);
-}
-
-void prepare_static(struct prepare_work *work)
-{
-    static const struct job_callbacks callbacks = {.done = on_collected};
-    struct err err = ERR_INIT;
-    if (work->self.describe.manage)
-        prepare_layer_name_here(work, &work->collected, "static");
-    if (!work->collected.path || prepare_layer_is_there(&work->collected)) {
-        prepare_discover(work);
-    } else if (prepare_layer_open(&work->collected, &err)) {
-        leave_out(work, err.text);
-        prepare_discover(work);
-    } else {
-        prepare_start_job(work,
-                          &(struct job_spec){.kind = JOB_COLLECT,
-                                             .output_dir = work->collected.fresh,
-                                             .args = {work->self.describe.manage},
-                                             .arg_count = 1},
-                          &callbacks);
-    }
-}
+const struct stage stage_setup = {
+    .count = count, .key = key, .start = start, .finish = finish, .layer = STAGE_BELOW_TREE};

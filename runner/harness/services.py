@@ -6,7 +6,7 @@ A service's script (runner/services/NAME.sh) runs with `sh` in the server's data
     start [USER DATABASE]...      starts the server in the background, waits for it, and creates these accounts
 
 Its variables are PROGRAM (the path of the server), PORT, PASSWORD (may be empty) and LOG (the file with its output).
-`job["services"]` is the JSON that node/prepare/prepare_services.c writes. Everything but explain() runs before any code of
+`job["services"]` is the JSON that node/prepare/stage_services.c writes. Everything but explain() runs before any code of
 the project does, and an exception from it is a fault of the mesh.
 """
 from __future__ import annotations

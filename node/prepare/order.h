@@ -1,0 +1,76 @@
+/* order: chooses the next stage of a preparation. Pure.
+ *
+ * A stage of stages.tbl runs once for each of its items: a list of packages, a service, a set-up
+ * command. Most stages have one item, and a stage without items is skipped. */
+#ifndef NODE_PREPARE_ORDER_H
+#define NODE_PREPARE_ORDER_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+enum order_row {
+#define STAGE(name, slot, remedy) ORDER_ROW_##name,
+#include "node/prepare/stages.tbl"
+#undef STAGE
+    ORDER_ROWS
+};
+
+enum order_slot {
+    ORDER_SLOT_NONE,   /* the stage starts no job, and may wait for minutes */
+    ORDER_SLOT_QUEUED, /* a slot of the host's queue; only one preparation of a tree has one */
+    ORDER_SLOT_LENT,   /* the slot of prepare_modules() */
+};
+
+/* The response to a fault of the node. A preparation gets each remedy once. */
+enum order_remedy {
+    ORDER_REMEDY_NONE,
+    ORDER_REMEDY_RESTART, /* after STAGE_BROKEN, the preparation starts over */
+    ORDER_REMEDY_REPEAT,  /* after a lost job, the item runs again */
+};
+
+/* The result of one item. */
+enum stage_result {
+    STAGE_PENDING,  /* an operation has started (operation.h) */
+    STAGE_DONE,     /* also after a failure that only costs a note */
+    STAGE_AGAIN,    /* the stage wants another attempt, and limits their number itself */
+    STAGE_LOST,     /* its job was lost; only if order_may_repeat() */
+    STAGE_REJECTED, /* the project's fault; the next item, if there is one, is the fallback */
+    STAGE_FAILED,   /* the project's fault */
+    STAGE_BROKEN,   /* the fault of the node or the mesh */
+};
+
+enum order_move {
+    ORDER_RUN,     /* the item that `struct order` now names */
+    ORDER_RESTART, /* the same, after a pause and without the earlier results */
+    ORDER_END,     /* the half is complete */
+    ORDER_FAIL,
+};
+
+/* The position of a preparation. Zeroed, it is at the first stage, which always has one item. */
+struct order {
+    enum order_row row;
+    size_t item;
+    unsigned attempt; /* how often this item has returned STAGE_AGAIN */
+    bool was_restarted;
+    bool was_repeated;
+};
+
+/* The number of items in each row, as far as the stages so far have determined it. */
+struct order_items {
+    size_t counts[ORDER_ROWS];
+};
+
+/* Takes the result of the current item, which is not STAGE_PENDING, and advances `self`. */
+enum order_move order_next(struct order *self, const struct order_items *items,
+                           enum stage_result result);
+
+/* Moves to the first item of the second half, which must have one. */
+void order_begin_second_half(struct order *self, const struct order_items *items);
+
+/* The slot that the current stage needs. */
+enum order_slot order_slot(const struct order *self);
+
+/* Says whether the current item runs again if its job is lost. */
+bool order_may_repeat(const struct order *self);
+
+#endif

@@ -1,0 +1,162 @@
+#include "node/prepare/recipe.h"
+
+#include "node/doc/first.h"
+#include "node/prepare/asked.h"
+#include "proto/base/mem.h"
+
+#include <assert.h>
+#include <string.h>
+
+static_assert(DOC_ARGS_MAX <= JOB_ARGS_MAX, "a job takes all arguments of a request");
+static_assert(VARIABLES_MAX == DOC_WORDS_MAX, "a document has the names of all variables");
+
+static bool is_same_minor(const char *left, const char *right)
+{
+    return left && right && doc_python_minor(left) == doc_python_minor(right);
+}
+
+/* describe.py has chosen among these sources, since it can compare version specifiers. */
+static enum recipe_source python_source(const struct doc_req *req, const char *version)
+{
+    if (req->options.python || is_same_minor(req->options.prefer_python, version))
+        return RECIPE_REQUEST;
+    if (!version)
+        return RECIPE_DEFAULT;
+    return req->given_python ? RECIPE_INSTRUCTOR : RECIPE_PROJECT;
+}
+
+static struct recipe_python choose_python(const struct recipe_inputs *inputs)
+{
+    const struct describe *project = inputs->project;
+    const struct doc_req *req = inputs->req;
+    struct recipe_python python = {.source = python_source(req, project->python),
+                                   .version = project->python,
+                                   .is_wish = project->is_python_wish,
+                                   .unmet = project->python ? NULL : project->requires_python};
+    if (req->pythons.count == 0 || (req->options.python && !python.version))
+        return python;
+    python.is_strict = req->options.has_strict_verdicts && !python.is_wish;
+    if (!python.version)
+        python.version = req->pythons.items[0];
+    if (!inputs->plan.python)
+        return python;
+    python.is_wish = false;
+    if (!is_same_minor(inputs->plan.python, python.version)) {
+        python.source = RECIPE_PLAN;
+        python.version = inputs->plan.python;
+    }
+    return python;
+}
+
+char *recipe_name_list(const struct describe_list *list)
+{
+    assert(list->source && list->why);
+    return mem_printf("%s: %s", list->source, list->why);
+}
+
+/* The full list comes first, unless the node that made the plan could not install it. Its
+ * additions cost no mark, so the short list is the fallback. */
+static struct recipe_packages choose_packages(const struct recipe_inputs *inputs)
+{
+    const struct describe *project = inputs->project;
+    const struct doc_options *options = &inputs->req->options;
+    struct recipe_packages packages = {.source = inputs->plan.list ? RECIPE_PLAN : RECIPE_PROJECT,
+                                       .is_strict =
+                                           options->is_strict || options->has_strict_verdicts,
+                                       .leave_out = inputs->plan.leave_out};
+    owned_mem char *full = project->full.requirements ? recipe_name_list(&project->full) : NULL;
+    if (full && (!inputs->plan.list || strcmp(inputs->plan.list, full) == 0))
+        packages.lists[packages.list_count++] = &project->full;
+    if (packages.list_count == 0 || !packages.is_strict)
+        packages.lists[packages.list_count++] = &project->list;
+    return packages;
+}
+
+static struct recipe_build choose_build(const struct describe *project)
+{
+    if (!project->editable && !project->build_makes)
+        return (struct recipe_build){0};
+    return (struct recipe_build){
+        .source = RECIPE_PROJECT,
+        .packages = &project->build,
+        .backend = project->build_backend,
+        .backend_path = {(const char *const *)project->build_path, project->build_path_count},
+        .is_explicit = project->editable,
+        .makes = project->build_makes};
+}
+
+static struct recipe_services choose_services(const struct recipe_inputs *inputs)
+{
+    const struct doc_req *req = inputs->req;
+    return (struct recipe_services){.source = req->options.services ? RECIPE_REQUEST
+                                              : req->given_services ? RECIPE_INSTRUCTOR
+                                                                    : RECIPE_PROJECT,
+                                    .wanted = inputs->project->services,
+                                    .usable = inputs->plan.python ? inputs->plan.services
+                                                                  : req->services};
+}
+
+static struct recipe_pytest choose_pytest(const struct doc_options *options)
+{
+    bool is_asked = options->pytest_arg_count > 0 || options->directory;
+    return (struct recipe_pytest){.source = is_asked ? RECIPE_REQUEST : RECIPE_DEFAULT,
+                                  .args = {options->pytest_args, options->pytest_arg_count},
+                                  .directory = options->directory,
+                                  .is_command = asked_is_command(options)};
+}
+
+static void add_variable(struct recipe_variables *self, enum recipe_source source, const char *item)
+{
+    assert(self->count < countof(self->items));
+    assert(self->count == 0 || self->sources[self->count - 1] <= source);
+    self->sources[self->count] = source;
+    self->items[self->count++] = item;
+}
+
+void recipe_init(struct recipe *self, const struct recipe_inputs *inputs)
+{
+    const struct describe *project = inputs->project;
+    const struct doc_req *req = inputs->req;
+    assert(project->list.requirements);
+    *self = (struct recipe){.python = choose_python(inputs),
+                            .packages = choose_packages(inputs),
+                            .build = choose_build(project),
+                            .services = choose_services(inputs),
+                            .pytest = choose_pytest(&req->options),
+                            .project_settings = project->run};
+    for (size_t i = 0; i < req->given_variables.count; i++)
+        add_variable(&self->variables, RECIPE_INSTRUCTOR, req->given_variables.items[i]);
+    for (size_t i = 0; i < req->options.variables.count; i++)
+        if (!first_is_variable(req->options.variables.items[i]))
+            add_variable(&self->variables, RECIPE_REQUEST, req->options.variables.items[i]);
+    if (project->manage) /* a Django project whose pages name static files by a manifest */
+        self->commands[self->command_count++] =
+            (struct recipe_command){.source = RECIPE_PROJECT,
+                                    .name = "collectstatic",
+                                    .layer = "static",
+                                    .kind = JOB_COLLECT,
+                                    .argument = project->manage};
+}
+
+void recipe_fill_job(const struct recipe *self, const struct doc_options *options,
+                     const struct variables *secrets, struct job_spec *spec)
+{
+    static const enum job_coverage coverages[] = {[DOC_COVERAGE_AS_SET] = JOB_COVERAGE_AS_SET,
+                                                  [DOC_COVERAGE_DATA] = JOB_COVERAGE_DATA,
+                                                  [DOC_COVERAGE_REPORT] = JOB_COVERAGE_REPORT};
+    assert(self->pytest.args.count <= JOB_ARGS_MAX);
+    for (spec->arg_count = 0; spec->arg_count < self->pytest.args.count; spec->arg_count++)
+        spec->args[spec->arg_count] = self->pytest.args.items[spec->arg_count];
+    spec->asked =
+        (struct job_asked){.is_strict = options->has_strict_verdicts,
+                           .is_as_pytest = options->has_strict_verdicts && options->is_undivided,
+                           .is_command = self->pytest.is_command,
+                           .directory = self->pytest.directory,
+                           .coverage = coverages[options->coverage],
+                           .fetch = options->fetch.items,
+                           .fetch_count = options->fetch.count,
+                           .variables = self->variables.items,
+                           .variable_count = self->variables.count,
+                           .secrets = secrets->bytes,
+                           .secrets_len = secrets->len};
+}

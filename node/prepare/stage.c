@@ -1,0 +1,205 @@
+#include "node/prepare/stage.h"
+
+#include "proto/base/file.h"
+#include "proto/base/mem.h"
+#include "proto/base/rand.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#define REPORT_MAX 65536
+
+size_t stage_once_for_tests(const struct prepare_work *work) { return !work->is_search; }
+
+/* ---- results --------------------------------------------------------------------------------- */
+
+enum stage_result stage_fail(struct prepare_work *work, enum blame blame, const char *fmt, ...)
+{
+    char *message;
+    va_list args;
+    va_start(args, fmt);
+    if (vasprintf(&message, fmt, args) < 0)
+        abort(); /* out of memory */
+    va_end(args);
+    free(work->failure.message);
+    free(work->failure.log);
+    work->failure = (struct prepare_failure){.message = message};
+    return blame == BLAME_CLUSTER ? STAGE_BROKEN : STAGE_FAILED;
+}
+
+enum stage_result stage_fail_modules(struct prepare_work *work, enum blame blame,
+                                     const char *message)
+{
+    enum stage_result result = stage_fail(work, blame, "%s", message);
+    work->failure.lists_modules = true;
+    return result;
+}
+
+void stage_note(struct prepare_work *work, char *text_owned)
+{
+    struct describe *describe = &work->self.describe;
+    for (size_t i = 0; i < describe->note_count; i++) {
+        if (strcmp(describe->notes[i], text_owned) == 0) { /* two lists may have a line in common */
+            free(text_owned);
+            return;
+        }
+    }
+    describe->notes =
+        mem_resize(describe->notes, describe->note_count + 1, sizeof *describe->notes);
+    describe->notes[describe->note_count++] = text_owned;
+}
+
+void stage_set_modules(struct prepare_work *work, char *const *paths, const uint64_t *sizes,
+                       size_t count)
+{
+    struct prepared *self = &work->self;
+    for (size_t i = 0; i < self->module_count; i++)
+        free((char *)(uintptr_t)self->modules[i].path);
+    free(self->modules);
+    self->modules = count > 0 ? mem_new_array(count, sizeof *self->modules) : NULL;
+    self->module_count = count;
+    for (size_t i = 0; i < count; i++)
+        self->modules[i] =
+            (struct doc_module){.path = mem_strdup(paths[i]), .bytes = sizes ? sizes[i] : 0};
+}
+
+void stage_use_candidates(struct prepare_work *work)
+{
+    const struct describe *describe = &work->self.describe;
+    char *const *paths = work->given_count > 0 ? work->given : describe->candidates;
+    size_t count = work->given_count > 0 ? work->given_count : describe->candidate_count;
+    owned_mem uint64_t *sizes = mem_new_array(count, sizeof *sizes);
+    for (size_t i = 0; i < count; i++) {
+        owned_mem char *path = mem_printf("%s/%s", work->src, paths[i]);
+        struct stat st;
+        sizes[i] = lstat(path, &st) ? 0 : (uint64_t)st.st_size;
+    }
+    stage_set_modules(work, paths, sizes, count);
+}
+
+void stage_name_python(struct prepare_work *work, const char *version)
+{
+    if (work->req->pythons.count > 0)
+        (void)snprintf(work->self.python, sizeof work->self.python, "3.%u",
+                       doc_python_minor(version));
+}
+
+void stage_release_env(struct prepare_work *work)
+{
+    if (work->held_env)
+        env_release(work->host->config.envs, steal_ptr(&work->held_env));
+}
+
+/* ---- cached folders -------------------------------------------------------------------------- */
+
+char *stage_layer_key(const struct prepare_work *work, const char *kind)
+{
+    assert(work->self.env);
+    struct hash hash = hash_of(work->project, strlen(work->project));
+    char name[HASH_HEX];
+    return mem_printf("%s/%s-%.32s-%.16s", work->unit, kind, work->self.env->key,
+                      hash_hex(&hash, name));
+}
+
+void stage_name_output(struct prepare_work *work)
+{
+    assert(work->output.path && !work->output.fresh);
+    uint64_t random;
+    rand_system(&random, sizeof random);
+    work->output.fresh = mem_printf("%s.%016" PRIx64, work->output.path, random);
+}
+
+int stage_open_output(struct prepare_work *work, struct err *err)
+{
+    stage_name_output(work);
+    if (mkdir(work->output.fresh, 0755))
+        return err_set(err, ERR_IO, "make %s: %m", work->output.fresh);
+    return 0;
+}
+
+int stage_keep_output(struct prepare_work *work, struct err *err)
+{
+    struct prepare_output *output = &work->output;
+    assert(output->fresh && !output->is_kept);
+    if (rename(output->fresh, output->path) == 0)
+        mem_free_at(&output->fresh);
+    else if (errno != EEXIST && errno != ENOTEMPTY)
+        return err_set(err, ERR_IO, "keep %s: %m", output->path);
+    output->is_kept = true;
+    return 0;
+}
+
+/* ---- jobs ------------------------------------------------------------------------------------ */
+
+static struct job_environment environment_of(struct prepare_work *work, const struct env *env)
+{
+    if (!env)
+        return work->host->bare;
+    for (size_t i = 0; i < env->bind_count; i++)
+        work->env_binds[i] =
+            (struct job_bind){.source = env->binds[i].source, .target = env->binds[i].target};
+    return (struct job_environment){.key = env->key,
+                                    .dir = env->dir,
+                                    .python = env->python,
+                                    .binds = work->env_binds,
+                                    .bind_count = env->bind_count};
+}
+
+struct job_spec stage_job(struct prepare_work *work, enum job_kind kind, const struct env *env)
+{
+    assert(order_slot(&work->order) != ORDER_SLOT_NONE);
+    return (struct job_spec){.kind = kind,
+                             .environment = environment_of(work, env),
+                             .layers = {work->src},
+                             .layer_count = 1,
+                             .output_dir = work->output.fresh,
+                             .project = work->project,
+                             .limits = work->host->config.limits,
+                             .slot = work->slot};
+}
+
+static void push_layer(struct job_spec *spec, const char *path)
+{
+    assert(spec->layer_count < JOB_LAYERS_MAX);
+    spec->layers[spec->layer_count++] = path;
+}
+
+static void push_existing(struct job_spec *spec, const struct opt_list *layers)
+{
+    for (size_t i = 0; i < layers->count; i++)
+        if (file_exists(layers->items[i]))
+            push_layer(spec, layers->items[i]);
+}
+
+void prepare_fill(const struct prepared *self, struct job_spec *spec)
+{
+    struct prepare_work *work = self->work;
+    assert(self->env || work->is_search);
+    spec->environment = environment_of(work, self->env);
+    spec->project = work->project;
+    spec->services = work->services;
+    spec->layer_count = 0;
+    push_existing(spec, &work->below);
+    if (work->run)
+        push_layer(spec, work->run);
+    push_layer(spec, work->src);
+    push_existing(spec, &work->above);
+}
+
+enum stage_result stage_start_job(struct prepare_work *work, const struct job_spec *spec)
+{
+    struct err err = ERR_INIT;
+    if (operation_start_job(&work->operation, work->host->config.engine, spec, &err))
+        return stage_fail(work, BLAME_CLUSTER, "%s", err.text);
+    return STAGE_PENDING;
+}
+
+json_t *stage_read_report(const struct job_result *result)
+{
+    const struct buf *blob = &result->blob;
+    return blob->len <= REPORT_MAX ? json_in_parse(buf_str(blob), blob->len, NULL) : NULL;
+}

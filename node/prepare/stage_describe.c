@@ -1,0 +1,117 @@
+/* stage_describe: lets describe.py read the project's files. No code of the project runs. */
+#include "node/prepare/stage.h"
+
+#include "proto/base/file.h"
+#include "proto/base/log.h"
+#include "proto/base/mem.h"
+#include "runner/services/services.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+static void put_pythons(const struct prepare_work *work, struct buf *out)
+{
+    const struct doc_words *mesh = &work->req->pythons;
+    size_t count = 0;
+    const struct python *own = env_store_pythons(work->host->config.envs, &count);
+    if (work->req->options.python || mesh->count == 0) {
+        for (size_t i = 0; i < count; i++)
+            buf_printf(out, "%s\n", own[i].version);
+        return;
+    }
+    for (size_t i = 0; i < mesh->count; i++)
+        buf_printf(out, "%s\n", mesh->items[i]);
+    for (size_t i = 0; i < count; i++)
+        buf_printf(out, "--here=%s\n", own[i].version);
+    if (work->has_given_tests)
+        buf_printf(out, "--class-python=%s\n",
+                   work->req->given_python ? work->req->given_python : "");
+}
+
+static void put_services(const struct prepare_work *work, struct buf *out)
+{
+    uint32_t asked = work->req->options.services | work->req->given_services;
+    size_t count;
+    const struct service *all = service_all(&count);
+    for (size_t i = 0; i < count; i++)
+        if (asked >> i & 1)
+            buf_printf(out, "--service=%s\n", all[i].name);
+}
+
+static void put_words(const char *flag, struct doc_words words, struct buf *out)
+{
+    for (size_t i = 0; i < words.count; i++)
+        buf_printf(out, "--%s=%s\n", flag, words.items[i]);
+}
+
+/* The arguments of describe.py, one on each line: the node's interpreters, then the request's
+ * wishes. */
+static void put_questions(const struct prepare_work *work, struct buf *out)
+{
+    const struct doc_options *options = &work->req->options;
+    put_pythons(work, out);
+    put_services(work, out);
+    if (options->python)
+        buf_printf(out, "--python=%s\n", options->python);
+    if (options->prefer_python)
+        buf_printf(out, "--prefer-python=%s\n", options->prefer_python);
+    put_words("extra", options->extras, out);
+    put_words("group", options->groups, out);
+    if (options->coverage != DOC_COVERAGE_AS_SET)
+        buf_puts(out, "--coverage\n");
+    if (work->has_given_tests)
+        buf_puts(out, "--given\n");
+}
+
+/* Another version of describe.py, or other arguments, may give another description. */
+static char *key(struct prepare_work *work)
+{
+    owned_buf questions = BUF_INIT;
+    put_questions(work, &questions);
+    work->description_key =
+        hash_u64(describe_zip, describe_zip_len) * 31 + hash_u64(questions.data, questions.len);
+    return mem_printf("%s/describe-%016" PRIx64 ".json", work->unit, work->description_key);
+}
+
+static bool decode(struct prepare_work *work, const struct buf *json)
+{
+    struct err err = ERR_INIT;
+    describe_fini(&work->self.describe);
+    if (describe_decode(&work->self.describe, buf_str(json), json->len, &err) == 0)
+        return true;
+    log_warn("describe_bad", "project=%s %s", work->project, err.text);
+    return false;
+}
+
+static bool load(struct prepare_work *work)
+{
+    owned_buf json = BUF_INIT;
+    return file_read(work->output.path, DESCRIBE_MAX_BYTES, &json, NULL) == 0 &&
+           decode(work, &json);
+}
+
+static enum stage_result start(struct prepare_work *work)
+{
+    struct job_spec spec = stage_job(work, JOB_DESCRIBE, NULL);
+    owned_buf questions = BUF_INIT;
+    put_questions(work, &questions);
+    for (char *rest = questions.data; *rest != '\0' && spec.arg_count < JOB_ARGS_MAX;)
+        spec.args[spec.arg_count++] = strsep(&rest, "\n");
+    return stage_start_job(work, &spec);
+}
+
+static enum stage_result finish(struct prepare_work *work, const struct operation_end *end)
+{
+    const struct job_result *result = end->job;
+    struct err err = ERR_INIT;
+    if (result->verdict.outcome != OUTCOME_PASSED)
+        return stage_fail(work, result->verdict.blame, "%s", result->verdict.message);
+    if (file_replace(work->output.path, buf_str(&result->blob), result->blob.len, 0644, &err))
+        log_warn("describe_not_kept", "%s", err.text);
+    if (!decode(work, &result->blob))
+        return stage_fail(work, BLAME_CLUSTER, "the description of the project cannot be read");
+    return STAGE_DONE;
+}
+
+const struct stage stage_describe = {
+    .count = stage_once_for_tests, .key = key, .load = load, .start = start, .finish = finish};

@@ -1,0 +1,146 @@
+/* stage_packages: acquires the environment of the tests, which the environments' store caches.
+ *
+ * The items are the recipe's lists, each the fallback of the one before. If packages are missing
+ * for a Python that is only a wish, the first list gets a second attempt with the default Python.
+ */
+#include "node/prepare/stage.h"
+
+#include "proto/base/file.h"
+#include "proto/base/log.h"
+#include "proto/base/mem.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <string.h>
+
+static_assert(ENV_MISSING_MAX <= DOC_LEFT_OUT_MAX, "a plan names all that is left out");
+
+static void note_lines(struct prepare_work *work, const char *text)
+{
+    for (; *text != '\0'; text += strcspn(text, "\n") + 1)
+        stage_note(work, mem_strndup(text, strcspn(text, "\n")));
+}
+
+static size_t count_lines(const char *text)
+{
+    size_t count = 0;
+    for (; *text != '\0'; text++)
+        count += *text == '\n';
+    return count;
+}
+
+/* A text that jobs read: a layer of its own, for the requests that have one description. */
+static void keep_for_jobs(struct prepare_work *work, const char *name, const char *text)
+{
+    if (!text || *text == '\0')
+        return;
+    owned_mem char *layer = mem_printf("%s/run-%016" PRIx64 "%s", work->unit, work->description_key,
+                                       work->self.recipe.packages.is_strict ? "-strict" : "");
+    owned_mem char *folder = mem_printf("%s/.testmesh", layer);
+    owned_mem char *path = mem_printf("%s/%s", folder, name);
+    struct err err = ERR_INIT;
+    if (file_make_dirs(folder, 0755, &err) || file_replace(path, text, strlen(text), 0644, &err)) {
+        log_warn("run_not_kept", "%s", err.text);
+        return;
+    }
+    free(work->run);
+    work->run = steal_ptr(&layer);
+}
+
+static size_t count_lists(const struct prepare_work *work)
+{
+    return work->self.env ? 0 : work->self.recipe.packages.list_count;
+}
+
+static void note_fallback(struct prepare_work *work, const char *failed, const char *next)
+{
+    assert(work->failure.message);
+    stage_note(work,
+               mem_printf("%s could not be installed, and %s: %.400s", failed,
+                          strcmp(next, "none") == 0 ? "nothing is" : next, work->failure.message));
+}
+
+static enum stage_result start(struct prepare_work *work)
+{
+    const struct recipe_packages *packages = &work->self.recipe.packages;
+    const struct order *at = &work->order;
+    const struct describe_list *list = packages->lists[at->item];
+    struct env_store *envs = work->host->config.envs;
+    owned_buf wanted = BUF_INIT;
+    owned_buf notes = BUF_INIT;
+    struct err err = ERR_INIT;
+    if (at->item > 0)
+        note_fallback(work, packages->lists[at->item - 1]->source, list->source);
+    else if (at->attempt == 0)
+        keep_for_jobs(work, "run.json", work->self.recipe.project_settings);
+    free(work->self.requirements);
+    work->self.requirements = recipe_name_list(list);
+    if (env_store_read(envs, list, packages->is_strict, &wanted, &notes, &err))
+        return stage_fail_modules(work, BLAME_PROJECT, err.text);
+    note_lines(work, buf_str(&notes));
+    struct env_request request = {.requirements = buf_str(&wanted),
+                                  .constraints = list->constraints,
+                                  .python = at->attempt > 0 ? work->other_python : work->python,
+                                  .name = work->project,
+                                  .is_strict = packages->is_strict,
+                                  .leave_out = packages->leave_out};
+    operation_acquire(&work->operation, envs, &request);
+    return STAGE_PENDING;
+}
+
+/* After the second attempt: returns the environment that lacks fewer packages, and releases the
+ * other. Returns NULL if both attempts failed; the next list then gets the default Python. */
+static const struct env *choose_env(struct prepare_work *work, const struct env *second)
+{
+    const struct env *wished = work->held_env;
+    const char *other = steal_ptr(&work->other_python);
+    assert(other && work->order.attempt == 1);
+    if (wished && (!second || count_lines(second->left_out) >= count_lines(wished->left_out))) {
+        if (second)
+            env_release(work->host->config.envs, second);
+        return steal_ptr(&work->held_env);
+    }
+    if (second)
+        stage_note(work, mem_printf("Python %s is used: some requirements cannot be "
+                                    "installed for %s, which the project names",
+                                    other, work->python));
+    stage_release_env(work);
+    work->python = other;
+    return second;
+}
+
+static enum stage_result use_env(struct prepare_work *work, const struct env *env)
+{
+    const char *unmet = work->self.recipe.python.unmet;
+    assert(!work->self.env && !work->held_env);
+    work->self.env = env;
+    stage_name_python(work, env->python_version);
+    if (unmet)
+        stage_note(work,
+                   mem_printf("the project asks for Python %s, which %s; %s is used", unmet,
+                              work->self.python[0] ? "no node has" : "this node does not have",
+                              env->python_version));
+    note_lines(work, env->left_out);
+    keep_for_jobs(work, "left-out", env->left_out);
+    return STAGE_DONE;
+}
+
+static enum stage_result finish(struct prepare_work *work, const struct operation_end *end)
+{
+    const struct env *env = end->env;
+    const struct env_failure *failure = end->env_failure;
+    bool lacks_packages = env ? *env->left_out != '\0' : failure->blame == BLAME_PROJECT;
+    if (work->order.attempt > 0) {
+        env = choose_env(work, env);
+    } else if (lacks_packages && work->other_python) {
+        work->held_env = env;
+        return STAGE_AGAIN;
+    }
+    if (env)
+        return use_env(work, env);
+    enum stage_result result = stage_fail_modules(work, failure->blame, failure->message);
+    work->failure.log = failure->log ? mem_strdup(failure->log) : NULL;
+    return result == STAGE_FAILED ? STAGE_REJECTED : result;
+}
+
+const struct stage stage_packages = {.count = count_lists, .start = start, .finish = finish};

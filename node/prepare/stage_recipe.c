@@ -1,0 +1,14 @@
+/* stage_recipe: makes the recipe from the sources that the earlier stages have read. */
+#include "node/prepare/stage.h"
+
+static enum stage_result start(struct prepare_work *work)
+{
+    const struct describe *project = &work->self.describe;
+    if (project->refusal)
+        return stage_fail_modules(work, BLAME_PROJECT, project->refusal);
+    recipe_init(&work->self.recipe,
+                &(struct recipe_inputs){.project = project, .req = work->req, .plan = work->plan});
+    return STAGE_DONE;
+}
+
+const struct stage stage_recipe = {.count = stage_once_for_tests, .start = start};

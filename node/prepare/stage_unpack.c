@@ -1,0 +1,93 @@
+/* stage_unpack: unpacks the bundle to DIR/<unit>/src, with the instructor's tests laid over it. */
+#include "node/prepare/stage.h"
+
+#include "proto/base/file.h"
+#include "proto/base/mem.h"
+
+#include <fcntl.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#define CLASHES_FILE_MAX (4u << 20)
+
+/* Returns owned; NULL if the overlay is not compared with the project. */
+static char *clashes_path(const struct prepare_work *work)
+{
+    return work->compares || work->placement ? mem_printf("%s/clashes.json", work->unit) : NULL;
+}
+
+/* Without that file there are none. Only the grading knows test modules with unusual names. */
+static void read_clashes(struct prepare_work *work)
+{
+    owned_mem char *path = clashes_path(work);
+    owned_buf text = BUF_INIT;
+    if (!path || file_read(path, CLASHES_FILE_MAX, &text, NULL))
+        return;
+    owned_json *clashes = json_in_parse(buf_str(&text), text.len, NULL);
+    const json_t *files = json_object_get(clashes, "replacing");
+    const char *lost = json_in_str(clashes, "lost_tests", NULL);
+    const json_t *notes = json_object_get(clashes, "notes");
+    for (size_t i = 0; i < json_array_size(notes) && i < DOC_NOTES_MAX; i++)
+        if (json_is_string(json_array_get(notes, i)))
+            opt_list_add(&work->self.placed, json_string_value(json_array_get(notes, i)));
+    if (!work->compares)
+        return;
+    for (size_t i = 0; i < json_array_size(files) && i < DOC_WORDS_MAX; i++) {
+        const char *file = json_string_value(json_array_get(files, i));
+        size_t at = 0;
+        while (file && at < work->given_count && strcmp(work->given[at], file) != 0)
+            at++;
+        if (file && at == work->given_count)
+            opt_list_add(&work->self.replacing, file);
+    }
+    work->self.lost_tests = lost && !work->keeps_own ? mem_strdup(lost) : NULL;
+}
+
+static size_t always(const struct prepare_work *work)
+{
+    (void)work;
+    return 1;
+}
+
+static char *key(struct prepare_work *work) { return mem_strdup(work->src); }
+
+static bool load(struct prepare_work *work)
+{
+    (void)utimensat(AT_FDCWD, work->unit, NULL, 0); /* the least recently used is evicted first */
+    read_clashes(work);
+    return true;
+}
+
+static enum stage_result start(struct prepare_work *work)
+{
+    struct err err = ERR_INIT;
+    owned_mem char *clashes = clashes_path(work);
+    stage_name_output(work);
+    struct materialise_spec spec = {.bundle_path = work->bundle_path,
+                                    .bundle = work->bundle,
+                                    .overlay_path = work->overlay_path,
+                                    .overlay = work->overlay,
+                                    .replaces_tests = work->given_count > 0 && !work->keeps_own,
+                                    .placement = work->placement,
+                                    .clashes_path = clashes,
+                                    .out_dir = work->output.fresh,
+                                    .program = work->host->program};
+    if (file_make_dirs(work->unit, 0755, &err) ||
+        operation_unpack(&work->operation, work->host->config.base, &spec, &err))
+        return stage_fail(work, BLAME_CLUSTER, "%s", err.text);
+    return STAGE_PENDING;
+}
+
+static enum stage_result finish(struct prepare_work *work, const struct operation_end *end)
+{
+    struct err err = ERR_INIT;
+    if (end->unpack_error)
+        return stage_fail(work, BLAME_CLUSTER, "%s", end->unpack_error->text);
+    if (stage_keep_output(work, &err))
+        return stage_fail(work, BLAME_CLUSTER, "the tree of %s: %s", work->project, err.text);
+    read_clashes(work);
+    return STAGE_DONE;
+}
+
+const struct stage stage_unpack = {
+    .count = always, .key = key, .load = load, .start = start, .finish = finish};

@@ -1,0 +1,170 @@
+/* The engine, the environments' store and the unpacker, as the linker finds them before the real
+ * ones. Each records its call in `fake`, and the test ends it. */
+#ifndef TESTS_UNIT_PREPARE_FAKES_H
+#define TESTS_UNIT_PREPARE_FAKES_H
+
+#include "node/prepare/prepare.h"
+#include "proto/base/file.h"
+#include "proto/base/mem.h"
+#include "runner/intake/materialise.h"
+#include "runner/languages/languages.h"
+#include "runner/services/installed.h"
+
+#include <assert.h>
+#include <stdio.h>
+
+static struct fake {
+    /* At most one of the three is pending. */
+    void (*job_done)(void *arg, struct job *job, struct job_result *result);
+    env_done_fn *env_done;
+    materialise_done_fn *tree_done;
+    void *arg;
+    enum job_kind kind;
+    unsigned slot;
+    char python[16];
+    char requirements[64];
+    bool is_job_cancelled;
+    bool refuses_jobs;
+    int envs_held;
+} fake;
+
+struct job *engine_start(struct engine *self, const struct job_spec *spec,
+                         const struct job_callbacks *callbacks, void *arg, struct err *err)
+{
+    (void)self;
+    if (fake.refuses_jobs) {
+        err_set(err, ERR_IO, "injected");
+        return NULL;
+    }
+    fake.job_done = callbacks->done;
+    fake.arg = arg;
+    fake.kind = spec->kind;
+    fake.slot = spec->slot;
+    return (struct job *)&fake;
+}
+
+void job_cancel(struct job *self)
+{
+    assert(self && fake.job_done);
+    fake.is_job_cancelled = true;
+}
+
+static inline void fake_end_job(enum blame blame, const char *report)
+{
+    struct verdict records = {.is_counted = blame == BLAME_NONE};
+    struct job_result result = {.verdict = {.outcome = blame ? OUTCOME_FAILED : OUTCOME_PASSED,
+                                            .blame = blame,
+                                            .message = "injected"},
+                                .modules = &(struct verdict_module){.path = "test_found.py"},
+                                .module_count = 1,
+                                .records = &records};
+    buf_puts(&result.blob, report);
+    steal_ptr (&fake.job_done)(fake.arg, (struct job *)&fake, &result);
+    buf_fini(&result.blob);
+}
+
+const struct python *env_store_pythons(const struct env_store *self, size_t *count)
+{
+    static const struct python pythons[] = {{.version = "3.11.2", .abi = "311"},
+                                            {.version = "3.12.1", .abi = "312"}};
+    (void)self;
+    *count = countof(pythons);
+    return pythons;
+}
+
+void env_store_expect(struct env_store *self) { (void)self; }
+
+int env_store_read(const struct env_store *self, const struct describe_list *list, bool is_strict,
+                   struct buf *requirements, struct buf *notes, struct err *err)
+{
+    (void)self, (void)is_strict, (void)notes, (void)err;
+    buf_puts(requirements, list->requirements);
+    return 0;
+}
+
+struct env_ticket *env_acquire(struct env_store *self, const struct env_request *request,
+                               env_done_fn *done, void *arg)
+{
+    (void)self;
+    fake.env_done = done;
+    fake.arg = arg;
+    snprintf(fake.python, sizeof fake.python, "%s", request->python ? request->python : "3.11.2");
+    snprintf(fake.requirements, sizeof fake.requirements, "%s", request->requirements);
+    return (struct env_ticket *)&fake;
+}
+
+void env_cancel(struct env_ticket *ticket_owned)
+{
+    assert(ticket_owned && fake.env_done);
+    fake.env_done = NULL;
+}
+
+void env_release(struct env_store *self, const struct env *env)
+{
+    (void)self;
+    fake.envs_held--;
+    free((void *)env->key);
+    free((void *)env);
+}
+
+static inline void fake_end_env(enum blame blame, const char *left_out)
+{
+    env_done_fn *done = steal_ptr(&fake.env_done);
+    if (blame) {
+        done(fake.arg, NULL,
+             &(struct env_failure){.blame = blame, .message = "injected", .log = "log\n"});
+        return;
+    }
+    const char *version = mem_strdup(fake.python);
+    struct env env = {
+        .key = version, .root = ENV_ROOT, .python_version = version, .left_out = left_out};
+    fake.envs_held++;
+    done(fake.arg, mem_dup(&env, sizeof env), NULL);
+}
+
+struct materialise *materialise_start(struct event_base *base, const struct materialise_spec *spec,
+                                      materialise_done_fn *done, void *arg, struct err *err)
+{
+    (void)base;
+    owned_mem char *source = mem_printf("%s/tested.c", spec->out_dir);
+    if (file_make_dirs(spec->out_dir, 0755, err) || file_replace(source, ";", 1, 0644, err))
+        return NULL;
+    fake.tree_done = done;
+    fake.arg = arg;
+    return (struct materialise *)&fake;
+}
+
+void materialise_cancel(struct materialise *self)
+{
+    assert(self && fake.tree_done);
+    fake.tree_done = NULL;
+}
+
+static inline void fake_end_tree(enum blame blame)
+{
+    static const struct err err = {.code = ERR_IO, .text = "injected"};
+    steal_ptr (&fake.tree_done)(fake.arg, blame ? &err : NULL);
+}
+
+/* Only the metadata of these two programs is read. */
+char *service_find_program(const struct service *self)
+{
+    (void)self;
+    return mem_strdup("/bin/sh");
+}
+
+char *language_compiler(const struct language *self)
+{
+    (void)self;
+    return mem_strdup("/bin/sh");
+}
+
+const struct language *language_all(size_t *count)
+{
+    static const char *const compiler[] = {"cc", NULL};
+    static const struct language only = {.name = "c", .ending = "c", .compiler = compiler};
+    *count = 1;
+    return &only;
+}
+
+#endif

@@ -1,0 +1,397 @@
+/* The driver with the real stages, a real cache folder and fake operations. */
+#include "node/prepare/stage.h"
+#include "tests/unit/prepare/fakes.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+#include <glob.h>
+#include <string.h>
+
+#define QUEUED_SLOT 100
+#define LENT_SLOT   7
+
+/* A project that needs every stage, with room for more keys. */
+#define PROJECT(more)                                                                              \
+    "{" more "\"requirements\": {\"text\": \"short\", \"source\": \"short.txt\"},"                 \
+    "\"full\": {\"text\": \"full\", \"source\": \"full.txt\"}, \"editable\": true,"                \
+    "\"manage\": \"manage.py\", \"run\": {}, \"candidates\": [\"test_a.py\"],"                     \
+    "\"services\": [{\"name\": \"redis\", \"is_explicit\": true}]}"
+
+static const struct stage *const stages[] = {
+#define STAGE(name, slot, remedy) &stage_##name,
+#include "node/prepare/stages.tbl"
+#undef STAGE
+};
+
+/* The end of a preparation in which every operation of one stage fails. */
+struct failing {
+    unsigned operations;
+    enum blame blame; /* BLAME_NONE: the preparation succeeds */
+    size_t modules;
+};
+
+/* Every stage with an operation needs a row. */
+static const struct {
+    struct failing by_project, by_node;
+    bool is_search;
+} cases[ORDER_ROWS] = {
+    [ORDER_ROW_unpack] = {{2, BLAME_CLUSTER, 0}, {2, BLAME_CLUSTER, 0}, false},
+    [ORDER_ROW_describe] = {{1, BLAME_PROJECT, 0}, {2, BLAME_CLUSTER, 0}, false},
+    [ORDER_ROW_packages] = {{2, BLAME_PROJECT, 1}, {2, BLAME_CLUSTER, 1}, false},
+    [ORDER_ROW_build_packages] = {{1, BLAME_NONE, 1}, {1, BLAME_CLUSTER, 1}, false},
+    [ORDER_ROW_service_data] = {{1, BLAME_CLUSTER, 0}, {1, BLAME_CLUSTER, 0}, false},
+    [ORDER_ROW_install] = {{1, BLAME_NONE, 1}, {1, BLAME_CLUSTER, 1}, false},
+    [ORDER_ROW_compile] = {{1, BLAME_NONE, 1}, {1, BLAME_NONE, 1}, false},
+    [ORDER_ROW_setup] = {{1, BLAME_NONE, 1}, {2, BLAME_NONE, 1}, false},
+    [ORDER_ROW_collect] = {{1, BLAME_NONE, 1}, {2, BLAME_CLUSTER, 1}, false},
+    [ORDER_ROW_programs] = {{1, BLAME_NONE, 1}, {1, BLAME_CLUSTER, 0}, true},
+};
+
+static struct world {
+    char *dir;
+    struct event_base *base;
+    struct prepare_host *host;
+    struct doc_req req;
+    const char *description;
+    bool is_search;
+    struct prepared *prepared;
+    bool is_second_half;
+    bool has_ended;
+    unsigned jobs; /* that succeeded */
+} world;
+
+static void remove_tree(void *arg, const char *path)
+{
+    (void)arg;
+    assert_int_equal(file_remove_tree(path, NULL), 0);
+}
+
+static void on_half(void *arg, struct prepared *prepared)
+{
+    assert_ptr_equal(prepared, world.prepared);
+    assert_false(world.has_ended);
+    world.has_ended = world.is_second_half || prepared->setup.outcome != OUTCOME_NONE;
+    world.is_second_half = true;
+    if (!world.has_ended)
+        prepare_modules(prepared, LENT_SLOT, on_half, arg);
+}
+
+static void start(void)
+{
+    static const struct doc_search search = {.rounds = 1};
+    struct prepare_spec spec = {.project = "p",
+                                .bundle_path = "bundle",
+                                .req = &world.req,
+                                .search = world.is_search ? &search : NULL};
+    world.has_ended = world.is_second_half = false;
+    world.prepared = prepare_start(world.host, &spec, on_half, NULL);
+}
+
+static void open_world(const char *description, bool is_search)
+{
+    static const char *const pythons[] = {"3.11", "3.12", "3.13"};
+    const char *tmp = getenv("TMPDIR");
+    fake = (struct fake){0};
+    world = (struct world){
+        .dir = mem_printf("%s/stages-XXXXXX", tmp ? tmp : "/tmp"),
+        .base = event_base_new(),
+        .req = {.services = service_find("redis"), .pythons = {pythons, countof(pythons)}},
+        .description = description,
+        .is_search = is_search};
+    assert_non_null(mkdtemp(world.dir));
+    struct prepare_config config = {.base = world.base,
+                                    .dir = world.dir,
+                                    .program = "",
+                                    .runtime_dir = world.dir,
+                                    .services = world.req.services,
+                                    .slot_first = QUEUED_SLOT,
+                                    .at_once = 1,
+                                    .retry_ms = 1,
+                                    .trash = world.dir,
+                                    .remove = remove_tree};
+    world.host = prepare_host_new(&config, NULL);
+    start();
+}
+
+/* However it ended, it leaves no event, operation, slot, environment or half-filled folder. */
+static void close_world(void)
+{
+    owned_mem char *fresh = mem_printf("%s/*/*.????????????????", world.dir);
+    glob_t found;
+    assert_true(world.has_ended);
+    assert_int_equal(event_base_dispatch(world.base), 1);
+    assert_false(fake.job_done || fake.env_done || fake.tree_done);
+    assert_null(world.host->busy[0]);
+    assert_null(world.host->waiting);
+    assert_int_equal(glob(fresh, 0, NULL, &found), GLOB_NOMATCH);
+    prepare_free(world.prepared);
+    assert_int_equal(fake.envs_held, 0);
+    prepare_host_free(world.host);
+    event_base_free(world.base);
+    remove_tree(NULL, world.dir);
+    free(world.dir);
+}
+
+static void end_operation(enum blame blame)
+{
+    if (fake.tree_done) {
+        fake_end_tree(blame);
+    } else if (fake.env_done) {
+        assert_null(world.host->busy[0]); /* an installation may take minutes */
+        fake_end_env(blame, "");
+    } else {
+        assert(fake.job_done);
+        assert_int_equal(fake.slot, world.is_second_half ? LENT_SLOT : QUEUED_SLOT);
+        world.jobs += blame == BLAME_NONE;
+        fake_end_job(blame, fake.kind == JOB_DESCRIBE ? world.description : "{\"installed\": 1}");
+    }
+}
+
+/* Lets operations succeed until one of `row` is pending. Returns false at the preparation's end. */
+static bool run_to(enum order_row row)
+{
+    for (;;) {
+        event_base_dispatch(world.base);
+        if (world.has_ended || world.prepared->work->order.row == row)
+            return !world.has_ended;
+        end_operation(BLAME_NONE);
+    }
+}
+
+static void expect_end(enum blame blame, const char *message)
+{
+    assert_false(run_to(ORDER_ROWS));
+    const struct doc_setup *setup = &world.prepared->setup;
+    assert_int_equal(setup->outcome, blame ? OUTCOME_SETUP_FAILED : OUTCOME_NONE);
+    assert_int_equal(setup->blame, blame);
+    if (blame)
+        assert_non_null(strstr(setup->message, message));
+}
+
+static void cancel(void)
+{
+    prepare_cancel(world.prepared);
+    prepare_cancel(world.prepared);
+    assert_false(world.has_ended);
+    event_base_dispatch(world.base);
+    if (fake.job_done) {
+        assert_true(fake.is_job_cancelled && !world.has_ended);
+        end_operation(BLAME_NONE);
+    }
+    assert_int_equal(world.prepared->setup.outcome, OUTCOME_CANCELLED);
+}
+
+static bool has_note(const char *text)
+{
+    const struct describe *describe = &world.prepared->describe;
+    for (size_t i = 0; i < describe->note_count; i++)
+        if (strstr(describe->notes[i], text))
+            return true;
+    return false;
+}
+
+static void fail_stage(enum order_row row, enum blame blame, struct failing expected)
+{
+    unsigned operations = 0;
+    open_world(PROJECT(""), cases[row].is_search);
+    for (; operations <= expected.operations && run_to(row); operations++)
+        end_operation(blame);
+    if (operations == 0 || operations != expected.operations)
+        fail_msg("row %u, blame %u: %u operations", row, blame, operations);
+    expect_end(expected.blame, "injected");
+    assert_int_equal(world.prepared->module_count, expected.modules);
+    close_world();
+}
+
+static void test_every_operation_fails(void **state)
+{
+    (void)state;
+    for (enum order_row row = 0; row < ORDER_ROWS; row++) {
+        if (!stages[row]->finish)
+            continue;
+        fail_stage(row, BLAME_PROJECT, cases[row].by_project);
+        fail_stage(row, BLAME_CLUSTER, cases[row].by_node);
+    }
+}
+
+/* These cannot be interrupted. The only other one, `batches`, cannot fail either. */
+static void test_stages_without_an_operation_fail(void **state)
+{
+    (void)state;
+    static const struct {
+        enum order_row row;
+        enum blame blame;
+        const char *description, *message;
+    } rows[] = {
+        {ORDER_ROW_recipe, BLAME_PROJECT, PROJECT("\"refusal\": \"no extra\","), "no extra"},
+        {ORDER_ROW_python, BLAME_CLUSTER, PROJECT("\"python\": \"3.13\","), "Python 3.13"},
+        {ORDER_ROW_services, BLAME_CLUSTER, PROJECT(""), "needs redis"},
+    };
+    for (size_t i = 0; i < countof(rows); i++) {
+        open_world(rows[i].description, false);
+        world.host->config.services = 0;
+        expect_end(rows[i].blame, rows[i].message);
+        assert_int_equal(world.prepared->work->order.row, rows[i].row);
+        assert_false(world.prepared->work->order.was_restarted);
+        close_world();
+    }
+}
+
+static void test_every_job_fails_to_start(void **state)
+{
+    (void)state;
+    for (enum order_row row = 0; row < ORDER_ROW_collect; row++) {
+        if (!stages[row]->finish)
+            continue;
+        open_world(PROJECT(""), false);
+        assert_true(run_to(row));
+        fake.refuses_jobs = true;
+        expect_end(BLAME_CLUSTER, "injected");
+        close_world();
+    }
+}
+
+/* After a failure, the cancellation meets a pause, a fallback or a repetition. */
+static void test_every_stage_is_cancelled(void **state)
+{
+    (void)state;
+    static const enum blame before[] = {BLAME_NONE, BLAME_PROJECT, BLAME_CLUSTER};
+    for (enum order_row row = 0; row < ORDER_ROWS; row++) {
+        for (size_t i = 0; stages[row]->finish && i < countof(before); i++) {
+            open_world(PROJECT(""), cases[row].is_search);
+            assert_true(run_to(row));
+            if (before[i])
+                end_operation(before[i]);
+            world.has_ended = false; /* a half that has ended reports again */
+            cancel();
+            close_world();
+        }
+    }
+}
+
+static void test_cancelled_in_the_queue(void **state)
+{
+    (void)state;
+    open_world(PROJECT(""), false);
+    assert_true(run_to(ORDER_ROW_unpack));
+    struct prepared *ahead = world.prepared;
+    start();
+    assert_true(world.prepared->work->is_waiting);
+    cancel();
+    prepare_free(world.prepared);
+    world.prepared = ahead;
+    world.has_ended = world.is_second_half = false;
+    expect_end(BLAME_NONE, "");
+    close_world();
+}
+
+static void test_a_slot_arrives_after_the_cancellation(void **state)
+{
+    (void)state;
+    open_world(PROJECT(""), false);
+    assert_true(run_to(ORDER_ROW_build_packages));
+    end_operation(BLAME_NONE);
+    prepare_cancel(world.prepared);
+    prepare_modules(world.prepared, LENT_SLOT, on_half, NULL);
+    cancel();
+    close_world();
+}
+
+static void expect_all_layers(void)
+{
+    static const char *const names[] = {"/installed-", "/static-", "/run-", "/src", "/pyc-"};
+    struct job_spec spec = {.kind = JOB_RUN};
+    expect_end(BLAME_NONE, "");
+    assert_int_equal(world.jobs, 6);
+    assert_string_equal(world.prepared->modules[0].path, "test_found.py");
+    prepare_fill(world.prepared, &spec);
+    assert_int_equal(spec.layer_count, countof(names));
+    for (size_t i = 0; i < countof(names); i++)
+        assert_non_null(strstr(strrchr(spec.layers[i], '/'), names[i]));
+}
+
+static void test_no_job_runs_twice(void **state)
+{
+    (void)state;
+    open_world(PROJECT(""), false);
+    expect_all_layers();
+    world.has_ended = false;
+    prepare_modules(world.prepared, LENT_SLOT, on_half, NULL);
+    expect_all_layers();
+    prepare_free(world.prepared);
+    start();
+    expect_all_layers();
+    close_world();
+}
+
+static void end_packages(const char *requirements, const char *python, enum blame blame,
+                         const char *left_out)
+{
+    assert_true(run_to(ORDER_ROW_packages));
+    assert_string_equal(fake.requirements, requirements);
+    assert_string_equal(fake.python, python);
+    fake_end_env(blame, left_out);
+}
+
+#define WISHING PROJECT("\"python\": \"3.12\", \"is_python_wish\": true,")
+
+static void test_another_python_comes_before_another_list(void **state)
+{
+    (void)state;
+    open_world(WISHING, false);
+    end_packages("full", "3.12.1", BLAME_PROJECT, "");
+    end_packages("full", "3.11.2", BLAME_PROJECT, "");
+    end_packages("short", "3.11.2", BLAME_NONE, "");
+    expect_end(BLAME_NONE, "");
+    assert_true(has_note("full.txt could not be installed"));
+    assert_int_equal(world.prepared->setup_log.len, 0);
+    close_world();
+}
+
+static void test_the_python_with_more_packages_wins(void **state)
+{
+    (void)state;
+    for (int is_better = 0; is_better < 2; is_better++) {
+        open_world(WISHING, false);
+        end_packages("full", "3.12.1", BLAME_NONE, "a\n");
+        end_packages("full", "3.11.2", BLAME_NONE, is_better ? "" : "b\n");
+        expect_end(BLAME_NONE, "");
+        assert_string_equal(world.prepared->python, is_better ? "3.11" : "3.12");
+        assert_string_equal(fake.python, world.prepared->env->python_version); /* of the build */
+        close_world();
+    }
+}
+
+static void test_a_build_gets_more_packages_once(void **state)
+{
+    (void)state;
+    open_world(PROJECT(""), false);
+    assert_true(run_to(ORDER_ROW_install));
+    fake_end_job(BLAME_NONE, "{\"requires\": \"cython\"}");
+    assert_string_equal(fake.requirements, "cython");
+    end_operation(BLAME_NONE);
+    assert_true(run_to(ORDER_ROW_install));
+    fake_end_job(BLAME_NONE, "{\"requires\": \"numpy\"}");
+    expect_end(BLAME_NONE, "");
+    assert_true(has_note("keeps asking"));
+    close_world();
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_every_operation_fails),
+        cmocka_unit_test(test_stages_without_an_operation_fail),
+        cmocka_unit_test(test_every_job_fails_to_start),
+        cmocka_unit_test(test_every_stage_is_cancelled),
+        cmocka_unit_test(test_cancelled_in_the_queue),
+        cmocka_unit_test(test_a_slot_arrives_after_the_cancellation),
+        cmocka_unit_test(test_no_job_runs_twice),
+        cmocka_unit_test(test_another_python_comes_before_another_list),
+        cmocka_unit_test(test_the_python_with_more_packages_wins),
+        cmocka_unit_test(test_a_build_gets_more_packages_once),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
