@@ -52,12 +52,13 @@ struct follow {
     uint64_t heard_ms;    /* when the node last answered */
     uint64_t answered_ms; /* the same, plus the pauses that it has asked for since */
     unsigned ticks;
-    struct seen seen; /* modules that have been told of */
+    struct seen seen; /* modules, fetches and errors that have been told of */
     struct failure *failures;
     size_t failure_count, failure_capacity;
     size_t failures_more; /* that were not kept */
     size_t failures_line; /* of the terminal, where the first one stands */
     size_t group;         /* failures told of the module at hand */
+    bool has_repeats;     /* errors were not shown because an earlier one had their message */
 };
 
 static volatile sig_atomic_t interrupted;
@@ -108,17 +109,24 @@ static bool on_tick(void *arg, uint64_t sent, uint64_t to_send)
 static bool keep_failure(void *arg, const json_t *item)
 {
     struct follow *self = arg;
+    owned_mem char *message = notes_unquote(&self->result, json_in_str(item, "message", ""));
     const struct report_failure failure = {
         .project = labels_of(self->result.labels, json_in_str(item, "project", "")),
         .test = json_in_str(item, "test", ""),
         .outcome = json_in_str(item, "outcome", "failed"),
-        .message = json_in_str(item, "message", NULL),
+        .message = message,
         .traceback = json_in_str(item, "longrepr", NULL),
     };
     if (self->group++ == FAILURES_PER_GROUP) {
         terminal_printf(&self->terminal, "  … and more: testmesh tests %s --failed\n",
                         self->options->id);
         return false;
+    }
+    /* One broken fixture or import is an error of many tests. Equal failures, such as "assert
+     * False", may have different causes. */
+    if (strcmp(failure.outcome, "error") == 0 && !seen_add(&self->seen, "", message)) {
+        self->has_repeats = true;
+        return true;
     }
     owned_buf lines = BUF_INIT;
     report_failure(&failure, self->terminal.colour, &lines);
@@ -136,7 +144,7 @@ static bool keep_failure(void *arg, const json_t *item)
         .project = mem_strdup(failure.project),
         .test = mem_strdup(failure.test),
         .outcome = mem_strdup(failure.outcome),
-        .message = failure.message != NULL ? mem_strdup(failure.message) : NULL,
+        .message = steal_ptr(&message),
     };
     return true;
 }
@@ -392,8 +400,15 @@ static void show_faults(struct follow *self)
     if (client_get_grid(self->http, self->options->id, &grid, &body, &err) != 0)
         buf_printf(&lines, "  testmesh tests %s --failed\n", self->options->id);
     grid.labels = self->result.labels;
+    char *messages[FAULTS_SHOWN] = {0};
+    for (size_t i = 0; i < grid.failure_count && i < FAULTS_SHOWN; i++) {
+        messages[i] = notes_unquote(&self->result, grid.failures[i].message);
+        grid.failures[i].message = messages[i];
+    }
     grid_put_failures(&grid, FAULTS_SHOWN, terminal_width(&self->terminal), self->terminal.colour,
                       &lines);
+    for (size_t i = 0; i < FAULTS_SHOWN; i++)
+        free(messages[i]);
     if (grid.failure_count > 0)
         buf_printf(&lines, "  failures by test: testmesh matrix %s\n", self->options->id);
     terminal_print(&self->terminal, &lines);
@@ -442,7 +457,7 @@ static void show_end(struct follow *self)
         verb_print(&self->body);
         return;
     }
-    if (self->result.project_count > 1)
+    if (self->result.project_count > 1 || self->has_repeats)
         show_faults(self);
     else
         show_failures_again(self);

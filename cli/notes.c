@@ -138,6 +138,27 @@ const char *notes_no_tests(const struct result_project *project)
     return NULL;
 }
 
+static bool is_note(const struct result *result, const char *text, size_t len)
+{
+    for (size_t i = 0; i < result->project_count; i++) {
+        const struct result_project *project = &result->projects[i];
+        for (size_t j = 0; j < project->note_count; j++)
+            if (strncmp(project->notes[j], text, len) == 0 && project->notes[j][len] == '\0')
+                return true;
+    }
+    return false;
+}
+
+char *notes_unquote(const struct result *result, const char *message)
+{
+    const char *end = message + strcspn(message, "\n");
+    for (const char *at = message; (at = strstr(at, "; ")) != NULL && at < end; at++) {
+        if (is_note(result, at + 2, (size_t)(end - at) - 2))
+            return mem_printf("%.*s (see Notes)%s", (int)(at - message), message, end);
+    }
+    return mem_strdup(message);
+}
+
 static void add_rows(struct list *self, const struct result_rows *rows)
 {
     for (size_t i = 0; i < rows->count; i++)

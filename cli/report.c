@@ -229,7 +229,8 @@ static bool is_marked(const struct result *result)
 static void put_note(const struct result *result, size_t index, struct buf *out)
 {
     const struct result_project *project = &result->projects[index];
-    const char *words = *project->note != '\0' ? project->note : find_cause(result, index);
+    owned_mem char *words =
+        notes_unquote(result, *project->note != '\0' ? project->note : find_cause(result, index));
     const char *no_tests = notes_no_tests(project);
     owned_buf note = BUF_INIT;
     put_outcomes(result, index, &note);

@@ -1,0 +1,52 @@
+"""The client's report has each cause once, and fits the terminal."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import pty
+import subprocess
+from typing import Any
+
+import pytest
+import zips
+from node import PROGRAM, Node, environment
+
+COLUMNS = 80  # the client's default for a terminal without a size
+SHARED_ERROR = """
+import pytest
+
+@pytest.fixture
+def database():
+    raise OSError(" ".join(["no", "database"]))
+
+def test_one(): assert False
+def test_two(): assert False
+""" + "".join(f"def test_query_{n}(database): pass\n" for n in range(30))
+
+
+def on_a_terminal(node: Node, *words: str) -> str:
+    ours, theirs = pty.openpty()
+    printed = b""
+    with subprocess.Popen([PROGRAM, *words, "--node", str(node.address)], stdout=theirs,
+                          env={**environment(), "TERM": "dumb"}):
+        os.close(theirs)
+        with open(ours, "rb", buffering=0) as screen, contextlib.suppress(OSError):  # EIO once the client has exited
+            while chunk := screen.read(4096):
+                printed += chunk
+    return printed.decode()
+
+
+@pytest.mark.parametrize("command", ["watch", "show"])
+def test_a_missing_package(node: Node, examples: dict[str, Any], command: str) -> None:
+    printed = on_a_terminal(node, command, examples["id"])
+    report, notes = " ".join(printed.split()).split("Notes:")
+    assert "(see Notes)" in report and "is left out" not in report and notes.count("is left out") == 1, printed
+    assert max(map(len, printed.splitlines())) <= COLUMNS, printed
+
+
+def test_an_error_of_many_tests(node: Node) -> None:
+    printed = on_a_terminal(node, "watch", node.submit(zips.of_files(zips.project("shop", test_a=SHARED_ERROR))))
+    progress, summary = printed.split("Failures:")
+    assert progress.count("no database") == 1 and "test_one" in progress and "test_two" in progress, printed
+    assert summary.count("no database") == 1 and "30 tests: shop, OSError: no database" in summary, printed
