@@ -1,4 +1,7 @@
-"""The commands of the README and the tutorials print what those pages show. test_boot.py has the quick start."""
+"""The commands of the README and the tutorials print what those pages show.
+
+test_boot.py has the README's start, and test_readme.py its curl commands.
+"""
 
 from __future__ import annotations
 
@@ -39,9 +42,10 @@ def env(tmp_path: Path) -> dict[str, str]:
     return {**environment(), "PATH": f"{folder}:{os.environ['PATH']}", "COLUMNS": "80", "NO_COLOR": "1"}
 
 
-@pytest.mark.parametrize("page", ["README.md", "docs/teams/tutorial.md"])
-def test_with_a_node(page: str, node: Node, clone: Path, env: dict[str, str]) -> None:
-    transcript.check(Path(ROOT, page).read_text("utf-8"), clone, {**env, "TESTMESH_NODE": f"http://{node.address}"})
+@pytest.mark.parametrize("page, start", [("README.md", "## Grade a class"), ("docs/teams/tutorial.md", "# Tutorial")])
+def test_with_a_node(page: str, start: str, node: Node, clone: Path, env: dict[str, str]) -> None:
+    text = Path(ROOT, page).read_text("utf-8")
+    transcript.check(text[text.index(start):], clone, {**env, "TESTMESH_NODE": f"http://{node.address}"})
 
 
 def test_instructors_need_no_node(tmp_path: Path, clone: Path, env: dict[str, str]) -> None:
@@ -54,7 +58,8 @@ def test_instructors_need_no_node(tmp_path: Path, clone: Path, env: dict[str, st
         with netns.Network(1) as network:
             prefix = [*network.places[0].prefix, "unshare", "-m", "sh", "-c", 'mount --bind "$0" /var/lib && exec "$@"',
                       str(data)]
-            transcript.check(Path(ROOT, "docs/instructors/tutorial.md").read_text("utf-8"), clone, {**env, **options}, prefix)
+            page = Path(ROOT, "docs/instructors/tutorial.md").read_text("utf-8")
+            transcript.check(page, clone, {**env, **options}, prefix)
     except netns.NoNamespaces as error:
         pytest.skip(str(error))
 
