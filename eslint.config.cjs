@@ -2,4 +2,12 @@
 const js = require('@eslint/js');
 const globals = require('globals');
 
-module.exports = [js.configs.recommended, { files: ['web/**/*.js'], languageOptions: { globals: globals.browser } }];
+module.exports = [
+  js.configs.recommended,
+  {
+    files: ['web/**/*.js'],
+    languageOptions: { globals: globals.browser },
+    // Prettier wraps no comments or strings.
+    rules: { 'max-len': ['error', 120] },
+  },
+];

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Holds files that are new since the first release to clang-format, clang-tidy, ruff, mypy and ESLint:
+"""Holds files that are new since the first release to clang-format, clang-tidy, ruff, mypy, ESLint and Prettier:
 `./boot.sh lint` installs what this needs and calls it. A finding is a line with its file, place and rule, and the exit
 code is 1.
 
@@ -24,6 +24,7 @@ from run import BUILD, ROOT, ensure_venv, run_command
 FIRST_RELEASE = "e463c74d35e7a0f5ff452d78557295a4e1300930"
 LIMIT_S = 300  # of one program
 FINDING = re.compile(r"(?P<file>[^\s:][^:]*):\d+:(?:\d+:)? (?!note:)")
+UNFORMATTED = re.compile(r"^\[warn\] (\S+)$", re.M)  # Prettier names only the file
 # The analyser follows a function's paths up to a bound; this one finds nearly the same in a third of the time.
 ANALYSER = ["--extra-arg=" + word for word in ("-Xclang", "-analyzer-config", "-Xclang", "max-nodes=60000")]
 
@@ -79,8 +80,8 @@ def by_folder(files: Iterable[str]) -> list[list[str]]:
     return list(folders.values())
 
 
-def ensure_eslint() -> list[str]:
-    """The command that runs ESLint with a line for each finding. Installs deps/eslint first if its pins changed."""
+def ensure_node_modules() -> str:
+    """The folder with ESLint and Prettier. Installs deps/eslint first if its pins changed."""
     pins, folder = os.path.join(ROOT, "deps", "eslint"), os.path.join(BUILD, "eslint")
     modules = os.path.join(folder, "node_modules")
     lock, installed = os.path.join(pins, "package-lock.json"), os.path.join(modules, ".pins")
@@ -92,8 +93,17 @@ def ensure_eslint() -> list[str]:
         except (OSError, subprocess.CalledProcessError) as error:
             sys.exit(f"lint: ESLint cannot be installed: {error}")
         shutil.copy(lock, installed)
+    return modules
+
+
+def eslint(files: list[str]) -> list[str]:
+    modules = ensure_node_modules()
     return ["env", "NODE_PATH=" + modules, os.path.join(modules, ".bin", "eslint"),
-            "--format", os.path.join(modules, "eslint-formatter-unix", "index.js")]
+            "--format", os.path.join(modules, "eslint-formatter-unix", "index.js"), *files]
+
+
+def prettier(files: list[str]) -> list[str]:
+    return [os.path.join(ensure_node_modules(), ".bin", "prettier"), "--check", "--no-color", *files]
 
 
 def plan(files: list[str], tools: str, compile_commands: str) -> list[Check]:
@@ -103,6 +113,7 @@ def plan(files: list[str], tools: str, compile_commands: str) -> list[Check]:
     in_python = [file for file in files if file.endswith(".py")]
     typed = [file for file in in_python if not file.startswith("tests/")]
     scripts = [file for file in files if file.endswith(".js") and not file.endswith(".min.js")]  # not vendored code
+    in_web = scripts + [file for file in files if file.endswith(".css")]
     only = "--line-filter=" + json.dumps([{"name": file} for file in in_c])
     tidy = ["clang-tidy", "-p", compile_commands, "--quiet", "--header-filter=.*", only, *ANALYSER]
     return [check for check in (
@@ -111,7 +122,8 @@ def plan(files: list[str], tools: str, compile_commands: str) -> list[Check]:
                                    *in_python]]),
         Check("mypy", typed, [[os.path.join(tools, "mypy"), "--cache-dir", os.path.join(BUILD, "mypy"), *some]
                               for some in by_folder(typed)]),
-        Check("eslint", scripts, [[*ensure_eslint(), *scripts]] if scripts else []),
+        Check("eslint", scripts, [eslint(scripts)] if scripts else []),
+        Check("prettier", in_web, [prettier(in_web)] if in_web else []),
         Check("clang-tidy", sources, [[*tidy, file] for file in sources]),
     ) if check.files]
 
@@ -122,6 +134,7 @@ def run_check(check: Check, root: str, pool: concurrent.futures.Executor) -> lis
         number, command = numbered
         log = f"lint-{check.name}-{number}.log"
         code, output, _ = run_command(command, log, LIMIT_S, cwd=root)
+        output = UNFORMATTED.sub(r"\1:1: not formatted; run build/eslint/node_modules/.bin/prettier -w \1", output)
         lines = output.replace(root + os.sep, "").splitlines()
         found = [line for line in lines if FINDING.match(line)]
         if code != 0 and not found:

@@ -9,11 +9,33 @@ export const may = (...scopes) => scopes.some(scope => session.scopes.includes(s
 export const userName = () => session.account ?? session.user?.replace(/^token (?!\d+$)/, '');
 
 function header() {
-  const here = location.pathname.replace(/^\/run\/.*/, '/').replace(/(.)\/.*/, '$1'), thenReload = work => async () => await work() !== false && location.reload();
-  const pages = [['/', may('evaluate', 'submit', 'read') ? 'Evaluations' : 'Start', session.scopes.length], ['/assignment', 'Assignments', may('evaluate', 'read')], ['/scripts', 'Scripts', may('run')],
-    ['/stress-test', 'Stress test', may('run')], ['/mesh', 'Mesh', may('evaluate', 'read')]];
-  fill(byId('pages'), pages.filter(([, , isAllowed]) => isAllowed).map(([href, text]) => make('a', { href, ariaCurrent: href === here ? 'page' : null }, text)));
-  fill(byId('user'), session.user ? [isolated(userName()), button('Log out', thenReload(() => ask('/session', { method: 'DELETE' })))] : button('Log in', thenReload(logIn)));
+  const here = location.pathname.replace(/^\/run\/.*/, '/').replace(/(.)\/.*/, '$1');
+  const thenReload = work => async () => (await work()) !== false && location.reload();
+  const pages = [
+    ['/', may('evaluate', 'submit', 'read') ? 'Evaluations' : 'Start', session.scopes.length],
+    ['/assignment', 'Assignments', may('evaluate', 'read')],
+    ['/scripts', 'Scripts', may('run')],
+    ['/stress-test', 'Stress test', may('run')],
+    ['/mesh', 'Mesh', may('evaluate', 'read')],
+  ];
+  fill(
+    byId('pages'),
+    pages
+      .filter(([, , isAllowed]) => isAllowed)
+      .map(([href, text]) => make('a', { href, ariaCurrent: href === here ? 'page' : null }, text)),
+  );
+  fill(
+    byId('user'),
+    session.user
+      ? [
+          isolated(userName()),
+          button(
+            'Log out',
+            thenReload(() => ask('/session', { method: 'DELETE' })),
+          ),
+        ]
+      : button('Log in', thenReload(logIn)),
+  );
 }
 
 export async function readSession() {
@@ -24,26 +46,59 @@ export async function readSession() {
 /** Exchanges a token, or a name with its password, for a cookie that no script can read. */
 async function enter(username, password) {
   try {
-    const token = username ? (await ask('/token', { method: 'POST', body: new URLSearchParams({ username, password }), once: true })).access_token : password;
+    const token = username
+      ? (await ask('/token', { method: 'POST', body: new URLSearchParams({ username, password }), once: true }))
+          .access_token
+      : password;
     await ask('/session', { method: 'POST', json: { token }, once: true });
   } catch (error) {
-    throw error.status === 401 ? new Error(username ? 'Wrong name or password.' : 'The node does not know this token.') : error;
+    throw error.status === 401
+      ? new Error(username ? 'Wrong name or password.' : 'The node does not know this token.')
+      : error;
   }
   await readSession();
 }
 
-const signUp = () => dialog('Sign up', [quiet('A new account may run scripts and stress tests.'),
-  input('username', 'Account name', { required: true, maxLength: 64, autocomplete: 'username' }), input('email', 'E-mail address', { type: 'email', required: true }),
-  input('password', 'Password (8 characters or more)', { type: 'password', required: true, minLength: 8, autocomplete: 'new-password' })], 'Sign up', async ({ values }) => {
-  await ask('/users/create', { method: 'POST', json: values, once: true });
-  await enter(values.username, values.password);
-});
+const signUp = () =>
+  dialog(
+    'Sign up',
+    [
+      quiet('A new account may run scripts and stress tests.'),
+      input('username', 'Account name', { required: true, maxLength: 64, autocomplete: 'username' }),
+      input('email', 'E-mail address', { type: 'email', required: true }),
+      input('password', 'Password (8 characters or more)', {
+        type: 'password',
+        required: true,
+        minLength: 8,
+        autocomplete: 'new-password',
+      }),
+    ],
+    'Sign up',
+    async ({ values }) => {
+      await ask('/users/create', { method: 'POST', json: values, once: true });
+      await enter(values.username, values.password);
+    },
+  );
 
 /** Resolves to whether the user has logged in. Calls at the same time share one dialog. */
 let login;
 export function logIn() {
-  const offer = session.may_sign_up && quiet('No account yet? ', button('Sign up', async ({ target }) => await signUp() && target.closest('dialog').close('done')));
-  return login ??= dialog('Log in', [input('username', 'Account name (leave it empty for a token)', { autocomplete: 'username' }),
-    input('password', 'Password or token', { type: 'password', required: true, autocomplete: 'current-password' }), offer],
-  'Log in', ({ values }) => enter(values.username, values.password)).finally(() => { login = undefined; });
+  const offer =
+    session.may_sign_up &&
+    quiet(
+      'No account yet? ',
+      button('Sign up', async ({ target }) => (await signUp()) && target.closest('dialog').close('done')),
+    );
+  return (login ??= dialog(
+    'Log in',
+    [
+      input('username', 'Account name (leave it empty for a token)', { autocomplete: 'username' }),
+      input('password', 'Password or token', { type: 'password', required: true, autocomplete: 'current-password' }),
+      offer,
+    ],
+    'Log in',
+    ({ values }) => enter(values.username, values.password),
+  ).finally(() => {
+    login = undefined;
+  }));
 }

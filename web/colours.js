@@ -11,12 +11,18 @@ async function load() {
   return window.Prism;
 }
 
-const leaves = (token, type) => typeof token === 'string' ? [[token, type]] : Array.isArray(token) ? token.flatMap(one => leaves(one, type)) : leaves(token.content, token.type);
+const leaves = (token, type) =>
+  typeof token === 'string'
+    ? [[token, type]]
+    : Array.isArray(token)
+      ? token.flatMap(one => leaves(one, type))
+      : leaves(token.content, token.type);
 
 /** Resolves to the lines of a file, each as a list of texts and elements. */
 export async function colouredLines(path, source) {
-  const text = source.replace(/\r\n?/g, '\n').replace(/\n$/, ''), lines = [[]];
-  const prism = /\.pyi?(\.txt)?$/i.test(path) && text.length <= COLOURED_MAX && await (loaded ??= load());
+  const text = source.replace(/\r\n?/g, '\n').replace(/\n$/, '');
+  const lines = [[]];
+  const prism = /\.pyi?(\.txt)?$/i.test(path) && text.length <= COLOURED_MAX && (await (loaded ??= load()));
   for (const [piece, type] of leaves(prism ? prism.tokenize(text, prism.languages.python) : text)) {
     piece.split('\n').forEach((part, at) => {
       if (at) lines.push([]);

@@ -17,16 +17,19 @@ const known = new Map(); // path -> { tag, value }
 
 /** From now on, requests carry the token of a personal link, and a refusal never leads to the log-in. */
 let bearer;
-export const useToken = token => { bearer = { Authorization: 'Bearer ' + token }; };
+export const useToken = token => {
+  bearer = { Authorization: 'Bearer ' + token };
+};
 
-/** Returns the response as JSON or text, or with `asFile` as a Blob. Throws a Refusal. After a 401 it offers to log in, unless `once`. */
+// Returns the response as JSON or text, or with `asFile` as a Blob. Throws a Refusal. After a 401 it offers to log in,
+// unless `once`.
 export async function ask(path, { method = 'GET', json, body, headers = {}, asFile, once } = {}) {
   const last = method === 'GET' ? known.get(path) : undefined;
   if (json !== undefined) [body, headers] = [JSON.stringify(json), { 'Content-Type': 'application/json', ...headers }];
   if (last) headers = { 'If-None-Match': last.tag, ...headers };
   const answer = await fetch(path, { method, body, headers: { ...bearer, ...headers }, cache: 'no-store' });
   if (answer.status === 304) return last.value;
-  if (answer.status === 401 && !once && !bearer && await logIn()) return ask(path, { method, body, headers, asFile });
+  if (answer.status === 401 && !once && !bearer && (await logIn())) return ask(path, { method, body, headers, asFile });
   if (answer.ok && asFile) return answer.blob();
   const isJson = /json/.test(answer.headers.get('Content-Type') ?? '');
   const value = isJson ? await answer.json() : await answer.text();
@@ -37,29 +40,42 @@ export async function ask(path, { method = 'GET', json, body, headers = {}, asFi
 }
 
 /** Posts a form with a progress bar. Requests with the same `key` have one effect. */
-export const upload = (path, body, { progress, key, signal }) => new Promise((resolve, reject) => {
-  if (signal?.aborted) return;
-  const request = new XMLHttpRequest();
-  request.open('POST', path);
-  for (const header of Object.entries({ ...bearer, ...key && { 'Idempotency-Key': key } })) request.setRequestHeader(...header);
-  request.responseType = 'json';
-  request.upload.onprogress = event => { progress.hidden = false; progress.value = event.loaded / event.total; };
-  request.onloadend = () => { progress.hidden = true; };
-  request.onload = async () => {
-    if (request.status < 300) resolve(request.response);
-    else if (request.status === 401 && !bearer && await logIn()) resolve(upload(path, body, { progress, key, signal }));
-    else reject(new Refusal(request.status, request.response ?? {}));
-  };
-  request.onerror = () => reject(new Error('The node cannot be reached, or a file has changed since you chose it. It is safe to send it again.'));
-  signal?.addEventListener('abort', () => request.abort());
-  request.send(body);
-});
+export const upload = (path, body, { progress, key, signal }) =>
+  new Promise((resolve, reject) => {
+    if (signal?.aborted) return;
+    const request = new XMLHttpRequest();
+    request.open('POST', path);
+    for (const header of Object.entries({ ...bearer, ...(key && { 'Idempotency-Key': key }) }))
+      request.setRequestHeader(...header);
+    request.responseType = 'json';
+    request.upload.onprogress = event => {
+      progress.hidden = false;
+      progress.value = event.loaded / event.total;
+    };
+    request.onloadend = () => {
+      progress.hidden = true;
+    };
+    request.onload = async () => {
+      if (request.status < 300) resolve(request.response);
+      else if (request.status === 401 && !bearer && (await logIn()))
+        resolve(upload(path, body, { progress, key, signal }));
+      else reject(new Refusal(request.status, request.response ?? {}));
+    };
+    request.onerror = () =>
+      reject(
+        new Error('The node cannot be reached, or a file has changed since you chose it. It is safe to send it again.'),
+      );
+    signal?.addEventListener('abort', () => request.abort());
+    request.send(body);
+  });
 
 /** Gives `show` what each promise comes to, unless a later promise was faster. */
 export function latest(show) {
-  let asked = 0, shown = 0;
+  let asked = 0;
+  let shown = 0;
   return async promise => {
-    const turn = ++asked, value = await promise;
+    const turn = ++asked;
+    const value = await promise;
     if (turn < shown) return;
     shown = turn;
     show(value);
@@ -67,12 +83,15 @@ export function latest(show) {
 }
 
 /** The last five runs of the same name before this one. */
-export const earlier = async ({ name, submitted_at }) => (await ask('/evaluation?' + new URLSearchParams({ name, limit: 50 }))).items
-  .filter(item => item.submitted_at < submitted_at).slice(0, 5);
+export const earlier = async ({ name, submitted_at }) =>
+  (await ask('/evaluation?' + new URLSearchParams({ name, limit: 50 }))).items
+    .filter(item => item.submitted_at < submitted_at)
+    .slice(0, 5);
 
 export const live = (word, look = 'running') => byId('live').replaceChildren(word && state(look, word));
 
-/** Calls `show` with the response of `path` whenever it has changed, while the page is visible and `goesOn` holds for it. */
+// Calls `show` with the response of `path` whenever it has changed, while the page is visible and `goesOn` holds for
+// it.
 export function repeat(path, show, every = 3000, goesOn = () => true) {
   let last;
   const step = async () => {
@@ -96,25 +115,36 @@ export function repeat(path, show, every = 3000, goesOn = () => true) {
 const merged = (old, news) => {
   const projects = { ...old.projects, ...news.projects };
   const modules = { ...old.module_results };
-  for (const [name, changed] of Object.entries(news.module_results ?? {})) modules[name] = { ...modules[name], ...changed };
+  for (const [name, changed] of Object.entries(news.module_results ?? {}))
+    modules[name] = { ...modules[name], ...changed };
   return { ignored: old.ignored, remarks: old.remarks, ...news, projects, module_results: modules };
 };
 
-/** Calls `show` with a run's document whenever it changes, until it ends. Any node at this address may go on with it. */
+// Calls `show` with a run's document whenever it changes, until it ends. Any node at this address may go on with it.
 export function watch(kind, id, show) {
-  let value, tag = '', pause = 1000, source;
+  let value;
+  let tag = '';
+  let pause = 1000;
+  let source;
   const open = () => {
     source = new EventSource(`/${kind}/${encodeURIComponent(id)}/events${tag && '?after=' + encodeURIComponent(tag)}`);
     const take = change => event => {
       const news = JSON.parse(event.data);
       value = change && value?.projects ? merged(value, news) : news;
       [tag, pause] = [event.lastEventId, 1000];
-      live(value.stale_ms ? `last heard ${Math.round(value.stale_ms / 1000)} s ago` : 'live', value.stale_ms ? 'error' : 'running');
+      live(
+        value.stale_ms ? `last heard ${Math.round(value.stale_ms / 1000)} s ago` : 'live',
+        value.stale_ms ? 'error' : 'running',
+      );
       show(value);
     };
     source.addEventListener('state', take(false));
     source.addEventListener('change', take(true));
-    source.addEventListener('end', () => { live(''); source.close(); source = null; });
+    source.addEventListener('end', () => {
+      live('');
+      source.close();
+      source = null;
+    });
     source.onerror = () => {
       source.close();
       live('the node does not respond', 'error');
@@ -122,7 +152,8 @@ export function watch(kind, id, show) {
       pause = Math.min(pause * 2, 15000);
     };
   };
-  document.addEventListener('visibilitychange', () => { // browsers allow six connections to a host
+  document.addEventListener('visibilitychange', () => {
+    // browsers allow six connections to a host
     if (!source) return;
     if (document.hidden) source.close();
     else if (source.readyState === EventSource.CLOSED) open();
@@ -131,7 +162,7 @@ export function watch(kind, id, show) {
   return ask(path).then(first => {
     if (first.assignment === id) return repeat(path, show); // a class has no events
     tag = known.get(path)?.tag ?? '';
-    show(value = first);
+    show((value = first));
     open();
   });
 }

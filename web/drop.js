@@ -4,7 +4,8 @@ import { errorOf } from './form.js';
 import { zip } from './zip.js';
 
 const ARCHIVE = /\.(zip|tar|tgz|tbz2?|txz|7z|rar|tar\.\w+)$/i;
-const UNWANTED = /^(.*?\/)??(\.git|\.hg|\.svn|__pycache__|\.(pytest|mypy|ruff)_cache|\.[tn]ox|node_modules|__MACOSX|\.DS_Store)(?=\/|$)/;
+const UNWANTED =
+  /^(.*?\/)??(\.(git|hg|svn|[tn]ox)|__pycache__|\.(pytest|mypy|ruff)_cache|node_modules|__MACOSX|\.DS_Store)(?=\/|$)/;
 
 /** The folder that contains all files, or undefined. */
 function topOf(files) {
@@ -15,26 +16,35 @@ function topOf(files) {
 /** Each returns the path of a file in the archive. `top`: see topOf(). */
 export const layouts = {
   projects: path => path,
-  project: (path, top, files) => top && !files.some(one => one.path === top + '/__init__.py') ? path : 'project/' + path,
-  tests: (path, top) => !top || /^tests?\/(?!(testmesh\.ini|requirements[^/]*\.txt)$)/i.test(path) ? path : path.slice(top.length + 1),
+  project: (path, top, files) =>
+    top && !files.some(one => one.path === top + '/__init__.py') ? path : 'project/' + path,
+  tests: (path, top) =>
+    !top || /^tests?\/(?!(testmesh\.ini|requirements[^/]*\.txt)$)/i.test(path) ? path : path.slice(top.length + 1),
 };
 
 /** Divides files into those to send, and the names of caches, repositories and virtual environments. */
 function sift(all) {
   const environments = all.map(({ path }) => /^(.+\/.+)\/pyvenv\.cfg$/.exec(path)?.[1]).filter(Boolean);
-  const groups = Map.groupBy(all, ({ path }) => (environments.find(folder => path.startsWith(folder + '/')) ?? UNWANTED.exec(path)?.[0])?.split('/').pop());
+  const groups = Map.groupBy(all, ({ path }) =>
+    (environments.find(folder => path.startsWith(folder + '/')) ?? UNWANTED.exec(path)?.[0])?.split('/').pop(),
+  );
   return [groups.get(undefined) ?? [], [...groups.keys()].filter(Boolean)];
 }
 
 async function walk(entry) {
-  if (entry.isFile) return [{ path: entry.fullPath.slice(1), file: await new Promise((...ends) => entry.file(...ends)) }];
-  const reader = entry.createReader(), found = [];
-  for (let some; (some = await new Promise((...ends) => reader.readEntries(...ends))).length;) found.push(...await Promise.all(some.map(walk)));
+  if (entry.isFile)
+    return [{ path: entry.fullPath.slice(1), file: await new Promise((...ends) => entry.file(...ends)) }];
+  const reader = entry.createReader();
+  const found = [];
+  for (let some; (some = await new Promise((...ends) => reader.readEntries(...ends))).length;)
+    found.push(...(await Promise.all(some.map(walk))));
   return found.flat();
 }
 
 // For a file that misses the areas, the browser would leave the page and its form.
-document.ondragover = document.ondrop = event => { if (event.dataTransfer.types.includes('Files')) event.preventDefault(); };
+document.ondragover = document.ondrop = event => {
+  if (event.dataTransfer.types.includes('Files')) event.preventDefault();
+};
 
 export class Drop {
   /** `name`: the node's field. Without a `layout`, the area takes one file as it is. */
@@ -45,18 +55,57 @@ export class Drop {
     this.onchange = () => {};
     this.chosen = make('p', { ariaLive: 'polite' });
     this.wrong = errorOf(name);
-    const picker = (text, more) => make('label', {}, text, make('input', { type: 'file', className: 'hidden', ariaLabel: `${title}: ${text}`, ...more, onchange: ({ target }) => {
-      this.take([...target.files].map(file => ({ path: file.webkitRelativePath || file.name, file })));
-      target.value = ''; // the same file can be chosen again after a change
-    } }));
-    this.element = make('div', { className: 'drop' }, make('b', {}, title), make('p', {}, 'Drop here, or ',
-      layout ? [picker('choose files', { multiple: true }), ' or ', picker('a folder', { webkitdirectory: true })] : picker('choose a file')), quiet(hint), this.chosen, this.wrong);
-    this.element.ondragover = this.element.ondragleave = this.element.ondrop = event => {
-      event.preventDefault();
-      this.element.classList.toggle('over', event.type === 'dragover');
-      const items = event.type === 'drop' ? [...event.dataTransfer.items].filter(({ kind }) => kind === 'file').map(item => [item.webkitGetAsEntry(), item.getAsFile()]) : [];
-      if (items.length) this.take(Promise.all(items.map(([entry, file]) => entry ? walk(entry) : { path: file.name, file })).then(all => all.flat()));
-    };
+    const picker = (text, more) =>
+      make(
+        'label',
+        {},
+        text,
+        make('input', {
+          type: 'file',
+          className: 'hidden',
+          ariaLabel: `${title}: ${text}`,
+          ...more,
+          onchange: ({ target }) => {
+            this.take([...target.files].map(file => ({ path: file.webkitRelativePath || file.name, file })));
+            target.value = ''; // the same file can be chosen again after a change
+          },
+        }),
+      );
+    this.element = make(
+      'div',
+      { className: 'drop' },
+      make('b', {}, title),
+      make(
+        'p',
+        {},
+        'Drop here, or ',
+        layout
+          ? [picker('choose files', { multiple: true }), ' or ', picker('a folder', { webkitdirectory: true })]
+          : picker('choose a file'),
+      ),
+      quiet(hint),
+      this.chosen,
+      this.wrong,
+    );
+    this.element.ondragover =
+      this.element.ondragleave =
+      this.element.ondrop =
+        event => {
+          event.preventDefault();
+          this.element.classList.toggle('over', event.type === 'dragover');
+          const items =
+            event.type === 'drop'
+              ? [...event.dataTransfer.items]
+                  .filter(({ kind }) => kind === 'file')
+                  .map(item => [item.webkitGetAsEntry(), item.getAsFile()])
+              : [];
+          if (items.length)
+            this.take(
+              Promise.all(items.map(([entry, file]) => (entry ? walk(entry) : { path: file.name, file }))).then(all =>
+                all.flat(),
+              ),
+            );
+        };
   }
 
   async required() {
@@ -74,9 +123,20 @@ export class Drop {
 
   /** `all`: [{ path, file }], or a promise of it. */
   take(all) {
-    const packed = this.pack(all), mine = this.file = packed.then(([file]) => file);
-    const tell = said => mine === this.file && fill(this.chosen, said, ' ', button('Remove', () => this.clear()));
-    mine.then(async () => tell((await packed).slice(1)), error => tell(make('span', { className: 'wrong' }, error.message)));
+    const packed = this.pack(all);
+    const mine = (this.file = packed.then(([file]) => file));
+    const tell = said =>
+      mine === this.file &&
+      fill(
+        this.chosen,
+        said,
+        ' ',
+        button('Remove', () => this.clear()),
+      );
+    mine.then(
+      async () => tell((await packed).slice(1)),
+      error => tell(make('span', { className: 'wrong' }, error.message)),
+    );
     fill(this.chosen, 'Reading …');
     this.onchange();
   }
@@ -86,14 +146,44 @@ export class Drop {
     const [files, unwanted] = sift(await all);
     if (!files.length) throw new Error('This folder has no files to send.');
     if (!this.layout && files.length > 1) throw new Error('Choose a single file.');
-    files.sort((a, b) => a.path < b.path ? -1 : 1);
-    const top = topOf(files), { path } = files[0], isWhole = !this.layout || files.length === 1 && !top && ARCHIVE.test(path);
-    const file = isWhole ? files[0].file : await zip(files.map(one => ({ ...one, path: this.layout(one.path, top, files) })), (top ?? path.replace(/\.[^.]*$/, '')) + '.zip');
-    return [file, make('b', {}, isolated(top ? top + '/' : path)), top ? ` · ${plural(files.length, 'file')}` : files.length > 1 && ` and ${files.length - 1} more`, ` · ${size(file.size)}`,
-      unwanted.length > 0 && ` · without ${unwanted.join(', ')}`];
+    files.sort((a, b) => (a.path < b.path ? -1 : 1));
+    const top = topOf(files);
+    const { path } = files[0];
+    const isWhole = !this.layout || (files.length === 1 && !top && ARCHIVE.test(path));
+    const file = isWhole
+      ? files[0].file
+      : await zip(
+          files.map(one => ({ ...one, path: this.layout(one.path, top, files) })),
+          (top ?? path.replace(/\.[^.]*$/, '')) + '.zip',
+        );
+    return [
+      file,
+      make('b', {}, isolated(top ? top + '/' : path)),
+      top ? ` · ${plural(files.length, 'file')}` : files.length > 1 && ` and ${files.length - 1} more`,
+      ` · ${size(file.size)}`,
+      unwanted.length > 0 && ` · without ${unwanted.join(', ')}`,
+    ];
   }
 }
 
-export const testsDrop = () => new Drop('tests', 'Your tests', 'A test file, a folder of tests, or an archive. They run in every project.', layouts.tests);
-export const solutionDrop = () => new Drop('solution', 'Your solution', 'Optional. Your tests are checked on it, and students never get it.', layouts.project);
-export const submissionsDrop = () => new Drop('file', 'Submissions', 'The download from Moodle, Canvas or another platform, a folder for each student, or a single project.', layouts.projects);
+export const testsDrop = () =>
+  new Drop(
+    'tests',
+    'Your tests',
+    'A test file, a folder of tests, or an archive. They run in every project.',
+    layouts.tests,
+  );
+export const solutionDrop = () =>
+  new Drop(
+    'solution',
+    'Your solution',
+    'Optional. Your tests are checked on it, and students never get it.',
+    layouts.project,
+  );
+export const submissionsDrop = () =>
+  new Drop(
+    'file',
+    'Submissions',
+    'The download from Moodle, Canvas or another platform, a folder for each student, or a single project.',
+    layouts.projects,
+  );

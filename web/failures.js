@@ -1,5 +1,19 @@
 // The failed tests of a project as cards. Tests with the same error share one.
-import { button, copied, folded, isolated, joined, make, mark, plural, points, pre, quiet, quoted, state } from './text.js';
+import {
+  button,
+  copied,
+  folded,
+  isolated,
+  joined,
+  make,
+  mark,
+  plural,
+  points,
+  pre,
+  quiet,
+  quoted,
+  state,
+} from './text.js';
 import { ask } from './data.js';
 
 export const TESTS_MAX = 200; // in a list
@@ -11,7 +25,9 @@ export async function askTests(base, project, outcomes) {
   for (const outcome of outcomes) {
     let cursor = '';
     do {
-      const page = await ask(`${base}/tests?${new URLSearchParams({ project, outcome, limit: 100, ...cursor && { cursor } })}`);
+      const page = await ask(
+        `${base}/tests?${new URLSearchParams({ project, outcome, limit: 100, ...(cursor && { cursor }) })}`,
+      );
       items.push(...page.items.filter(item => !['skipped', 'xfailed'].includes(outcome) || item.counts_as_failed));
       isPartial ||= page.missing?.length > 0;
       cursor = page.next;
@@ -20,33 +36,80 @@ export async function askTests(base, project, outcomes) {
   return { items: items.slice(0, TESTS_MAX), isPartial };
 }
 
-export const titleOf = item => [item.number, item.title ?? (item.test.split('::').slice(1).join('::') || item.test)].filter(Boolean).join(' ');
+export const titleOf = item =>
+  [item.number, item.title ?? (item.test.split('::').slice(1).join('::') || item.test)].filter(Boolean).join(' ');
 const cost = value => Boolean(value) && make('b', {}, value > 0 ? `costs ${mark(value)}` : `adds ${mark(-value)}`);
-export const factsOf = item => [isolated(item.module), 'earned' in item && points(item), cost(item.cost), item.counts_as_failed && 'skipped, which counts as failed',
-  item.hidden && make('span', { className: 'cluster' }, 'hidden from students')];
+export const factsOf = item => [
+  isolated(item.module),
+  'earned' in item && points(item),
+  cost(item.cost),
+  item.counts_as_failed && 'skipped, which counts as failed',
+  item.hidden && make('span', { className: 'cluster' }, 'hidden from students'),
+];
 
 /** An import error names the test module that met it; that makes no other error of it. */
-const messageOf = ({ message = '', module }) => message.startsWith(module + ' cannot be imported: ')
-  ? message.slice(module.length).replace(' cannot be imported', 'Import failed').split(` at ${module}:`)[0] : message;
+const messageOf = ({ message = '', module }) =>
+  message.startsWith(module + ' cannot be imported: ')
+    ? message.slice(module.length).replace(' cannot be imported', 'Import failed').split(` at ${module}:`)[0]
+    : message;
 
-export const grouped = items => [...Map.groupBy(items, item => JSON.stringify([item.outcome, messageOf(item) || item.test, item.place])).values()];
+export const grouped = items => [
+  ...Map.groupBy(items, item => JSON.stringify([item.outcome, messageOf(item) || item.test, item.place])).values(),
+];
 
 /** The lines of the project's code at which tests have failed, for Code. */
-export const marksOf = groups => groups.filter(([{ place }]) => place && !place.cell).map(group =>
-  ({ ...group[0].place, text: `${group.length > 1 ? plural(group.length, 'test') : titleOf(group[0])}: ${messageOf(group[0]).split('\n')[0]}` }));
+export const marksOf = groups =>
+  groups
+    .filter(([{ place }]) => place && !place.cell)
+    .map(group => ({
+      ...group[0].place,
+      text:
+        (group.length > 1 ? plural(group.length, 'test') : titleOf(group[0])) +
+        `: ${messageOf(group[0]).split('\n')[0]}`,
+    }));
 
 const fold = (title, text) => text && folded(title, pre(text));
-const passesOnly = { alone: 'It passes when its module runs alone.', together: 'It passes together with other modules.' };
-const details = item => [fold('Traceback', item.longrepr), fold('Output', [item.stdout, item.stderr].filter(Boolean).join('\n')), item.passes_only && make('p', {}, passesOnly[item.passes_only])];
+const passesOnly = {
+  alone: 'It passes when its module runs alone.',
+  together: 'It passes together with other modules.',
+};
+const details = item => [
+  fold('Traceback', item.longrepr),
+  fold('Output', [item.stdout, item.stderr].filter(Boolean).join('\n')),
+  item.passes_only && make('p', {}, passesOnly[item.passes_only]),
+];
 const command = item => copied(`python -m pytest ${quoted(item.test)}`);
 
-/** `chosen`: the id of a test to point out. `visit` gets the path and the line of a place. `canRun`: the reader has the tests. */
+// `chosen`: the id of a test to point out. `visit` gets the path and the line of a place. `canRun`: the reader has the
+// tests.
 export function card(group, { chosen, visit, canRun }) {
-  const [first] = group, { place, outcome } = first, isOne = group.length === 1, message = isOne ? first.message : messageOf(first);
-  return make('li', { className: group.some(item => item.test === chosen) ? 'chosen' : '' },
+  const [first] = group;
+  const { place, outcome } = first;
+  const isOne = group.length === 1;
+  const message = isOne ? first.message : messageOf(first);
+  return make(
+    'li',
+    { className: group.some(item => item.test === chosen) ? 'chosen' : '' },
     make('h3', {}, state(outcome, isolated(isOne ? titleOf(first) : `${group.length} tests with the same error`))),
-    quiet(joined(isOne ? factsOf(first) : [cost(group.reduce((sum, item) => sum + (item.cost ?? 0), 0))])), message && pre(message, 'message'),
-    place?.cell ? quiet(isolated(place.path), `, cell ${place.cell}, line ${place.line}`) : place && button(['Show ', isolated(place.path), `, line ${place.line}`], () => visit(place.path, place.line)),
-    isOne ? [details(first), canRun && command(first)]
-      : folded('The tests', group.map(item => make('div', { className: 'member' }, make('b', {}, isolated(titleOf(item))), quiet(joined(factsOf(item))), details(item), canRun && command(item)))));
+    quiet(joined(isOne ? factsOf(first) : [cost(group.reduce((sum, item) => sum + (item.cost ?? 0), 0))])),
+    message && pre(message, 'message'),
+    place?.cell
+      ? quiet(isolated(place.path), `, cell ${place.cell}, line ${place.line}`)
+      : place && button(['Show ', isolated(place.path), `, line ${place.line}`], () => visit(place.path, place.line)),
+    isOne
+      ? [details(first), canRun && command(first)]
+      : folded(
+          'The tests',
+          group.map(item =>
+            make(
+              'div',
+              { className: 'member' },
+              make('b', {}, isolated(titleOf(item))),
+              quiet(joined(factsOf(item))),
+              details(item),
+              canRun && command(item),
+            ),
+          ),
+        ),
+  );
 }

@@ -15,21 +15,37 @@ export function field(name, text, control) {
   const wrong = errorOf(name);
   control.name = name;
   control.setAttribute('aria-describedby', wrong.id);
-  return make('div', {}, control.type === 'checkbox' ? make('label', { className: 'check' }, control, text) : make('label', {}, text, control), wrong);
+  return make(
+    'div',
+    {},
+    control.type === 'checkbox'
+      ? make('label', { className: 'check' }, control, text)
+      : make('label', {}, text, control),
+    wrong,
+  );
 }
 
 export const input = (name, text, more = {}) => field(name, text, make('input', more));
 export const sides = (...parts) => make('div', { className: 'sides' }, parts);
-export const words = (text, between) => text.split(between).map(word => word.trim()).filter(Boolean);
+export const words = (text, between) =>
+  text
+    .split(between)
+    .map(word => word.trim())
+    .filter(Boolean);
 
 /** A body with the entries that are not empty; objects become JSON. */
 export function formData(entries) {
   const data = new FormData();
-  for (const [name, value] of Object.entries(entries)) if (value) data.append(name, typeof value === 'object' && !(value instanceof Blob) ? JSON.stringify(value) : value);
+  for (const [name, value] of Object.entries(entries))
+    if (value) data.append(name, typeof value === 'object' && !(value instanceof Blob) ? JSON.stringify(value) : value);
   return data;
 }
 
-export const explain = error => [error.message, error.hint].filter(Boolean).map(text => text.replace(/[^.?!]$/, '$&.')).join(' ');
+export const explain = error =>
+  [error.message, error.hint]
+    .filter(Boolean)
+    .map(text => text.replace(/[^.?!]$/, '$&.'))
+    .join(' ');
 const newKey = () => crypto.getRandomValues(new Uint32Array(4)).join('-');
 
 export class Form {
@@ -39,7 +55,13 @@ export class Form {
     this.wrong = errorOf('');
     this.progress = make('progress', { hidden: true, max: 1, ariaLabel: 'Upload' });
     this.button = make('button', { className: 'main', hidden: !verb }, verb);
-    this.element = make('form', { ariaLabel: label }, parts, this.wrong, make('p', { className: 'actions' }, this.button, beside, this.progress));
+    this.element = make(
+      'form',
+      { ariaLabel: label },
+      parts,
+      this.wrong,
+      make('p', { className: 'actions' }, this.button, beside, this.progress),
+    );
     this.element.onsubmit = async event => {
       event.preventDefault();
       this.button.disabled = true;
@@ -50,8 +72,14 @@ export class Form {
 
   /** The named fields: a checkbox as a boolean, a password as it is, other text trimmed. */
   get values() {
-    return Object.fromEntries([...this.element.elements].filter(({ name }) => name)
-      .map(({ name, type, checked, value }) => [name, type === 'checkbox' ? checked : type === 'password' ? value : value.trim()]));
+    return Object.fromEntries(
+      [...this.element.elements]
+        .filter(({ name }) => name)
+        .map(({ name, type, checked, value }) => [
+          name,
+          type === 'checkbox' ? checked : type === 'password' ? value : value.trim(),
+        ]),
+    );
   }
 
   async attempt(work) {
@@ -68,7 +96,8 @@ export class Form {
     }
   }
 
-  /** Posts formData(entries). If the outcome is unknown, the next call repeats the request's key, so it cannot count twice. */
+  // Posts formData(entries). If the outcome is unknown, the next call repeats the request's key, so it cannot count
+  // twice.
   async send(path, entries) {
     try {
       const answer = await upload(path, formData(entries), { progress: this.progress, key: this.key });
@@ -81,11 +110,23 @@ export class Form {
   }
 }
 
-/** A Form above the page. It closes after `work`, unless that returns true. Resolves to whether `work` has closed it. */
-export const dialog = (title, parts, verb, work) => new Promise(resolve => {
-  const box = make('dialog', { ariaLabel: title });
-  box.append(new Form(title, [make('h2', {}, title), parts], verb, async form => await work(form) === true || box.close('done'), button('Close', () => box.close(), { autofocus: verb === 'Delete' })).element);
-  box.onclose = () => { box.remove(); resolve(box.returnValue === 'done'); };
-  document.body.append(box);
-  box.showModal();
-});
+// A Form above the page. It closes after `work`, unless that returns true. Resolves to whether `work` has closed it.
+export const dialog = (title, parts, verb, work) =>
+  new Promise(resolve => {
+    const box = make('dialog', { ariaLabel: title });
+    box.append(
+      new Form(
+        title,
+        [make('h2', {}, title), parts],
+        verb,
+        async form => (await work(form)) === true || box.close('done'),
+        button('Close', () => box.close(), { autofocus: verb === 'Delete' }),
+      ).element,
+    );
+    box.onclose = () => {
+      box.remove();
+      resolve(box.returnValue === 'done');
+    };
+    document.body.append(box);
+    box.showModal();
+  });

@@ -1,54 +1,141 @@
-// Marks and feedback for a learning platform: the downloads, and filling in a worksheet. `base` is the path of an evaluation.
+// Marks and feedback for a learning platform: the downloads, and filling in a worksheet. `base` is the path of an
+// evaluation.
 import { button, fill, folded, isolated, joined, make, mark, plural, warning } from './text.js';
 import { ask } from './data.js';
 import { dialog, formData, input, sides } from './form.js';
 import { Drop } from './drop.js';
 
-const downloads = { 'results.csv': 'Marks as a spreadsheet', 'moodle.csv': 'Marks for Moodle', 'canvas.csv': 'Marks for Canvas',
-  'feedback.zip': 'Feedback for each student', 'junit.xml': 'Test results as JUnit', 'sources.zip': 'Files for a similarity check' };
+const downloads = {
+  'results.csv': 'Marks as a spreadsheet',
+  'moodle.csv': 'Marks for Moodle',
+  'canvas.csv': 'Marks for Canvas',
+  'feedback.zip': 'Feedback for each student',
+  'junit.xml': 'Test results as JUnit',
+  'sources.zip': 'Files for a similarity check',
+};
 
 const query = entries => '?' + new URLSearchParams(Object.entries(entries).filter(([, value]) => value));
 const outOf = more => input('out_of', 'Maximum mark', { type: 'number', min: 0.01, step: 'any', ...more });
 
-const cellLists = { changed: 'Replaced', kept: 'Kept', excused: 'Excused, so not changed', locked: 'Locked, so not changed', capped: 'Capped at the maximum' };
+const cellLists = {
+  changed: 'Replaced',
+  kept: 'Kept',
+  excused: 'Excused, so not changed',
+  locked: 'Locked, so not changed',
+  capped: 'Capped at the maximum',
+};
 const nameLists = { without_mark: 'No mark', without_project: 'No submission', without_row: 'Not in the worksheet' };
 
 function report(said) {
-  const line = (title, items) => items.length > 0 && make('p', {}, make('b', {}, `${title} (${items.length}): `), joined(items.map(isolated), ', '));
-  return [make('h3', {}, `${plural(said.filled, 'mark')} out of ${said.out_of} in the column "`, isolated(said.column), '"'), said.warnings.map(why => warning(isolated(why))),
-    Object.entries(cellLists).map(([key, title]) => line(title, said[key].map(one => `${one.student} (was ${one.cell || 'empty'}, computed ${mark(+one.mark)})`))),
-    Object.entries(nameLists).map(([key, title]) => line(title, said[key]))];
+  const line = (title, items) =>
+    items.length > 0 && make('p', {}, make('b', {}, `${title} (${items.length}): `), joined(items.map(isolated), ', '));
+  return [
+    make('h3', {}, `${plural(said.filled, 'mark')} out of ${said.out_of} in the column "`, isolated(said.column), '"'),
+    said.warnings.map(why => warning(isolated(why))),
+    Object.entries(cellLists).map(([key, title]) =>
+      line(
+        title,
+        said[key].map(one => `${one.student} (was ${one.cell || 'empty'}, computed ${mark(+one.mark)})`),
+      ),
+    ),
+    Object.entries(nameLists).map(([key, title]) => line(title, said[key])),
+  ];
 }
 
 function worksheet(base) {
-  const sheet = new Drop('worksheet', 'Worksheet', 'The grading worksheet of Moodle, or the gradebook of Canvas, Blackboard or Brightspace, as CSV.');
-  const groups = new Drop('groups', 'Groups', 'For a group assignment of Canvas: the group set, as CSV.'), result = make('div', { className: 'seen', ariaLive: 'polite' });
+  const sheet = new Drop(
+    'worksheet',
+    'Worksheet',
+    'The grading worksheet of Moodle, or the gradebook of Canvas, Blackboard or Brightspace, as CSV.',
+  );
+  const groups = new Drop('groups', 'Groups', 'For a group assignment of Canvas: the group set, as CSV.');
+  const result = make('div', { className: 'seen', ariaLive: 'polite' });
   sheet.onchange = () => fill(result);
-  dialog('Fill in a worksheet', [sheet.element, folded('More options', sides(input('column', 'Column for the marks', { placeholder: 'detected automatically' }),
-    outOf({ placeholder: 'as in the worksheet' })), input('keep_marks', 'Keep the marks that the worksheet already has', { type: 'checkbox' }), groups.element), result],
-  'Fill in', async ({ values }) => {
-    fill(result);
-    const file = await sheet.required(), body = formData({ worksheet: file, groups: await groups.file });
-    const post = (more, asFile) => ask(`${base}/worksheet` + query({ ...values, keep_marks: +values.keep_marks, ...more }), { method: 'POST', body, asFile });
-    const said = await post({ report: 1 });
-    fill(result, report(said), said.filled > 0 && make('p', {}, joined([make('a', { href: URL.createObjectURL(await post({}, true)), download: file.name }, 'Download the filled worksheet'),
-      make('a', { href: `${base}/feedback.zip` + query({ out_of: said.out_of }), download: '' }, 'Download the feedback')])));
-    return true;
-  });
+  dialog(
+    'Fill in a worksheet',
+    [
+      sheet.element,
+      folded(
+        'More options',
+        sides(
+          input('column', 'Column for the marks', { placeholder: 'detected automatically' }),
+          outOf({ placeholder: 'as in the worksheet' }),
+        ),
+        input('keep_marks', 'Keep the marks that the worksheet already has', { type: 'checkbox' }),
+        groups.element,
+      ),
+      result,
+    ],
+    'Fill in',
+    async ({ values }) => {
+      fill(result);
+      const file = await sheet.required();
+      const body = formData({ worksheet: file, groups: await groups.file });
+      const post = (more, asFile) =>
+        ask(`${base}/worksheet` + query({ ...values, keep_marks: +values.keep_marks, ...more }), {
+          method: 'POST',
+          body,
+          asFile,
+        });
+      const said = await post({ report: 1 });
+      fill(
+        result,
+        report(said),
+        said.filled > 0 &&
+          make(
+            'p',
+            {},
+            joined([
+              make(
+                'a',
+                { href: URL.createObjectURL(await post({}, true)), download: file.name },
+                'Download the filled worksheet',
+              ),
+              make(
+                'a',
+                { href: `${base}/feedback.zip` + query({ out_of: said.out_of }), download: '' },
+                'Download the feedback',
+              ),
+            ]),
+          ),
+      );
+      return true;
+    },
+  );
 }
 
 /** A list below a button. It closes when the user clicks elsewhere, chooses a command or presses Escape. */
 export function menu(title, items) {
-  const element = folded(title, make('ul', {}, items.map(item => make('li', {}, item))));
-  document.addEventListener('click', ({ target }) => { if (!element.contains(target) || target.closest('button')) element.open = false; });
-  element.onkeydown = ({ key }) => { if (key === 'Escape') element.open = false; };
+  const element = folded(
+    title,
+    make(
+      'ul',
+      {},
+      items.map(item => make('li', {}, item)),
+    ),
+  );
+  document.addEventListener('click', ({ target }) => {
+    if (!element.contains(target) || target.closest('button')) element.open = false;
+  });
+  element.onkeydown = ({ key }) => {
+    if (key === 'Escape') element.open = false;
+  };
   return element;
 }
 
 export function gradebook(base, scale) {
-  const links = Object.entries(downloads).map(([file, text]) => [file, make('a', { download: '' }, text, make('span', {}, file.slice(file.indexOf('.'))))]);
-  const point = out_of => links.forEach(([file, link]) => { link.href = `${base}/${file}` + query({ bom: 1, out_of }); });
+  const links = Object.entries(downloads).map(([file, text]) => [
+    file,
+    make('a', { download: '' }, text, make('span', {}, file.slice(file.indexOf('.')))),
+  ]);
+  const point = out_of =>
+    links.forEach(([file, link]) => {
+      link.href = `${base}/${file}` + query({ bom: 1, out_of });
+    });
   point();
-  return menu('Marks and feedback', [button('Fill in a worksheet …', () => worksheet(base)),
-    outOf({ placeholder: scale, oninput: ({ target }) => point(target.value) }), ...links.map(([, link]) => link)]);
+  return menu('Marks and feedback', [
+    button('Fill in a worksheet …', () => worksheet(base)),
+    outOf({ placeholder: scale, oninput: ({ target }) => point(target.value) }),
+    ...links.map(([, link]) => link),
+  ]);
 }

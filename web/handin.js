@@ -1,5 +1,20 @@
 // A student's page. The secret of the personal link is the fragment of the address, which browsers never send.
-import { address, button, counts, fill, folded, isolated, joined, make, mark, plural, quiet, size, state, table } from './text.js';
+import {
+  address,
+  button,
+  counts,
+  fill,
+  folded,
+  isolated,
+  joined,
+  make,
+  mark,
+  plural,
+  quiet,
+  size,
+  state,
+  table,
+} from './text.js';
 import { ask, latest, repeat, useToken } from './data.js';
 import { Form, input, sides } from './form.js';
 import { Drop, layouts } from './drop.js';
@@ -9,56 +24,115 @@ import { lacksFiles, rules, standing } from './rules.js';
 import { hasHidden, results } from './results.js';
 
 function receipt(attempt, { time_zone }) {
-  return [make('p', {}, `Attempt ${attempt.number} was received on ${writer(time_zone, 'medium')(attempt.received_at)} (${knownZone(time_zone)}).`),
-    !lacksFiles(attempt) && quiet('Hash of the files: ', attempt.hash ? make('code', {}, attempt.hash) : 'not known yet'),
-    attempt.message && make('p', { className: 'error' }, isolated(attempt.message))];
+  return [
+    make(
+      'p',
+      {},
+      `Attempt ${attempt.number} was received on ` +
+        `${writer(time_zone, 'medium')(attempt.received_at)} (${knownZone(time_zone)}).`,
+    ),
+    !lacksFiles(attempt) &&
+      quiet('Hash of the files: ', attempt.hash ? make('code', {}, attempt.hash) : 'not known yet'),
+    attempt.message && make('p', { className: 'error' }, isolated(attempt.message)),
+  ];
 }
 
-/** The counts of a project leave out the modules with hidden tests; the list of tests has the visible tests of those, too. */
+// The counts of a project leave out the modules with hidden tests; the list of tests has the visible tests of those,
+// too.
 async function visibleCounts(id) {
   const outcomes = [];
   for (let cursor = '', page; !page || (cursor = page.next);) {
-    page = await ask(address('evaluation', id, 'tests') + '?' + new URLSearchParams({ limit: 1000, ...cursor && { cursor } }));
+    page = await ask(
+      address('evaluation', id, 'tests') + '?' + new URLSearchParams({ limit: 1000, ...(cursor && { cursor }) }),
+    );
     outcomes.push(...page.items.map(item => item.outcome));
   }
   const count = (...words) => outcomes.filter(outcome => words.includes(outcome)).length;
-  return counts({ passed: count('passed', 'xpassed'), failed: count('failed'), errors: count('error'), skipped: count('skipped', 'xfailed') });
+  return counts({
+    passed: count('passed', 'xpassed'),
+    failed: count('failed'),
+    errors: count('error'),
+    skipped: count('skipped', 'xfailed'),
+  });
 }
 
 /** The receipt and the results of an attempt. It updates itself until it has ended or has left the page. */
 function feedback(attempt, it) {
-  const head = make('div', { className: 'seen receipt', tabIndex: -1 }), line = make('p', { className: 'result', ariaLive: 'polite' }), why = make('p', { className: 'error' });
+  const head = make('div', { className: 'seen receipt', tabIndex: -1 });
+  const line = make('p', { className: 'result', ariaLive: 'polite' });
+  const why = make('p', { className: 'error' });
   const element = make('section', {}, make('h2', {}, `Attempt ${attempt.number}`), head, line, why);
   let update;
-  repeat(address('evaluation', attempt.evaluation), async doc => {
-    const [[name, own]] = Object.entries(doc.projects);
-    if (!update) element.append(([, update] = results(doc.id, name, { isStudent: true }))[0]);
-    const said = finished(own) && hasHidden(doc, name) && !it.published ? await visibleCounts(doc.id) || 'no results' : counts(own);
-    fill(line, joined([!finished(own) && state('running', 'Your work is being tested'), said && (it.published ? 'Tests: ' : 'Visible tests: ') + said]));
-    fill(why, own.message);
-    update(doc);
-  }, 1000, doc => !finished(doc) && element.isConnected);
+  repeat(
+    address('evaluation', attempt.evaluation),
+    async doc => {
+      const [[name, own]] = Object.entries(doc.projects);
+      if (!update) element.append(([, update] = results(doc.id, name, { isStudent: true }))[0]);
+      const said =
+        finished(own) && hasHidden(doc, name) && !it.published
+          ? (await visibleCounts(doc.id)) || 'no results'
+          : counts(own);
+      fill(
+        line,
+        joined([
+          !finished(own) && state('running', 'Your work is being tested'),
+          said && (it.published ? 'Tests: ' : 'Visible tests: ') + said,
+        ]),
+      );
+      fill(why, own.message);
+      update(doc);
+    },
+    1000,
+    doc => !finished(doc) && element.isConnected,
+  );
   return { element, head };
 }
 
 export function handin(main) {
-  addEventListener('hashchange', ({ oldURL, newURL }) => [oldURL, newURL].every(url => url.includes('#tml_')) && location.reload());
-  useToken(sessionStorage.link = location.hash.startsWith('#tml_') ? location.hash.slice(1) : sessionStorage.link ?? 'tml_');
-  const title = make('h1'), about = quiet(), final = make('div', { className: 'result' }), limits = make('p', { className: 'result' }), attempts = make('section'), below = make('div');
+  addEventListener(
+    'hashchange',
+    ({ oldURL, newURL }) => [oldURL, newURL].every(url => url.includes('#tml_')) && location.reload(),
+  );
+  useToken(
+    (sessionStorage.link = location.hash.startsWith('#tml_')
+      ? location.hash.slice(1)
+      : (sessionStorage.link ?? 'tml_')),
+  );
+  const title = make('h1');
+  const about = quiet();
+  const final = make('div', { className: 'result' });
+  const limits = make('p', { className: 'result' });
+  const attempts = make('section');
+  const below = make('div');
   const drop = new Drop('file', 'Your work', 'Files, a folder or an archive.', layouts.projects);
   let it, chosen, shown, drawn;
   const newest = latest(show);
-  const form = new Form('Hand in', [drop.element, folded('Hand in a git repository instead', sides(input('url', 'URL of the repository', { type: 'url' }),
-    input('token', 'Access token, if it is private', { type: 'password', autocomplete: 'off' })))], 'Hand in', async ({ values }) => {
-    const file = await drop.file;
-    if (!file === !values.url) throw new Error(file ? 'Hand in either files or a repository, not both.' : 'Choose your files first.');
-    if (file?.size > it.max_bytes) throw new Error(`This has ${size(file.size)}; the limit is ${size(it.max_bytes)}.`);
-    const attempt = await form.send('/attempts', { file, ...values });
-    drop.clear();
-    form.element.reset();
-    choose(attempt);
-    await newest(ask('/attempts')).catch(() => {}); // the hand-in has succeeded, and the page asks again by itself
-  });
+  const form = new Form(
+    'Hand in',
+    [
+      drop.element,
+      folded(
+        'Hand in a git repository instead',
+        sides(
+          input('url', 'URL of the repository', { type: 'url' }),
+          input('token', 'Access token, if it is private', { type: 'password', autocomplete: 'off' }),
+        ),
+      ),
+    ],
+    'Hand in',
+    async ({ values }) => {
+      const file = await drop.file;
+      if (!file === !values.url)
+        throw new Error(file ? 'Hand in either files or a repository, not both.' : 'Choose your files first.');
+      if (file?.size > it.max_bytes)
+        throw new Error(`This has ${size(file.size)}; the limit is ${size(it.max_bytes)}.`);
+      const attempt = await form.send('/attempts', { file, ...values });
+      drop.clear();
+      form.element.reset();
+      choose(attempt);
+      await newest(ask('/attempts')).catch(() => {}); // the hand-in has succeeded, and the page asks again by itself
+    },
+  );
   fill(main, title, about, final, limits, form.element, attempts, below);
 
   function choose(attempt) {
@@ -69,20 +143,64 @@ export function handin(main) {
 
   function show(news) {
     const isLate = Boolean(news.deadline) && new Date(news.now) > new Date(news.deadline);
-    if (drawn === (drawn = JSON.stringify([{ ...news, now: isLate }, chosen]))) return; // the focus and selected text stay
+    // the focus and selected text stay
+    if (drawn === (drawn = JSON.stringify([{ ...news, now: isLate }, chosen]))) return;
     it = news;
     document.title = `${it.name} · testmesh`;
     fill(title, isolated(it.name), ' / ', isolated(it.student));
     fill(about, rules(it));
-    fill(final, it.mark !== null && make('p', { className: 'big' }, it.published ? 'Your mark: ' : 'Your mark so far: ', make('b', {}, mark(it.mark, it.scale))),
-      it.comment && make('p', { className: 'box adjusted' }, isolated(it.comment)), it.marks_hidden && quiet('Your mark and the hidden tests appear when the marks are published.'));
+    fill(
+      final,
+      it.mark !== null &&
+        make(
+          'p',
+          { className: 'big' },
+          it.published ? 'Your mark: ' : 'Your mark so far: ',
+          make('b', {}, mark(it.mark, it.scale)),
+        ),
+      it.comment && make('p', { className: 'box adjusted' }, isolated(it.comment)),
+      it.marks_hidden && quiet('Your mark and the hidden tests appear when the marks are published.'),
+    );
     form.element.hidden = !it.is_open || it.attempts_left === 0;
-    fill(limits, it.attempts_left === 0 ? 'You have used all your attempts.' : !it.is_open ? 'The deadline has passed.' : joined([it.attempts_left && `${plural(it.attempts_left, 'attempt')} left`,
-      isLate && make('span', { className: 'error' }, 'The deadline has passed, so a hand-in is late')]));
-    const time = writer(it.time_zone, 'medium'), attempt = it.history.find(one => one.number === chosen?.number) ?? chosen ?? it.history.at(-1);
-    fill(attempts, it.history.length > 0 && [make('h2', {}, 'Your attempts'), table(['Attempt', 'Received', 'Mark', 'State'], make('tbody', {}, it.history.map(one => make('tr', {},
-      make('th', { scope: 'row' }, button(`Attempt ${one.number}`, () => choose(one), { ariaPressed: String(one === attempt) }), one.counts && ' counts'),
-      [time(one.received_at), mark(one.mark), standing(one)].map(cell => make('td', {}, cell))))))]);
+    fill(
+      limits,
+      it.attempts_left === 0
+        ? 'You have used all your attempts.'
+        : !it.is_open
+          ? 'The deadline has passed.'
+          : joined([
+              it.attempts_left && `${plural(it.attempts_left, 'attempt')} left`,
+              isLate && make('span', { className: 'error' }, 'The deadline has passed, so a hand-in is late'),
+            ]),
+    );
+    const time = writer(it.time_zone, 'medium');
+    const attempt = it.history.find(one => one.number === chosen?.number) ?? chosen ?? it.history.at(-1);
+    fill(
+      attempts,
+      it.history.length > 0 && [
+        make('h2', {}, 'Your attempts'),
+        table(
+          ['Attempt', 'Received', 'Mark', 'State'],
+          make(
+            'tbody',
+            {},
+            it.history.map(one =>
+              make(
+                'tr',
+                {},
+                make(
+                  'th',
+                  { scope: 'row' },
+                  button(`Attempt ${one.number}`, () => choose(one), { ariaPressed: String(one === attempt) }),
+                  one.counts && ' counts',
+                ),
+                [time(one.received_at), mark(one.mark), standing(one)].map(cell => make('td', {}, cell)),
+              ),
+            ),
+          ),
+        ),
+      ],
+    );
     if (!attempt) return;
     const key = [attempt.evaluation, it.published].join();
     if (shown?.key !== key) fill(below, (shown = { key, ...feedback(attempt, it) }).element);

@@ -4,7 +4,14 @@ import { Refusal } from './data.js';
 import { logIn, readSession, session } from './account.js';
 
 const [name, ...rest] = location.pathname.slice(1).split('/').map(decodeURIComponent);
-const page = { '': 'runs', run: rest.length > 1 ? 'project' : 'run', assignment: /^\d/.test(rest[0]) ? 'assignment' : 'assignments', 'hand-in': 'handin', 'stress-test': 'stress' }[name] ?? name;
+const page =
+  {
+    '': 'runs',
+    run: rest.length > 1 ? 'project' : 'run',
+    assignment: /^\d/.test(rest[0]) ? 'assignment' : 'assignments',
+    'hand-in': 'handin',
+    'stress-test': 'stress',
+  }[name] ?? name;
 const isPersonal = page === 'handin'; // it needs no log-in, and leads nowhere else
 
 const dark = matchMedia('(prefers-color-scheme: dark)').matches;
@@ -13,20 +20,38 @@ const paint = theme => {
   byId('theme').textContent = theme === 'dark' ? 'Light' : 'Dark';
 };
 paint(localStorage.theme ?? (dark ? 'dark' : 'light'));
-byId('theme').onclick = () => paint(localStorage.theme = byId('theme').textContent.toLowerCase());
+byId('theme').onclick = () => paint((localStorage.theme = byId('theme').textContent.toLowerCase()));
 
 function fail(error) {
-  if (isPersonal && error.status === 401) fill(byId('main'), make('h1', {}, 'This link does not work'), make('p', {}, 'It is incomplete, or it has been revoked. Ask your instructor for a new one.'));
-  else fill(byId('main'), make('h1', {}, { 401: 'Please log in', 403: 'No access', 404: 'Not found' }[error.status] ?? 'That did not work'),
-    error.status !== 401 && [make('p', {}, error.message), quiet(error.hint), name && !isPersonal && link('/', 'Start page')]);
+  if (isPersonal && error.status === 401)
+    fill(
+      byId('main'),
+      make('h1', {}, 'This link does not work'),
+      make('p', {}, 'It is incomplete, or it has been revoked. Ask your instructor for a new one.'),
+    );
+  else
+    fill(
+      byId('main'),
+      make('h1', {}, { 401: 'Please log in', 403: 'No access', 404: 'Not found' }[error.status] ?? 'That did not work'),
+      error.status !== 401 && [
+        make('p', {}, error.message),
+        quiet(error.hint),
+        name && !isPersonal && link('/', 'Start page'),
+      ],
+    );
   if (!(error instanceof Refusal)) throw error;
 }
 
 async function start() {
   const [module] = await Promise.all([import(`./${page}.js`), isPersonal || readSession()]);
-  if (!isPersonal && !session.user && !session.scopes.length && !await logIn()) throw new Refusal(401, {});
+  if (!isPersonal && !session.user && !session.scopes.length && !(await logIn())) throw new Refusal(401, {});
   await module[page](byId('main'), ...rest);
 }
 
-addEventListener('unhandledrejection', event => { if (event.reason instanceof Refusal) { event.preventDefault(); fail(event.reason); } });
+addEventListener('unhandledrejection', event => {
+  if (event.reason instanceof Refusal) {
+    event.preventDefault();
+    fail(event.reason);
+  }
+});
 start().catch(fail);

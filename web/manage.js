@@ -7,40 +7,95 @@ import { submissionsDrop } from './drop.js';
 import { gradebook, menu } from './gradebook.js';
 import { finished } from './attention.js';
 
-const open = ({ id }) => { location.href = address('run', id); };
+const open = ({ id }) => {
+  location.href = address('run', id);
+};
 
 function addLate(base) {
   const drop = submissionsDrop();
-  dialog('Add late submissions', [quiet('A submission replaces that of the same student, or is added. The result is a new evaluation with the marks of the whole class; this one stays as it is.'),
-    drop.element], 'Add and run', async form => open(await form.send(base + '/rerun', { file: await drop.required() })));
+  dialog(
+    'Add late submissions',
+    [
+      quiet(
+        'A submission replaces that of the same student, or is added. ' +
+          'The result is a new evaluation with the marks of the whole class; this one stays as it is.',
+      ),
+      drop.element,
+    ],
+    'Add and run',
+    async form => open(await form.send(base + '/rerun', { file: await drop.required() })),
+  );
 }
 
-const rename = (base, doc) => dialog('Rename this evaluation', input('name', 'Name', { required: true, maxLength: 100, value: doc.name ?? '' }), 'Rename',
-  ({ values }) => ask(base + '/name', { method: 'PUT', json: values }));
+const rename = (base, doc) =>
+  dialog(
+    'Rename this evaluation',
+    input('name', 'Name', { required: true, maxLength: 100, value: doc.name ?? '' }),
+    'Rename',
+    ({ values }) => ask(base + '/name', { method: 'PUT', json: values }),
+  );
 
-const remove = (base, doc) => dialog('Delete this evaluation', make('p', {}, 'The files, results and marks of ', make('b', {}, isolated(doc.name || doc.id)), ' are deleted on all nodes. This cannot be undone.'),
-  'Delete', async () => {
-    await ask(base + '?purge=1', { method: 'DELETE' });
-    location.href = '/';
-  });
+const remove = (base, doc) =>
+  dialog(
+    'Delete this evaluation',
+    make(
+      'p',
+      {},
+      'The files, results and marks of ',
+      make('b', {}, isolated(doc.name || doc.id)),
+      ' are deleted on all nodes. This cannot be undone.',
+    ),
+    'Delete',
+    async () => {
+      await ask(base + '?purge=1', { method: 'DELETE' });
+      location.href = '/';
+    },
+  );
 
 /** Returns the element, and a function that takes each new document of the run. Calls `changed` after a change. */
 export function commands(id, changed) {
-  const base = address('evaluation', id), element = make('div', { className: 'actions' }), wrong = make('p', { className: 'wrong', role: 'alert' });
-  const command = (text, work) => button(text, async ({ target }) => {
-    target.disabled = true;
-    await work().then(() => fill(wrong), error => fill(wrong, explain(error)));
-    target.disabled = false;
-  });
-  const stop = command('Stop', () => ask(base, { method: 'DELETE' })), late = button('Add late submissions …', () => addLate(base));
-  const again = command('Rerun the failed tests', () => ask(base + '/rerun', { method: 'POST', json: { only: 'failed' } }).then(open));
+  const base = address('evaluation', id);
+  const element = make('div', { className: 'actions' });
+  const wrong = make('p', { className: 'wrong', role: 'alert' });
+  const command = (text, work) =>
+    button(text, async ({ target }) => {
+      target.disabled = true;
+      await work().then(
+        () => fill(wrong),
+        error => fill(wrong, explain(error)),
+      );
+      target.disabled = false;
+    });
+  const stop = command('Stop', () => ask(base, { method: 'DELETE' }));
+  const late = button('Add late submissions …', () => addLate(base));
+  const again = command('Rerun the failed tests', () =>
+    ask(base + '/rerun', { method: 'POST', json: { only: 'failed' } }).then(open),
+  );
   let doc;
-  return [element, news => {
-    if (!doc) fill(element, gradebook(base, news._run_info.scale), may('evaluate', 'submit') && !news.assignment && [menu('Manage', [late, again,
-      button('Rename …', async () => await rename(base, doc) && changed()), button('Delete …', () => remove(base, doc))]), stop, wrong]);
-    doc = news;
-    stop.hidden = finished(doc);
-    late.disabled = !finished(doc);
-    again.disabled = !finished(doc) || Object.values(doc.projects).every(project => project.outcome === 'passed' && !project.faults);
-  }];
+  return [
+    element,
+    news => {
+      if (!doc)
+        fill(
+          element,
+          gradebook(base, news._run_info.scale),
+          may('evaluate', 'submit') &&
+            !news.assignment && [
+              menu('Manage', [
+                late,
+                again,
+                button('Rename …', async () => (await rename(base, doc)) && changed()),
+                button('Delete …', () => remove(base, doc)),
+              ]),
+              stop,
+              wrong,
+            ],
+        );
+      doc = news;
+      stop.hidden = finished(doc);
+      late.disabled = !finished(doc);
+      again.disabled =
+        !finished(doc) || Object.values(doc.projects).every(project => project.outcome === 'passed' && !project.faults);
+    },
+  ];
 }

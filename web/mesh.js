@@ -1,59 +1,155 @@
 // The nodes, as the one behind this page sees them.
-import { address, byName, copied, duration, fill, isolated, joined, link, make, plural, quiet, size, state, table } from './text.js';
+import {
+  address,
+  byName,
+  copied,
+  duration,
+  fill,
+  isolated,
+  joined,
+  link,
+  make,
+  plural,
+  quiet,
+  size,
+  state,
+  table,
+} from './text.js';
 import { ask, repeat } from './data.js';
 
 const RUNS_MAX = 5; // whose work is shown
 const isUp = node => !['dead', 'left'].includes(node.state);
-const trouble = node => node.state === 'alive' ? node.reachable === false && 'unreachable' : node.state !== 'left' && node.state;
+const trouble = node =>
+  node.state === 'alive' ? node.reachable === false && 'unreachable' : node.state !== 'left' && node.state;
 const troubles = { full: 'out of disk space', suspect: 'not responding' };
-const busy = ({ load: { slots = 0, running, free = slots } = {} }) => Math.max(0, Math.min(slots, running ?? slots - free));
+const busy = ({ load: { slots = 0, running, free = slots } = {} }) =>
+  Math.max(0, Math.min(slots, running ?? slots - free));
 const waiting = ({ load }) => (load?.waiting ?? 0) + (load?.preparing ?? 0);
 
 function health(nodes) {
-  const groups = [...Map.groupBy(nodes.filter(trouble), trouble)], count = nodes.filter(node => node.state !== 'left').length;
+  const groups = [...Map.groupBy(nodes.filter(trouble), trouble)];
+  const count = nodes.filter(node => node.state !== 'left').length;
   if (!groups.length) return state('passed', count === 1 ? 'The node is healthy' : `All ${count} nodes are healthy`);
-  return state(groups.some(([word]) => word === 'dead') ? 'dead' : 'error', groups.map(([word, some]) =>
-    `${some.length} of ${plural(count, 'node')} ${some.length === 1 ? 'is' : 'are'} ${troubles[word] ?? word}`).join('; '));
+  return state(
+    groups.some(([word]) => word === 'dead') ? 'dead' : 'error',
+    groups
+      .map(
+        ([word, some]) =>
+          `${some.length} of ${plural(count, 'node')} ${some.length === 1 ? 'is' : 'are'} ${troubles[word] ?? word}`,
+      )
+      .join('; '),
+  );
 }
 
 /** Links to the runs of which the node runs modules. */
-const work = (node, runs) => joined(runs.map(run => {
-  const count = Object.values(run.module_results).flatMap(Object.values).filter(module => module.status === 'running' && module.node === node.address).length;
-  return count && [link(address('run', run.id), isolated(run.name || run.id)), ` (${plural(count, 'module')})`];
-}), ', ');
+const work = (node, runs) =>
+  joined(
+    runs.map(run => {
+      const count = Object.values(run.module_results)
+        .flatMap(Object.values)
+        .filter(module => module.status === 'running' && module.node === node.address).length;
+      return count && [link(address('run', run.id), isolated(run.name || run.id)), ` (${plural(count, 'module')})`];
+    }),
+    ', ',
+  );
 
-const disk = ({ state: word, free_bytes, underreplicated }) => joined([word === 'full' ? state('error', 'full') : free_bytes ? `${size(free_bytes)} free` : 'unknown',
-  underreplicated && state('error', `${plural(underreplicated.count, 'evaluation')} with too few copies`)]);
+const disk = ({ state: word, free_bytes, underreplicated }) =>
+  joined([
+    word === 'full' ? state('error', 'full') : free_bytes ? `${size(free_bytes)} free` : 'unknown',
+    underreplicated && state('error', `${plural(underreplicated.count, 'evaluation')} with too few copies`),
+  ]);
 
 function row(node, runs) {
-  const slots = node.load?.slots ?? 0, cells = isUp(node) ? [disk(node), `${busy(node)} of ${slots}`, String(waiting(node)), work(node, runs)] : ['', '', '', ''];
-  return make('tr', {}, make('th', { scope: 'row' }, isolated(node.name ?? ''), node.role === 'worker' && ' (worker)'),
-    [[state(trouble(node) || node.state), make('span', { className: 'quiet' }, ' for ', duration(node.uptime_s ?? node.since_s))], node.address, node.release ?? 'unknown',
-      node.tools?.tier, ...cells].map(cell => make('td', {}, cell)));
+  const slots = node.load?.slots ?? 0;
+  const cells = isUp(node)
+    ? [disk(node), `${busy(node)} of ${slots}`, String(waiting(node)), work(node, runs)]
+    : ['', '', '', ''];
+  return make(
+    'tr',
+    {},
+    make('th', { scope: 'row' }, isolated(node.name ?? ''), node.role === 'worker' && ' (worker)'),
+    [
+      [
+        state(trouble(node) || node.state),
+        make('span', { className: 'quiet' }, ' for ', duration(node.uptime_s ?? node.since_s)),
+      ],
+      node.address,
+      node.release ?? 'unknown',
+      node.tools?.tier,
+      ...cells,
+    ].map(cell => make('td', {}, cell)),
+  );
 }
 
-/** The command for one more node of this mesh: beside the others if they listen on the loopback interface, else on another machine. */
+// The command for one more node of this mesh: beside the others if they listen on the loopback interface, else on
+// another machine.
 function joining(nodes, self, isOpen) {
-  const host = self.mesh.replace(/:\d+$/, ''), isLocal = /^(127\.|\[::1\])/.test(host);
-  const port = Math.max(...nodes.flatMap(node => [node.mesh, node.address]).map(text => +/\d*$/.exec(text ?? '')[0])) + 1;
-  const hasKey = self.has_key ?? !isLocal, copies = [hasKey && 'key file', !isOpen && 'token file'].filter(Boolean).join(' and ');
-  return [make('h2', {}, 'Add a node'), quiet(isLocal ? 'This mesh listens on the loopback interface. Run this on the same machine' : 'Run this on another machine', copies && `, with the ${copies} of this mesh`, ':'),
-    copied(['testmesh node', isLocal ? `--listen ${host}:${port} --data node-${port}` : '--listen 0.0.0.0:5001', hasKey && '--key-file mesh.key',
-      isOpen ? !isLocal && '--open' : '--token-file tokens', '--join ' + self.mesh].filter(Boolean).join(' '))];
+  const host = self.mesh.replace(/:\d+$/, '');
+  const isLocal = /^(127\.|\[::1\])/.test(host);
+  const port =
+    Math.max(...nodes.flatMap(node => [node.mesh, node.address]).map(text => +/\d*$/.exec(text ?? '')[0])) + 1;
+  const hasKey = self.has_key ?? !isLocal;
+  const copies = [hasKey && 'key file', !isOpen && 'token file'].filter(Boolean).join(' and ');
+  return [
+    make('h2', {}, 'Add a node'),
+    quiet(
+      isLocal
+        ? 'This mesh listens on the loopback interface. Run this on the same machine'
+        : 'Run this on another machine',
+      copies && `, with the ${copies} of this mesh`,
+      ':',
+    ),
+    copied(
+      [
+        'testmesh node',
+        isLocal ? `--listen ${host}:${port} --data node-${port}` : '--listen 0.0.0.0:5001',
+        hasKey && '--key-file mesh.key',
+        isOpen ? !isLocal && '--open' : '--token-file tokens',
+        '--join ' + self.mesh,
+      ]
+        .filter(Boolean)
+        .join(' '),
+    ),
+  ];
 }
 
 export async function mesh(main) {
   const stranger = await (await fetch('/session', { credentials: 'omit' })).json(); // has scopes only on an open node
   document.title = 'Mesh · testmesh';
-  const headline = make('p', { className: 'big' }), load = quiet(), body = make('tbody'), join = make('div', { className: 'result' });
-  fill(main, make('h1', {}, 'Mesh'), headline, load, table(['Node', 'State', 'Address', 'Version', 'Sandbox', 'Disk', 'Busy slots', 'Queue', 'Current work'], body), join);
+  const headline = make('p', { className: 'big' });
+  const load = quiet();
+  const body = make('tbody');
+  const join = make('div', { className: 'result' });
+  fill(
+    main,
+    make('h1', {}, 'Mesh'),
+    headline,
+    load,
+    table(['Node', 'State', 'Address', 'Version', 'Sandbox', 'Disk', 'Busy slots', 'Queue', 'Current work'], body),
+    join,
+  );
   return repeat('/nodes', async ({ nodes }) => {
     const { items } = await ask(`/evaluation?status=running&all=1&limit=${RUNS_MAX}`);
-    const runs = (await Promise.all(items.map(({ id }) => ask(address('evaluation', id)).catch(() => null)))).filter(Boolean);
-    const sum = count => nodes.filter(isUp).reduce((total, node) => total + count(node), 0), self = nodes.find(node => node.version);
+    const runs = (await Promise.all(items.map(({ id }) => ask(address('evaluation', id)).catch(() => null)))).filter(
+      Boolean,
+    );
+    const sum = count => nodes.filter(isUp).reduce((total, node) => total + count(node), 0);
+    const self = nodes.find(node => node.version);
     fill(headline, health(nodes));
-    fill(load, `${sum(busy)} of ${plural(sum(node => node.load?.slots ?? 0), 'slot')} busy · ${plural(sum(waiting), 'module')} waiting · as seen by `, isolated(self.name));
-    fill(body, nodes.toSorted((a, b) => !trouble(a) - !trouble(b) || byName(a.name ?? '', b.name ?? '') || byName(a.mesh, b.mesh)).map(node => row(node, runs)));
+    fill(
+      load,
+      `${sum(busy)} of ${plural(
+        sum(node => node.load?.slots ?? 0),
+        'slot',
+      )} busy · ${plural(sum(waiting), 'module')} waiting · as seen by `,
+      isolated(self.name),
+    );
+    fill(
+      body,
+      nodes
+        .toSorted((a, b) => !trouble(a) - !trouble(b) || byName(a.name ?? '', b.name ?? '') || byName(a.mesh, b.mesh))
+        .map(node => row(node, runs)),
+    );
     if (!join.childNodes.length) fill(join, joining(nodes, self, stranger.scopes.length > 0));
   });
 }

@@ -1,5 +1,24 @@
 // One project of a run: its mark, its results and its files.
-import { address, byName, counted, counts, fill, isolated, joined, labels, link, make, mark, moment, plain, points, quiet, state, view, warningBox } from './text.js';
+import {
+  address,
+  byName,
+  counted,
+  counts,
+  fill,
+  isolated,
+  joined,
+  labels,
+  link,
+  make,
+  mark,
+  moment,
+  plain,
+  points,
+  quiet,
+  state,
+  view,
+  warningBox,
+} from './text.js';
 import { ask, earlier, watch } from './data.js';
 import { doubted, reasons } from './attention.js';
 import { adjustment } from './adjust.js';
@@ -10,48 +29,111 @@ const SUGGESTIONS_MAX = 5;
 
 /** The project's marks in earlier runs of the same name. */
 async function history(doc, name) {
-  const runs = await Promise.all((await earlier(doc)).map(({ id }) => ask(address('evaluation', id) + '?' + new URLSearchParams({ project: name }))));
-  const marks = runs.filter(run => run.projects[name]).map(run => make('a', { href: address('run', run.id, name), title: moment(run.submitted_at) }, mark(counted(run.projects[name]))));
+  const runs = await Promise.all(
+    (await earlier(doc)).map(({ id }) => ask(address('evaluation', id) + '?' + new URLSearchParams({ project: name }))),
+  );
+  const marks = runs
+    .filter(run => run.projects[name])
+    .map(run =>
+      make(
+        'a',
+        { href: address('run', run.id, name), title: moment(run.submitted_at) },
+        mark(counted(run.projects[name])),
+      ),
+    );
   return marks.length ? ['before: ', ...marks.flatMap((one, at) => [at ? ', ' : '', one])] : [];
 }
 
-/** For a name that no project has: goes to the project with that display name, or suggests those that share a word with it. */
+// For a name that no project has: goes to the project with that display name, or suggests those that share a word with
+// it.
 function lookFor(doc, wanted, label) {
-  const names = Object.keys(doc.projects), same = names.filter(name => label(name) === wanted);
+  const names = Object.keys(doc.projects);
+  const same = names.filter(name => label(name) === wanted);
   if (same.length) location.replace(address('run', doc.id, same[0]) + location.search);
-  const words = wanted.split(/[\s_]+/).map(plain).filter(Boolean), shared = name => words.filter(word => plain(name + label(name)).includes(word)).length;
-  const near = names.map(name => [name, shared(name)]).filter(([, count]) => count).sort((a, b) => b[1] - a[1]).slice(0, SUGGESTIONS_MAX);
-  return ['This evaluation has no such project. ', ...near.flatMap(([name], at) => [at ? ', ' : 'Did you mean ', link(address('run', doc.id, name), isolated(label(name)))]),
-    near.length ? '?' : link(address('run', doc.id), 'All projects')];
+  const words = wanted
+    .split(/[\s_]+/)
+    .map(plain)
+    .filter(Boolean);
+  const shared = name => words.filter(word => plain(name + label(name)).includes(word)).length;
+  const near = names
+    .map(name => [name, shared(name)])
+    .filter(([, count]) => count)
+    .sort((a, b) => b[1] - a[1])
+    .slice(0, SUGGESTIONS_MAX);
+  return [
+    'This evaluation has no such project. ',
+    ...near.flatMap(([name], at) => [
+      at ? ', ' : 'Did you mean ',
+      link(address('run', doc.id, name), isolated(label(name))),
+    ]),
+    near.length ? '?' : link(address('run', doc.id), 'All projects'),
+  ];
 }
 
 export function project(main, id, name) {
-  const title = make('h1'), about = make('p', { className: 'big' }), why = make('p', { className: 'error' }), past = quiet(), adjusted = make('div');
-  const others = make('nav', { ariaLabel: 'Projects', className: 'others' }), [warnings, warn] = warningBox(), [actions, offerCommands] = commands(id, refresh);
+  const title = make('h1');
+  const about = make('p', { className: 'big' });
+  const why = make('p', { className: 'error' });
+  const past = quiet();
+  const adjusted = make('div');
+  const others = make('nav', { ariaLabel: 'Projects', className: 'others' });
+  const [warnings, warn] = warningBox();
+  const [actions, offerCommands] = commands(id, refresh);
   const [body, update] = results(id, name, { chosen: view.get('test') });
   fill(main, make('div', { className: 'head' }, title, others, actions), warnings, about, why, past, adjusted);
 
   function show(doc) {
-    const own = doc.projects[name], label = labels(doc.projects);
+    const own = doc.projects[name];
+    const label = labels(doc.projects);
     const { warnings: all = [], withheld } = doubted(doc);
-    warn({ withheld, warnings: all.filter(({ path }) => path === name || !doc.projects[path]) }); // not those about classmates
+    // not those about classmates
+    warn({ withheld, warnings: all.filter(({ path }) => path === name || !doc.projects[path]) });
     adjusted.hidden = body.hidden = why.hidden = !own;
     if (!own) return void fill(about, lookFor(doc, name, label));
-    const names = Object.keys(doc.projects).sort((a, b) => byName(label(a), label(b))), at = names.indexOf(name), run = doc.name || id;
+    const names = Object.keys(doc.projects).sort((a, b) => byName(label(a), label(b)));
+    const at = names.indexOf(name);
+    const run = doc.name || id;
     if (names.length === 1 && !doc.assignment) offerCommands(doc); // such a run has no other page
     document.title = `${label(name)} · ${run} · testmesh`;
     const above = doc.assignment ? address('assignment', doc.assignment) : names.length > 1 && address('run', id);
-    fill(title, above ? [link(above, isolated(run)), ' / '] : doc.name && doc.name !== label(name) && [isolated(doc.name), ' / '], isolated(label(name)));
-    fill(others, [['‹ ', names[at - 1]], ['› ', names[at + 1]]].map(([sign, other]) => other && link(address('run', id, other), sign, isolated(label(other)))));
-    fill(about, joined([make('b', {}, mark(counted(own), doc._run_info.scale)), own.status !== 'done' && state(own.status), counts(own), 'earned' in own && points(own), own.late && 'late',
-      own.group && ['group ', isolated(own.group)], own.coverage !== undefined && `coverage ${own.coverage} %`]));
+    fill(
+      title,
+      above ? [link(above, isolated(run)), ' / '] : doc.name && doc.name !== label(name) && [isolated(doc.name), ' / '],
+      isolated(label(name)),
+    );
+    fill(
+      others,
+      [
+        ['‹ ', names[at - 1]],
+        ['› ', names[at + 1]],
+      ].map(([sign, other]) => other && link(address('run', id, other), sign, isolated(label(other)))),
+    );
+    fill(
+      about,
+      joined([
+        make('b', {}, mark(counted(own), doc._run_info.scale)),
+        own.status !== 'done' && state(own.status),
+        counts(own),
+        'earned' in own && points(own),
+        own.late && 'late',
+        own.group && ['group ', isolated(own.group)],
+        own.coverage !== undefined && `coverage ${own.coverage} %`,
+      ]),
+    );
     const reason = reasons(doc).get(name);
     fill(why, !all.some(one => one.why === reason) && reason);
-    fill(adjusted, doc.assignment && doc.assignment !== id ? quiet('This is a single attempt, without a deduction or an adjustment.') : adjustment(doc, name, refresh));
+    fill(
+      adjusted,
+      doc.assignment && doc.assignment !== id
+        ? quiet('This is a single attempt, without a deduction or an adjustment.')
+        : adjustment(doc, name, refresh),
+    );
     if (!body.isConnected && !doc.assignment) history(doc, name).then(marks => fill(past, marks));
     if (!body.isConnected) main.append(body);
     update(doc);
   }
-  async function refresh() { show(await ask(address('evaluation', id))); }
+  async function refresh() {
+    show(await ask(address('evaluation', id)));
+  }
   return watch('evaluation', id, show);
 }

@@ -1,5 +1,18 @@
 // The results of one project: its failures beside its files, the passed tests, the feedback and the output.
-import { address, coloured, counts, duration, fill, folded, isolated, joined, make, pre, quiet, state } from './text.js';
+import {
+  address,
+  coloured,
+  counts,
+  duration,
+  fill,
+  folded,
+  isolated,
+  joined,
+  make,
+  pre,
+  quiet,
+  state,
+} from './text.js';
 import { ask, latest } from './data.js';
 import { explain } from './form.js';
 import { Code } from './code.js';
@@ -29,20 +42,48 @@ function log(path, isOpen) {
 }
 
 function moduleRow(path, base, name) {
-  const head = make('summary'), row = make('details', { className: 'module' }, head);
-  const output = log([base, 'logs', encodeURIComponent(name), path.split('/').map(encodeURIComponent).join('/')].join('/'), () => row.open);
+  const head = make('summary');
+  const row = make('details', { className: 'module' }, head);
+  const output = log(
+    [base, 'logs', encodeURIComponent(name), path.split('/').map(encodeURIComponent).join('/')].join('/'),
+    () => row.open,
+  );
   row.append(output.text);
-  row.ontoggle = () => { if (row.open) output.read().catch(error => { output.text.textContent = error.message; }); };
-  return { row, update(module) {
-    head.replaceChildren(state(module.status === 'done' ? module.outcome : module.status), ' ', isolated(path), ' ',
-      make('span', { className: 'quiet' }, [counts(module), module.status === 'done' ? duration(module.time) : module.node && 'on ' + module.node,
-        module.blame === 'cluster' && 'the fault of the mesh'].filter(Boolean).join(' · ')));
-  } };
+  row.ontoggle = () => {
+    if (row.open)
+      output.read().catch(error => {
+        output.text.textContent = error.message;
+      });
+  };
+  return {
+    row,
+    update(module) {
+      head.replaceChildren(
+        state(module.status === 'done' ? module.outcome : module.status),
+        ' ',
+        isolated(path),
+        ' ',
+        make(
+          'span',
+          { className: 'quiet' },
+          [
+            counts(module),
+            module.status === 'done' ? duration(module.time) : module.node && 'on ' + module.node,
+            module.blame === 'cluster' && 'the fault of the mesh',
+          ]
+            .filter(Boolean)
+            .join(' · '),
+        ),
+      );
+    },
+  };
 }
 
 /** A folded part that asks for its content whenever it opens. */
 function onDemand(title, read) {
-  const inside = make('div'), element = folded(title, inside), show = latest(parts => fill(inside, parts));
+  const inside = make('div');
+  const element = folded(title, inside);
+  const show = latest(parts => fill(inside, parts));
   element.ontoggle = () => element.open && show(read().catch(error => quiet(explain(error))));
   return element;
 }
@@ -54,38 +95,124 @@ export const hasHidden = (doc, name) => Object.values(doc.module_results?.[name]
 
 /** Returns the element, and a function that takes each new document of the evaluation. */
 export function results(id, name, { chosen, isStudent } = {}) {
-  const base = address('evaluation', id), code = new Code(address('evaluation', id, 'code', name));
-  const failures = make('section'), faults = make('div'), notes = make('ul', { className: 'quiet' }), modules = make('div'), rows = new Map();
+  const base = address('evaluation', id);
+  const code = new Code(address('evaluation', id, 'code', name));
+  const failures = make('section');
+  const faults = make('div');
+  const notes = make('ul', { className: 'quiet' });
+  const modules = make('div');
+  const rows = new Map();
   const passed = onDemand('Passed tests', async () => {
     const { items } = await askTests(base, name, ['passed', 'xpassed']);
-    return [make('ul', { className: 'passes' }, items.map(item => make('li', {}, state('passed', isolated(titleOf(item))), ' ', make('span', { className: 'quiet' }, joined(factsOf(item)))))), cut(items), !items.length && quiet('None.')];
+    return [
+      make(
+        'ul',
+        { className: 'passes' },
+        items.map(item =>
+          make(
+            'li',
+            {},
+            state('passed', isolated(titleOf(item))),
+            ' ',
+            make('span', { className: 'quiet' }, joined(factsOf(item))),
+          ),
+        ),
+      ),
+      cut(items),
+      !items.length && quiet('None.'),
+    ];
   });
-  const feedback = onDemand(isStudent ? 'Feedback as text' : 'Feedback for the student', async () => pre(await ask(`${base}/feedback.txt?` + new URLSearchParams({ project: name }))));
+  const feedback = onDemand(isStudent ? 'Feedback as text' : 'Feedback for the student', async () =>
+    pre(await ask(`${base}/feedback.txt?` + new URLSearchParams({ project: name }))),
+  );
   const show = latest(({ items, isPartial, error }) => {
-    if (error) return void fill(failures, make('p', { className: 'wrong' }, 'The failures could not be loaded: ', explain(error)));
+    if (error)
+      return void fill(
+        failures,
+        make('p', { className: 'wrong' }, 'The failures could not be loaded: ', explain(error)),
+      );
     const groups = grouped(items);
-    fill(failures, (items.length > 0 || isPartial) && [make('h2', {}, 'What failed'), isPartial && quiet('The details of some tests are missing: no reachable node has them.'),
-      make('ol', { className: 'failures' }, groups.map(group => card(group, { chosen, canRun: !isStudent, visit: (path, line) => code.choose(path, line) }))), cut(items)]);
+    fill(
+      failures,
+      (items.length > 0 || isPartial) && [
+        make('h2', {}, 'What failed'),
+        isPartial && quiet('The details of some tests are missing: no reachable node has them.'),
+        make(
+          'ol',
+          { className: 'failures' },
+          groups.map(group =>
+            card(group, { chosen, canRun: !isStudent, visit: (path, line) => code.choose(path, line) }),
+          ),
+        ),
+        cut(items),
+      ],
+    );
     failures.querySelector('.chosen')?.scrollIntoView({ block: 'center' });
     code.update(marksOf(groups));
   });
   let seen, shown;
-  return [make('div', {}, faults, notes, make('div', { className: 'review' }, make('div', {}, failures, passed, feedback, make('h2', {}, 'Output of the test modules'), modules), code.element)), doc => {
-    const own = doc.projects[name], mayHaveMore = own.status === 'done' && hasHidden(doc, name);
-    fill(faults, own.faults?.map(fault => [make('p', {}, state('error'), ' outside of the tests: ', fault.message), fault.detail && pre(fault.detail)]));
-    fill(notes, [own.requirements && !own.requirements.startsWith('none:') && 'Packages from ' + own.requirements, ...own.notes ?? []].filter(Boolean).map(note => make('li', {}, note)));
-    for (const [path, module] of Object.entries(doc.module_results?.[name] ?? {})) {
-      if (module.hidden) continue;
-      if (!rows.size) fill(modules);
-      if (!rows.has(path)) modules.append(rows.set(path, moduleRow(path, base, name)).get(path).row);
-      rows.get(path).update(module);
-    }
-    if (!rows.size) fill(modules, quiet(mayHaveMore ? 'The output of modules with hidden tests is not shown.' : own.status === 'done' ? 'There is none.' : 'The project is being prepared.'));
-    passed.hidden = !own.passed && !mayHaveMore;
-    feedback.hidden = own.status !== 'done';
-    if (shown !== (shown = JSON.stringify([own.passed, own.status, own.mark, own.adjustment]))) [passed, feedback].forEach(part => part.ontoggle());
-    if (seen === (seen = [own.failed, own.errors, own.failed_skips, own.nota, own.status].join())) return;
-    const counted = { failed: own.failed, error: own.errors, skipped: own.failed_skips, xfailed: own.failed_skips };
-    show(askTests(base, name, Object.keys(counted).filter(outcome => mayHaveMore || counted[outcome])).catch(error => ({ error })));
-  }];
+  return [
+    make(
+      'div',
+      {},
+      faults,
+      notes,
+      make(
+        'div',
+        { className: 'review' },
+        make('div', {}, failures, passed, feedback, make('h2', {}, 'Output of the test modules'), modules),
+        code.element,
+      ),
+    ),
+    doc => {
+      const own = doc.projects[name];
+      const mayHaveMore = own.status === 'done' && hasHidden(doc, name);
+      fill(
+        faults,
+        own.faults?.map(fault => [
+          make('p', {}, state('error'), ' outside of the tests: ', fault.message),
+          fault.detail && pre(fault.detail),
+        ]),
+      );
+      fill(
+        notes,
+        [
+          own.requirements && !own.requirements.startsWith('none:') && 'Packages from ' + own.requirements,
+          ...(own.notes ?? []),
+        ]
+          .filter(Boolean)
+          .map(note => make('li', {}, note)),
+      );
+      for (const [path, module] of Object.entries(doc.module_results?.[name] ?? {})) {
+        if (module.hidden) continue;
+        if (!rows.size) fill(modules);
+        if (!rows.has(path)) modules.append(rows.set(path, moduleRow(path, base, name)).get(path).row);
+        rows.get(path).update(module);
+      }
+      if (!rows.size)
+        fill(
+          modules,
+          quiet(
+            mayHaveMore
+              ? 'The output of modules with hidden tests is not shown.'
+              : own.status === 'done'
+                ? 'There is none.'
+                : 'The project is being prepared.',
+          ),
+        );
+      passed.hidden = !own.passed && !mayHaveMore;
+      feedback.hidden = own.status !== 'done';
+      if (shown !== (shown = JSON.stringify([own.passed, own.status, own.mark, own.adjustment])))
+        [passed, feedback].forEach(part => part.ontoggle());
+      if (seen === (seen = [own.failed, own.errors, own.failed_skips, own.nota, own.status].join())) return;
+      const counted = { failed: own.failed, error: own.errors, skipped: own.failed_skips, xfailed: own.failed_skips };
+      show(
+        askTests(
+          base,
+          name,
+          Object.keys(counted).filter(outcome => mayHaveMore || counted[outcome]),
+        ).catch(error => ({ error })),
+      );
+    },
+  ];
 }

@@ -1,6 +1,32 @@
 // A run: how far it is, marks, and who fails what.
-import { address, button, byId, byName, choice, counted, counts, duration, fill, folded, isolated, joined, labels, link, make, mark, moment, notes, plain, plural, quiet, setView, state, table,
-  view, warningBox } from './text.js';
+import {
+  address,
+  button,
+  byId,
+  byName,
+  choice,
+  counted,
+  counts,
+  duration,
+  fill,
+  folded,
+  isolated,
+  joined,
+  labels,
+  link,
+  make,
+  mark,
+  moment,
+  notes,
+  plain,
+  plural,
+  quiet,
+  setView,
+  state,
+  table,
+  view,
+  warningBox,
+} from './text.js';
 import { ask, earlier, latest, watch } from './data.js';
 import { doubted, finished, hasNoTests, reasons } from './attention.js';
 import { compared } from './compare.js';
@@ -15,71 +41,220 @@ const kinds = {
   open: ['Unfinished', ([, project]) => !finished(project)],
 };
 
-const bar = (side, share) => { const element = make('i'); element.style[side] = share * 100 + '%'; return element; };
+const bar = (side, share) => {
+  const element = make('i');
+  element.style[side] = share * 100 + '%';
+  return element;
+};
 
 function progress(doc, rows) {
-  const done = rows.filter(finished).length, running = rows.filter(row => row.executing).length;
-  const text = `${done} of ${plural(rows.length, 'project')} done` + (unusual.size ? `, ${unusual.size} need${unusual.size === 1 ? 's' : ''} attention` : '');
-  const full = rows.filter(row => finished(row) && counted(row) >= scale).length, isOver = finished(doc), took = duration(doc._run_info.eval_time);
-  return [make('p', { className: 'big' }, text.replace(/(\d|needs?) /g, '$1\u00a0')),
-    make('div', { className: 'progress', role: 'img', ariaLabel: text }, [done - unusual.size, unusual.size, running].map(count => bar('width', count / (rows.length || 1)))),
-    quiet(joined([`${full} with full marks`, isOver ? `took ${took}` : `${took} so far`, !isOver && doc.left_s && `about ${duration(doc.left_s)} left`,
-      doc.pending && `${plural(doc.pending, 'module')} waiting`]))];
+  const done = rows.filter(finished).length;
+  const running = rows.filter(row => row.executing).length;
+  const text =
+    `${done} of ${plural(rows.length, 'project')} done` +
+    (unusual.size ? `, ${unusual.size} need${unusual.size === 1 ? 's' : ''} attention` : '');
+  const full = rows.filter(row => finished(row) && counted(row) >= scale).length;
+  const isOver = finished(doc);
+  const took = duration(doc._run_info.eval_time);
+  return [
+    make('p', { className: 'big' }, text.replace(/(\d|needs?) /g, '$1\u00a0')),
+    make(
+      'div',
+      { className: 'progress', role: 'img', ariaLabel: text },
+      [done - unusual.size, unusual.size, running].map(count => bar('width', count / (rows.length || 1))),
+    ),
+    quiet(
+      joined([
+        `${full} with full marks`,
+        isOver ? `took ${took}` : `${took} so far`,
+        !isOver && doc.left_s && `about ${duration(doc.left_s)} left`,
+        doc.pending && `${plural(doc.pending, 'module')} waiting`,
+      ]),
+    ),
+  ];
 }
 
 function marks(doc, rows) {
-  const known = rows.filter(row => finished(row) && counted(row) !== null).map(counted), steps = Array(20).fill(0);
-  for (const value of known) steps[Math.min(19, Math.floor(value / scale * 20))]++;
-  const mean = (finished(doc) && !rows.some(row => row.adjustment) ? doc._run_info.mean_nota : null) ?? known.reduce((sum, value) => sum + Math.round(value * 1e5), 0) / known.length / 1e5;
-  return [make('p', { className: 'quiet' }, known.length ? `mean ${mark(mean, scale)}` : doc.withheld ? 'none' : 'none yet'),
-    make('div', { className: 'bars', role: 'img', ariaLabel: `${plural(known.filter(value => value < scale / 2).length, 'project')} below half of the maximum mark` },
-      ...steps.map(count => bar('height', count / Math.max(1, ...steps)))),
-    make('p', { className: 'axis quiet', ariaHidden: 'true' }, ...[0, scale / 2, scale].map(value => make('span', {}, String(value))))];
+  const known = rows.filter(row => finished(row) && counted(row) !== null).map(counted);
+  const steps = Array(20).fill(0);
+  for (const value of known) steps[Math.min(19, Math.floor((value / scale) * 20))]++;
+  const mean =
+    (finished(doc) && !rows.some(row => row.adjustment) ? doc._run_info.mean_nota : null) ??
+    known.reduce((sum, value) => sum + Math.round(value * 1e5), 0) / known.length / 1e5;
+  return [
+    make('p', { className: 'quiet' }, known.length ? `mean ${mark(mean, scale)}` : doc.withheld ? 'none' : 'none yet'),
+    make(
+      'div',
+      {
+        className: 'bars',
+        role: 'img',
+        ariaLabel:
+          plural(known.filter(value => value < scale / 2).length, 'project') + ' below half of the maximum mark',
+      },
+      ...steps.map(count => bar('height', count / Math.max(1, ...steps))),
+    ),
+    make(
+      'p',
+      { className: 'axis quiet', ariaHidden: 'true' },
+      ...[0, scale / 2, scale].map(value => make('span', {}, String(value))),
+    ),
+  ];
 }
 
 function worst(matrix, choose) {
-  const tests = matrix.tests.filter(test => test.bad).sort((a, b) => b.bad - a.bad).slice(0, 5), count = Object.keys(matrix.letters.projects).length;
+  const tests = matrix.tests
+    .filter(test => test.bad)
+    .sort((a, b) => b.bad - a.bad)
+    .slice(0, 5);
+  const count = Object.keys(matrix.letters.projects).length;
   if (!tests.length) return quiet(matrix.tests.length ? 'No test has failed.' : 'No test has run.');
-  return [make('ol', { className: 'worst' }, ...tests.map(test => make('li', {}, make('a', { href: '?test=' + encodeURIComponent(test.id), title: test.id,
-    onclick: event => { event.preventDefault(); choose(test.id); } }, make('b', {}, test.name), bar('width', test.bad / count), make('span', {}, String(test.bad))))))];
+  return [
+    make(
+      'ol',
+      { className: 'worst' },
+      ...tests.map(test =>
+        make(
+          'li',
+          {},
+          make(
+            'a',
+            {
+              href: '?test=' + encodeURIComponent(test.id),
+              title: test.id,
+              onclick: event => {
+                event.preventDefault();
+                choose(test.id);
+              },
+            },
+            make('b', {}, test.name),
+            bar('width', test.bad / count),
+            make('span', {}, String(test.bad)),
+          ),
+        ),
+      ),
+    ),
+  ];
 }
 
 /** For projects with different tests: a row names the failures of its project. */
 function list({ id, label, letters }, rows) {
-  return table(['Project', 'Mark', 'Tests', 'Failures'], make('tbody', {}, rows.map(([name, project]) => {
-    const page = address('run', id, name), failed = letters.tests.filter((_, at) => isBad(letters.projects[name]?.[at]));
-    return make('tr', {}, nameCell(page, label(name), project), markCell(project), make('td', {}, counts(project)), make('td', { className: 'tests' },
-      joined([unusual.has(name) && make('span', { className: 'error' }, unusual.get(name)),
-        ...failed.slice(0, FAILURES_SHOWN).map(test => link(`${page}?test=${encodeURIComponent(test)}`, isolated(letters.titles?.[test] ?? test.replace(/^.*?::/, '')))),
-        failed.length > FAILURES_SHOWN && `${failed.length - FAILURES_SHOWN} more`])));
-  })));
+  return table(
+    ['Project', 'Mark', 'Tests', 'Failures'],
+    make(
+      'tbody',
+      {},
+      rows.map(([name, project]) => {
+        const page = address('run', id, name);
+        const failed = letters.tests.filter((_, at) => isBad(letters.projects[name]?.[at]));
+        return make(
+          'tr',
+          {},
+          nameCell(page, label(name), project),
+          markCell(project),
+          make('td', {}, counts(project)),
+          make(
+            'td',
+            { className: 'tests' },
+            joined([
+              unusual.has(name) && make('span', { className: 'error' }, unusual.get(name)),
+              ...failed
+                .slice(0, FAILURES_SHOWN)
+                .map(test =>
+                  link(
+                    `${page}?test=${encodeURIComponent(test)}`,
+                    isolated(letters.titles?.[test] ?? test.replace(/^.*?::/, '')),
+                  ),
+                ),
+              failed.length > FAILURES_SHOWN && `${failed.length - FAILURES_SHOWN} more`,
+            ]),
+          ),
+        );
+      }),
+    ),
+  );
 }
 
 export function run(main, id) {
-  const title = make('h1'), about = quiet(), [actions, offerCommands] = commands(id, () => location.reload());
+  const title = make('h1');
+  const about = quiet();
+  const [actions, offerCommands] = commands(id, () => location.reload());
   const [now, marked, most] = [1, 2, 3].map(() => make('div'));
   const who = make('section', { className: 'box who-fails', hidden: true });
-  const chips = make('div', { className: 'chips', role: 'group', ariaLabel: 'Show' }), below = make('div');
+  const chips = make('div', { className: 'chips', role: 'group', ariaLabel: 'Show' });
+  const below = make('div');
   const find = make('input', { type: 'search', placeholder: 'a project', value: view.get('find') ?? '' });
   const order = choice({ '': 'by name', mark: 'by mark' }, view.get('order'));
-  const before = choice({ '': 'nothing' }), since = make('label', { hidden: true }, 'Compare with ', before);
+  const before = choice({ '': 'nothing' });
+  const since = make('label', { hidden: true }, 'Compare with ', before);
   const difference = make('section', { className: 'box', hidden: true });
-  const matrix = new Matrix(id, find), [warnings, warn] = warningBox();
-  const grid = make('div', { hidden: true }, matrix.parts), plainList = make('div');
-  const lacking = make('p', { className: 'quiet', hidden: true }, 'The details of some tests are missing: no reachable node has them.');
-  fill(main, make('div', { className: 'head' }, make('div', {}, title, about), actions), warnings,
-    make('div', { className: 'glance' }, [['Progress', now], ['Marks', marked], ['Failed by most projects', most]].map(([title, box]) => make('section', {}, make('h2', {}, title), box))), difference, who,
-    make('div', { className: 'tools' }, make('h2', {}, 'Projects and tests'), chips, since, make('label', {}, 'Order ', order), make('label', { className: 'find' }, 'Find ', find)),
-    lacking, grid, plainList, below);
+  const matrix = new Matrix(id, find);
+  const [warnings, warn] = warningBox();
+  const grid = make('div', { hidden: true }, matrix.parts);
+  const plainList = make('div');
+  const lacking = make(
+    'p',
+    { className: 'quiet', hidden: true },
+    'The details of some tests are missing: no reachable node has them.',
+  );
+  fill(
+    main,
+    make('div', { className: 'head' }, make('div', {}, title, about), actions),
+    warnings,
+    make(
+      'div',
+      { className: 'glance' },
+      [
+        ['Progress', now],
+        ['Marks', marked],
+        ['Failed by most projects', most],
+      ].map(([title, box]) => make('section', {}, make('h2', {}, title), box)),
+    ),
+    difference,
+    who,
+    make(
+      'div',
+      { className: 'tools' },
+      make('h2', {}, 'Projects and tests'),
+      chips,
+      since,
+      make('label', {}, 'Order ', order),
+      make('label', { className: 'find' }, 'Find ', find),
+    ),
+    lacking,
+    grid,
+    plainList,
+    below,
+  );
 
-  let doc, asking = false, asked, told = 0, isAnswered = false, hasLetters = false, isShared = false;
+  let doc;
+  let asking = false;
+  let asked;
+  let told = 0;
+  let isAnswered = false;
+  let hasLetters = false;
+  let isShared = false;
   function draw() {
-    const kind = kinds[view.get('show')] ? view.get('show') : 'all', rows = Object.entries(doc.projects), text = plain(find.value);
-    const shown = rows.filter(row => kinds[kind][1](row) && [row[0], matrix.label(row[0])].some(one => plain(one).includes(text)));
+    const kind = kinds[view.get('show')] ? view.get('show') : 'all';
+    const rows = Object.entries(doc.projects);
+    const text = plain(find.value);
+    const shown = rows.filter(
+      row => kinds[kind][1](row) && [row[0], matrix.label(row[0])].some(one => plain(one).includes(text)),
+    );
     shown.sort(([a], [b]) => byName(matrix.label(a), matrix.label(b)));
     if (order.value === 'mark') shown.sort(([, a], [, b]) => (counted(a) ?? 1e9) - (counted(b) ?? 1e9));
-    fill(chips, Object.entries(kinds).map(([key, [word, is]]) => button(`${word} ${rows.filter(is).length}`,
-      () => { setView('show', key === 'all' ? '' : key); draw(); }, { ariaPressed: String(key === kind) })));
+    fill(
+      chips,
+      Object.entries(kinds).map(([key, [word, is]]) =>
+        button(
+          `${word} ${rows.filter(is).length}`,
+          () => {
+            setView('show', key === 'all' ? '' : key);
+            draw();
+          },
+          { ariaPressed: String(key === kind) },
+        ),
+      ),
+    );
     if (!isAnswered) return; // rows without their letters would all be made twice
     grid.hidden = !isShared;
     most.parentNode.hidden = !isShared && matrix.letters.tests.length > 0;
@@ -90,31 +265,40 @@ export function run(main, id) {
   function choose(test) {
     setView('test', test);
     who.hidden = !test;
-    who.replaceChildren(...test ? whoFails(matrix, test, () => choose('')) : []);
+    who.replaceChildren(...(test ? whoFails(matrix, test, () => choose('')) : []));
   }
 
   const showChanges = latest(parts => difference.replaceChildren(...parts));
   function compare() {
     difference.hidden = !before.value || !hasLetters;
-    if (!difference.hidden) showChanges(compared({ doc, letters: matrix.letters }, before.value).catch(error => [error.message]));
+    if (!difference.hidden)
+      showChanges(compared({ doc, letters: matrix.letters }, before.value).catch(error => [error.message]));
   }
 
   /** What to compare with; a link may name any run. */
   async function offer() {
-    const all = await earlier(doc), wanted = view.get('with');
+    const all = await earlier(doc);
+    const wanted = view.get('with');
     if (wanted && !all.some(item => item.id === wanted)) all.push({ id: wanted });
-    before.append(...all.map(({ id, submitted_at }) => make('option', { value: id }, submitted_at ? moment(submitted_at) : id)));
+    before.append(
+      ...all.map(({ id, submitted_at }) => make('option', { value: id }, submitted_at ? moment(submitted_at) : id)),
+    );
     before.value = wanted ?? '';
     since.hidden = !all.length;
     compare();
   }
 
-  async function askTests() { // once a second at most
+  async function askTests() {
+    // once a second at most
     if (asking) return;
     asking = true;
     asked = doc;
-    const letters = await ask(address('evaluation', id, 'matrix') + '?failures=1').catch(() => null); // the next try may find a node
-    setTimeout(() => { asking = false; if (!letters || letters.waiting || doc !== asked) askTests(); }, 1000);
+    // the next try may find a node
+    const letters = await ask(address('evaluation', id, 'matrix') + '?failures=1').catch(() => null);
+    setTimeout(() => {
+      asking = false;
+      if (!letters || letters.waiting || doc !== asked) askTests();
+    }, 1000);
     lacking.hidden = !(letters?.waiting && finished(doc));
     const isFirst = !isAnswered;
     isAnswered = true;
@@ -127,12 +311,23 @@ export function run(main, id) {
     draw();
   }
 
-  before.onchange = () => { setView('with', before.value); compare(); };
-  find.oninput = () => { setView('find', find.value); draw(); };
-  order.onchange = () => { setView('order', order.value); draw(); };
+  before.onchange = () => {
+    setView('with', before.value);
+    compare();
+  };
+  find.oninput = () => {
+    setView('find', find.value);
+    draw();
+  };
+  order.onchange = () => {
+    setView('order', order.value);
+    draw();
+  };
   return watch('evaluation', id, news => {
-    const rows = Object.values(news.projects), name = news.name || id;
-    if (!doc && rows.length === 1 && news.assignment !== id && !view.size) return location.replace(address('run', id, Object.keys(news.projects)[0]));
+    const rows = Object.values(news.projects);
+    const name = news.name || id;
+    if (!doc && rows.length === 1 && news.assignment !== id && !view.size)
+      return location.replace(address('run', id, Object.keys(news.projects)[0]));
     const isFirst = !doc;
     doc = news;
     scale = doc._run_info.scale;
@@ -142,14 +337,30 @@ export function run(main, id) {
     offerCommands(doc);
     if (isFirst && !doc.assignment) offer();
     document.title = `${name}: ${rows.filter(finished).length} of ${rows.length} done · testmesh`;
-    fill(title, doc.assignment ? [link(address('assignment', doc.assignment), isolated(name)), ' / Results of each test'] : isolated(name));
-    fill(about, joined([state(hasNoTests(doc) ? 'no_tests' : doc.status), [`started ${moment(doc.submitted_at)}`, doc.by && [' by ', isolated(doc.by)]], doc.by_staff === false && isolated(doc.owner),
-      doc.formats?.join(', '), doc.rerun_of && link(address('run', id) + '?with=' + doc.rerun_of, 'what has changed')]));
+    fill(
+      title,
+      doc.assignment
+        ? [link(address('assignment', doc.assignment), isolated(name)), ' / Results of each test']
+        : isolated(name),
+    );
+    fill(
+      about,
+      joined([
+        state(hasNoTests(doc) ? 'no_tests' : doc.status),
+        [`started ${moment(doc.submitted_at)}`, doc.by && [' by ', isolated(doc.by)]],
+        doc.by_staff === false && isolated(doc.owner),
+        doc.formats?.join(', '),
+        doc.rerun_of && link(address('run', id) + '?with=' + doc.rerun_of, 'what has changed'),
+      ]),
+    );
     now.replaceChildren(...progress(doc, rows));
     marked.replaceChildren(...marks(doc, rows));
     const said = [...doc.remarks, ...doc.ignored];
     if (said.length !== below.querySelectorAll('li').length) fill(below, folded('Notes on the upload', notes(said)));
-    if (Date.now() - told > 10000) { byId('polite').textContent = now.firstChild.textContent; told = Date.now(); }
+    if (Date.now() - told > 10000) {
+      byId('polite').textContent = now.firstChild.textContent;
+      told = Date.now();
+    }
     askTests();
     draw();
   });

@@ -5,40 +5,78 @@ import { may, userName } from './account.js';
 import { submission } from './submit.js';
 
 const isOpen = item => !['done', 'cancelled', 'failed'].includes(item.status);
-const sender = item => item.by_staff === false ? item.owner : item.by ?? '';
+const sender = item => (item.by_staff === false ? item.owner : (item.by ?? ''));
 
-const row = item => make('tr', {}, make('td', {}, state(item.status)),
-  make('th', { scope: 'row' }, link(address('run', item.id), isolated(item.name || item.id))),
-  make('td', {}, plural(item.projects, 'project')), make('td', {}, item.status === 'done' ? mark(item.mean_nota, item.scale) : ''),
-  make('td', {}, isolated(sender(item))), make('td', { className: 'quiet' }, moment(item.submitted_at)));
+const row = item =>
+  make(
+    'tr',
+    {},
+    make('td', {}, state(item.status)),
+    make('th', { scope: 'row' }, link(address('run', item.id), isolated(item.name || item.id))),
+    make('td', {}, plural(item.projects, 'project')),
+    make('td', {}, item.status === 'done' ? mark(item.mean_nota, item.scale) : ''),
+    make('td', {}, isolated(sender(item))),
+    make('td', { className: 'quiet' }, moment(item.submitted_at)),
+  );
 
 function welcome(main) {
   document.title = 'Start · testmesh';
-  fill(main, make('h1', {}, 'Welcome, ', isolated(userName())), may('run') && make('ul', {},
-    make('li', {}, link('/scripts', 'Run a script'), ' in a sandbox.'),
-    make('li', {}, link('/stress-test', 'Stress-test a program'), ': find an input for which it gives a wrong output.')),
-  quiet('To run test suites, ask the operator of this mesh for the scope "submit".'));
+  fill(
+    main,
+    make('h1', {}, 'Welcome, ', isolated(userName())),
+    may('run') &&
+      make(
+        'ul',
+        {},
+        make('li', {}, link('/scripts', 'Run a script'), ' in a sandbox.'),
+        make(
+          'li',
+          {},
+          link('/stress-test', 'Stress-test a program'),
+          ': find an input for which it gives a wrong output.',
+        ),
+      ),
+    quiet('To run test suites, ask the operator of this mesh for the scope "submit".'),
+  );
 }
 
 export function runs(main) {
   if (!may('evaluate', 'submit', 'read')) return welcome(main);
   document.title = 'Evaluations · testmesh';
-  const body = make('tbody'), count = quiet(), maySend = may('evaluate', 'submit');
+  const body = make('tbody');
+  const count = quiet();
+  const maySend = may('evaluate', 'submit');
   const find = make('input', { type: 'search', placeholder: 'name or person' });
   const open = make('input', { type: 'checkbox' });
   let items = [];
   const draw = () => {
     const wanted = plain(find.value);
-    const shown = items.filter(item => (!open.checked || isOpen(item)) && [item.name ?? '', sender(item), item.id].some(text => plain(text).includes(wanted)));
+    const shown = items.filter(
+      item =>
+        (!open.checked || isOpen(item)) &&
+        [item.name ?? '', sender(item), item.id].some(text => plain(text).includes(wanted)),
+    );
     const focused = document.activeElement?.pathname;
     fill(body, shown.map(row));
     if (focused) body.querySelector(`a[href="${CSS.escape(focused)}"]`)?.focus();
-    count.textContent = items.length ? `${shown.length} of ${plural(items.length, 'evaluation')}` : 'There is no evaluation yet.';
+    count.textContent = items.length
+      ? `${shown.length} of ${plural(items.length, 'evaluation')}`
+      : 'There is no evaluation yet.';
   };
   find.oninput = open.onchange = draw;
-  fill(main, maySend && [make('h1', {}, 'New evaluation'), submission()],
-    make('div', { className: 'tools' }, make(maySend ? 'h2' : 'h1', {}, 'Evaluations'), make('label', {}, open, 'Only unfinished'), make('label', { className: 'find' }, 'Find ', find)),
-    table(['State', 'Name', 'Projects', 'Mean mark', 'Started by', 'Started'], body), count);
+  fill(
+    main,
+    maySend && [make('h1', {}, 'New evaluation'), submission()],
+    make(
+      'div',
+      { className: 'tools' },
+      make(maySend ? 'h2' : 'h1', {}, 'Evaluations'),
+      make('label', {}, open, 'Only unfinished'),
+      make('label', { className: 'find' }, 'Find ', find),
+    ),
+    table(['State', 'Name', 'Projects', 'Mean mark', 'Started by', 'Started'], body),
+    count,
+  );
   return repeat('/evaluation?limit=200&all=1', list => {
     items = list.items;
     draw();

@@ -6,15 +6,41 @@ import { editor } from './editor.js';
 
 export function scripts(main) {
   document.title = 'Scripts · testmesh';
-  const code = editor('script', 'Python', 'print("Hello from the mesh")\n', 14), stdin = editor('stdin', 'Input', '', 3);
+  const code = editor('script', 'Python', 'print("Hello from the mesh")\n', 14);
+  const stdin = editor('stdin', 'Input', '', 3);
   const result = make('div', { className: 'result', ariaLive: 'polite' });
   const form = new Form('Script', [code.element, stdin.element], 'Run', async () => {
     fill(result);
     const body = formData({ file: new File([code.area.value], 'script.py'), stdin: stdin.area.value });
     const { outcome, time, exit_code, output, error, files } = await ask('/execute', { method: 'POST', body });
-    fill(result, make('p', {}, state(outcome), ` in ${duration(time)}, exit code ${exit_code}`), pre(output), error.trim() && pre(error),
-      files.map(({ filename, encoding, content }) => make('p', {}, make('a', { download: filename,
-        href: URL.createObjectURL(new Blob([encoding ? Uint8Array.from(atob(content), letter => letter.charCodeAt()) : content])) }, filename))));
+    fill(
+      result,
+      make('p', {}, state(outcome), ` in ${duration(time)}, exit code ${exit_code}`),
+      pre(output),
+      error.trim() && pre(error),
+      files.map(({ filename, encoding, content }) =>
+        make(
+          'p',
+          {},
+          make(
+            'a',
+            {
+              download: filename,
+              href: URL.createObjectURL(
+                new Blob([encoding ? Uint8Array.from(atob(content), letter => letter.charCodeAt()) : content]),
+              ),
+            },
+            filename,
+          ),
+        ),
+      ),
+    );
   });
-  fill(main, make('h1', {}, 'Run a script'), quiet('It runs in a sandbox without a network. You can download the files that it writes into its folder.'), form.element, result);
+  fill(
+    main,
+    make('h1', {}, 'Run a script'),
+    quiet('It runs in a sandbox without a network. You can download the files that it writes into its folder.'),
+    form.element,
+    result,
+  );
 }

@@ -5,55 +5,117 @@ import { field, Form, formData, input, sides, words } from './form.js';
 import { solutionDrop, submissionsDrop, testsDrop } from './drop.js';
 
 function understood({ projects, tests, ignored, remarks }) {
-  const names = Object.keys(projects), bare = names.filter(name => !projects[name].python_files && !projects[name].message).length;
-  return [make('h2', {}, plural(names.length, 'project') + (bare ? `, ${bare} without Python files` : '')), notes(remarks),
-    tests.length ? quiet(`Your tests run in each: ${tests.join(', ')}`) : names.length === 1 && !projects[names[0]].platform ? quiet('Its own tests run.')
-      : warning('You have not chosen tests. Each project runs only its own tests, and a project without tests gets 0.'),
-    folded('All projects', notes(names.map(labels(projects)).map(why => ({ path: '', why })))), ignored.length > 0 && folded('Left out', notes(ignored))];
+  const names = Object.keys(projects);
+  const bare = names.filter(name => !projects[name].python_files && !projects[name].message).length;
+  return [
+    make('h2', {}, plural(names.length, 'project') + (bare ? `, ${bare} without Python files` : '')),
+    notes(remarks),
+    tests.length
+      ? quiet(`Your tests run in each: ${tests.join(', ')}`)
+      : names.length === 1 && !projects[names[0]].platform
+        ? quiet('Its own tests run.')
+        : warning(
+            'You have not chosen tests. Each project runs only its own tests, and a project without tests gets 0.',
+          ),
+    folded('All projects', notes(names.map(labels(projects)).map(why => ({ path: '', why })))),
+    ignored.length > 0 && folded('Left out', notes(ignored)),
+  ];
 }
 
 /** The test modules of the last run of that name. */
 async function suggestions(name) {
-  const { items: [last] } = await ask('/evaluation?limit=1' + (name && '&name=' + encodeURIComponent(name)));
+  const {
+    items: [last],
+  } = await ask('/evaluation?limit=1' + (name && '&name=' + encodeURIComponent(name)));
   const { tests } = last ? await ask(address('evaluation', last.id, 'matrix')) : { tests: [] };
   return [...new Set(tests.map(test => test.split('::')[0]))].map(value => make('option', { value }));
 }
 
-export const scaleField = (more = {}) => input('scale', 'Maximum mark', { type: 'number', min: 1, max: 1000, placeholder: '20, unless your tests set it', ...more });
-
-export function submission() {
-  const drops = { file: submissionsDrop(), tests: testsDrop(), solution: solutionDrop() }, seen = make('div', { className: 'seen', ariaLive: 'polite' });
-  const layout = choice({ auto: 'Detect automatically', class: 'Each folder is a project', one: 'All folders are one project' }, 'auto');
-  const paths = make('input', { placeholder: 'tests/test_bank.py, tests/web' }), list = make('datalist', { id: 'paths' });
-  const form = new Form('New evaluation', [sides(drops.file.element, drops.tests.element), seen, sides(input('name', 'Name', { maxLength: 100, placeholder: 'week-3' }), scaleField()),
-    folded('More options', sides(drops.solution.element,
-      field('projects', 'Git repositories instead of files (one URL per line)', make('textarea', { rows: 4, placeholder: 'https://github.com/owner/name' }))),
-    sides(field('layout', 'Folder layout', layout), input('by', 'Your name', { maxLength: 100, value: localStorage.by ?? '', autocomplete: 'name' }),
-      field('paths', 'Run only these modules or folders', paths), input('pytest_args', 'Run only matching tests (pytest -k)', { placeholder: 'deposit or withdraw' })), list)],
-  'Run', async () => {
-    preview?.abort();
-    const sent = await entries();
-    if (!sent.file && !sent.projects) throw new Error('Choose the submissions, or enter repositories under "More options".');
-    localStorage.by = form.values.by;
-    location.href = address('run', (await form.send('/evaluation', sent)).id);
+export const scaleField = (more = {}) =>
+  input('scale', 'Maximum mark', {
+    type: 'number',
+    min: 1,
+    max: 1000,
+    placeholder: '20, unless your tests set it',
+    ...more,
   });
 
+export function submission() {
+  const drops = { file: submissionsDrop(), tests: testsDrop(), solution: solutionDrop() };
+  const seen = make('div', { className: 'seen', ariaLive: 'polite' });
+  const layout = choice(
+    { auto: 'Detect automatically', class: 'Each folder is a project', one: 'All folders are one project' },
+    'auto',
+  );
+  const paths = make('input', { placeholder: 'tests/test_bank.py, tests/web' });
+  const list = make('datalist', { id: 'paths' });
+  const form = new Form(
+    'New evaluation',
+    [
+      sides(drops.file.element, drops.tests.element),
+      seen,
+      sides(input('name', 'Name', { maxLength: 100, placeholder: 'week-3' }), scaleField()),
+      folded(
+        'More options',
+        sides(
+          drops.solution.element,
+          field(
+            'projects',
+            'Git repositories instead of files (one URL per line)',
+            make('textarea', { rows: 4, placeholder: 'https://github.com/owner/name' }),
+          ),
+        ),
+        sides(
+          field('layout', 'Folder layout', layout),
+          input('by', 'Your name', { maxLength: 100, value: localStorage.by ?? '', autocomplete: 'name' }),
+          field('paths', 'Run only these modules or folders', paths),
+          input('pytest_args', 'Run only matching tests (pytest -k)', { placeholder: 'deposit or withdraw' }),
+        ),
+        list,
+      ),
+    ],
+    'Run',
+    async () => {
+      preview?.abort();
+      const sent = await entries();
+      if (!sent.file && !sent.projects)
+        throw new Error('Choose the submissions, or enter repositories under "More options".');
+      localStorage.by = form.values.by;
+      location.href = address('run', (await form.send('/evaluation', sent)).id);
+    },
+  );
+
   async function entries() {
-    const [file, tests, solution] = await Promise.all(Object.values(drops).map(drop => drop.file)), values = form.values, urls = words(values.projects, /\s/);
+    const [file, tests, solution] = await Promise.all(Object.values(drops).map(drop => drop.file));
+    const values = form.values;
+    const urls = words(values.projects, /\s/);
     if (file && urls.length) throw new Error('Choose either files or repositories, not both.');
-    const said = { name: values.name || undefined, by: values.by || undefined, options: { layout: values.layout, scale: +values.scale || undefined,
-      paths: values.paths ? words(values.paths, ',') : undefined, pytest_args: values.pytest_args ? ['-k' + values.pytest_args] : undefined } };
-    return { tests, solution, ...file ? { file, ...said } : { projects: urls.length && { projects: urls, ...said } } };
+    const said = {
+      name: values.name || undefined,
+      by: values.by || undefined,
+      options: {
+        layout: values.layout,
+        scale: +values.scale || undefined,
+        paths: values.paths ? words(values.paths, ',') : undefined,
+        pytest_args: values.pytest_args ? ['-k' + values.pytest_args] : undefined,
+      },
+    };
+    return {
+      tests,
+      solution,
+      ...(file ? { file, ...said } : { projects: urls.length && { projects: urls, ...said } }),
+    };
   }
 
   let preview;
   function look() {
     preview?.abort();
-    const { signal } = preview = new AbortController();
+    const { signal } = (preview = new AbortController());
     fill(seen);
     form.attempt(async () => {
       const sent = await entries();
-      if (sent.file) fill(seen, understood(await upload('/preview', formData(sent), { progress: form.progress, signal })));
+      if (sent.file)
+        fill(seen, understood(await upload('/preview', formData(sent), { progress: form.progress, signal })));
     });
   }
   for (const part of [layout, ...Object.values(drops)]) part.onchange = look;

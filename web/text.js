@@ -8,7 +8,8 @@ export function fill(element, ...inside) {
   return element;
 }
 
-export const make = (tag, properties = {}, ...inside) => fill(Object.assign(document.createElement(tag), properties), inside);
+export const make = (tag, properties = {}, ...inside) =>
+  fill(Object.assign(document.createElement(tag), properties), inside);
 export const quiet = (...inside) => make('p', { className: 'quiet' }, inside);
 export const button = (text, onclick, more = {}) => make('button', { type: 'button', onclick, ...more }, text);
 export const pre = (text, className = '') => make('pre', { className, tabIndex: 0 }, coloured(text));
@@ -26,83 +27,162 @@ export function duration(seconds) {
   if (seconds < 10) return seconds.toFixed(2) + ' s';
   if (seconds < 60) return Math.round(seconds) + ' s';
   if (seconds < 3600) return `${Math.floor(seconds / 60)} min ${Math.floor(seconds % 60)} s`;
-  if (seconds < 86400) return `${Math.floor(seconds / 3600)} h ${Math.floor(seconds / 60 % 60)} min`;
+  if (seconds < 86400) return `${Math.floor(seconds / 3600)} h ${Math.floor((seconds / 60) % 60)} min`;
   return plural(Math.floor(seconds / 86400), 'day');
 }
 
-const [clock, calendar] = [{ timeStyle: 'short' }, { dateStyle: 'medium' }].map(style => new Intl.DateTimeFormat('en-GB', style));
+const [clock, calendar] = [{ timeStyle: 'short' }, { dateStyle: 'medium' }].map(
+  style => new Intl.DateTimeFormat('en-GB', style),
+);
 
 /** "today at 21:26" or "3 Mar 2026 at 21:26", in the browser's time zone. */
 export function moment(text) {
   const time = new Date(text);
-  return `${time.toDateString() === new Date().toDateString() ? 'today' : calendar.format(time)} at ${clock.format(time)}`;
+  const day = time.toDateString() === new Date().toDateString() ? 'today' : calendar.format(time);
+  return `${day} at ${clock.format(time)}`;
 }
 
-export const size = bytes => bytes < 1e6 ? `${Math.ceil(bytes / 1e3)} kB` : bytes < 1e9 ? `${(bytes / 1e6).toFixed(1)} MB` : `${(bytes / 1e9).toFixed(1)} GB`;
+export const size = bytes =>
+  bytes < 1e6
+    ? `${Math.ceil(bytes / 1e3)} kB`
+    : bytes < 1e9
+      ? `${(bytes / 1e6).toFixed(1)} MB`
+      : `${(bytes / 1e9).toFixed(1)} GB`;
 
 // The look of each word of a status or an outcome; of all others `error`.
-const looks = { waiting: 'submitted preparing pending waiting', running: 'running alive', passed: 'done passed same', failed: 'failed different dead',
-  skipped: 'skipped xfailed xpassed cancelled no_tests left', cluster: 'lost' };
-const phrases = { timeout: 'out of time', time_limit: 'out of time', oom: 'out of memory', setup_failed: 'packages are missing', xfailed: 'failed as expected',
-  xpassed: 'passed, unexpectedly', lost: 'lost by the mesh' };
+const looks = {
+  waiting: 'submitted preparing pending waiting',
+  running: 'running alive',
+  passed: 'done passed same',
+  failed: 'failed different dead',
+  skipped: 'skipped xfailed xpassed cancelled no_tests left',
+  cluster: 'lost',
+};
+const phrases = {
+  timeout: 'out of time',
+  time_limit: 'out of time',
+  oom: 'out of memory',
+  setup_failed: 'packages are missing',
+  xfailed: 'failed as expected',
+  xpassed: 'passed, unexpectedly',
+  lost: 'lost by the mesh',
+};
 
 export const phrase = word => phrases[word] ?? String(word ?? '').replaceAll('_', ' ');
-export const state = (word, text = phrase(word)) => make('span', { className: 'state ' + (Object.keys(looks).find(look => looks[look].split(' ').includes(word)) ?? 'error') }, text);
+export const state = (word, text = phrase(word)) =>
+  make(
+    'span',
+    { className: 'state ' + (Object.keys(looks).find(look => looks[look].split(' ').includes(word)) ?? 'error') },
+    text,
+  );
 
 /** Rounds half up from the integer 1/100,000, as proto/base/grade.c does. */
 const hundredths = value => Math.floor((Math.round(value * 1e5) + 500) / 1000);
-export const mark = (value, scale) => (typeof value === 'number' ? (hundredths(value) / 100).toFixed(2) : '–') + (scale ? ' of ' + scale : '');
+export const mark = (value, scale) =>
+  (typeof value === 'number' ? (hundredths(value) / 100).toFixed(2) : '–') + (scale ? ' of ' + scale : '');
 
 /** The mark of a project that counts: the adjusted one, else the automatic one. */
 export const counted = project => project.mark ?? project.nota;
 
-/** Returns a function from a project's name to its display name; namesakes keep their project names, as in cli/labels.c. */
+// Returns a function from a project's name to its display name; namesakes keep their project names, as in cli/labels.c.
 export function labels(projects) {
   const shown = new Map(Object.entries(projects).map(([name, project]) => [name, project.display_name || name]));
-  const uses = Map.groupBy([...shown].flatMap(pair => [...new Set(pair)]), text => text);
-  return name => uses.get(shown.get(name))?.length === 1 ? shown.get(name) : name;
+  const uses = Map.groupBy(
+    [...shown].flatMap(pair => [...new Set(pair)]),
+    text => text,
+  );
+  return name => (uses.get(shown.get(name))?.length === 1 ? shown.get(name) : name);
 }
 
 // Letters that Unicode does not split into a letter and an accent.
 const bases = { ł: 'l', ø: 'o', đ: 'd', ð: 'd', ħ: 'h', ı: 'i', ß: 'ss', æ: 'ae', œ: 'oe', þ: 'th' };
 
 /** For searching: without case, accents and punctuation. */
-export const plain = text => text.normalize('NFKD').toLowerCase().replace(/[^a-z0-9]/gu, sign => bases[sign] ?? (/[\p{L}\p{N}]/u.test(sign) ? sign : ''));
+export const plain = text =>
+  text
+    .normalize('NFKD')
+    .toLowerCase()
+    .replace(/[^a-z0-9]/gu, sign => bases[sign] ?? (/[\p{L}\p{N}]/u.test(sign) ? sign : ''));
 
 /** Compares names as the reader's language does, and the numbers in them by value. */
 export const byName = new Intl.Collator(undefined, { numeric: true }).compare;
 
-export const counts = ({ passed, failed, errors, skipped }) => [passed && `${passed} passed`, failed && `${failed} failed`, errors && plural(errors, 'error'),
-  skipped && `${skipped} skipped`].filter(Boolean).join(' · ');
+export const counts = ({ passed, failed, errors, skipped }) =>
+  [
+    passed && `${passed} passed`,
+    failed && `${failed} failed`,
+    errors && plural(errors, 'error'),
+    skipped && `${skipped} skipped`,
+  ]
+    .filter(Boolean)
+    .join(' · ');
 
 export const warning = (...inside) => make('p', {}, make('b', { className: 'error' }, 'Warning: '), inside);
 
 /** One word for a POSIX shell. */
-export const quoted = text => /^[\w./:=@%+,-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
+export const quoted = text => (/^[\w./:=@%+,-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
 
 /** A box for the warnings of a run. It changes only with them, so that a screen reader says them once. */
 export function warningBox(ariaLabel = 'Warnings') {
   const box = make('section', { className: 'box warnings', ariaLabel, ariaLive: 'polite', hidden: true });
   let last;
-  return [box, ({ warnings = [], withheld }) => {
-    const others = warnings.map(({ why }) => why).filter(why => why !== withheld), key = JSON.stringify([withheld, others]);
-    if (key === last) return;
-    last = key;
-    box.hidden = !withheld && !others.length;
-    fill(box, withheld && make('p', {}, make('b', { className: 'failed' }, 'Error: '), isolated(withheld)), others.map(why => warning(isolated(why))));
-  }];
+  return [
+    box,
+    ({ warnings = [], withheld }) => {
+      const others = warnings.map(({ why }) => why).filter(why => why !== withheld);
+      const key = JSON.stringify([withheld, others]);
+      if (key === last) return;
+      last = key;
+      box.hidden = !withheld && !others.length;
+      fill(
+        box,
+        withheld && make('p', {}, make('b', { className: 'failed' }, 'Error: '), isolated(withheld)),
+        others.map(why => warning(isolated(why))),
+      );
+    },
+  ];
 }
 
 /** A list of { path, why }. */
-export const notes = rows => make('ul', { tabIndex: 0 }, rows.map(({ path, why }) => make('li', {}, isolated(path), path && ': ', why)));
+export const notes = rows =>
+  make(
+    'ul',
+    { tabIndex: 0 },
+    rows.map(({ path, why }) => make('li', {}, isolated(path), path && ': ', why)),
+  );
 export const folded = (title, ...inside) => make('details', {}, make('summary', {}, title), ...inside);
 
 /** A table that scrolls by itself. */
-export const table = (words, body) => make('div', { className: 'wide', tabIndex: 0 }, make('table', { className: 'list' },
-  make('thead', {}, make('tr', {}, words.map(word => make('th', { scope: 'col' }, word)))), body));
+export const table = (words, body) =>
+  make(
+    'div',
+    { className: 'wide', tabIndex: 0 },
+    make(
+      'table',
+      { className: 'list' },
+      make(
+        'thead',
+        {},
+        make(
+          'tr',
+          {},
+          words.map(word => make('th', { scope: 'col' }, word)),
+        ),
+      ),
+      body,
+    ),
+  );
 
 /** `options`: the text of each value. */
-export const choice = (options, value, more = {}) => Object.assign(make('select', more, Object.entries(options).map(([value, text]) => make('option', { value }, text))), { value: value ?? '' });
+export const choice = (options, value, more = {}) =>
+  Object.assign(
+    make(
+      'select',
+      more,
+      Object.entries(options).map(([value, text]) => make('option', { value }, text)),
+    ),
+    { value: value ?? '' },
+  );
 
 /** A text with a button that copies it. */
 export function copied(text) {
@@ -124,7 +204,7 @@ export function coloured(text) {
     if (codes) {
       for (const code of codes[1].split(';').map(Number)) {
         if (!code || code === 39) look = '';
-        else if (code % 10 < 8 && [3, 9].includes(Math.floor(code / 10))) look = 'ansi' + code % 10;
+        else if (code % 10 < 8 && [3, 9].includes(Math.floor(code / 10))) look = 'ansi' + (code % 10);
       }
     } else if (piece && !piece.startsWith('\x1b')) {
       parts.push(look ? make('span', { className: look }, piece) : piece);
@@ -134,7 +214,8 @@ export function coloured(text) {
 }
 
 /** "3 of 5 points", or "-2 points" for a test without points. */
-export const points = ({ earned, points: whole }) => (whole ? +earned.toFixed(2) + ' of ' : '') + plural(+(whole || earned).toFixed(2), 'point');
+export const points = ({ earned, points: whole }) =>
+  (whole ? +earned.toFixed(2) + ' of ' : '') + plural(+(whole || earned).toFixed(2), 'point');
 
 /** Every view is a link: filters and the order are part of the address. */
 export const view = new URLSearchParams(location.search);

@@ -32,7 +32,7 @@ def git(root: pathlib.Path, *words: str) -> str:
 @pytest.fixture
 def released(tmp_path: pathlib.Path) -> Tuple[pathlib.Path, str]:
     """A repository with old files that nobody formatted, and its commit."""
-    for name in (".clang-format", ".clang-tidy", ".mypy.ini", ".ruff.toml", "eslint.config.cjs"):
+    for name in (".clang-format", ".clang-tidy", ".mypy.ini", ".prettierrc.json", ".ruff.toml", "eslint.config.cjs"):
         shutil.copy(ROOT / name, tmp_path)
     (tmp_path / "old.c").write_text(UGLY)
     (tmp_path / "moved.c").write_text(UGLY * 5)
@@ -81,11 +81,14 @@ def test_a_listed_move_keeps_a_rewritten_file_old(released: Tuple[pathlib.Path, 
 def test_a_finding_in_javascript_fails_the_lint(released: Tuple[pathlib.Path, str]) -> None:
     root, since = released
     os.mkdir(root / "web")
-    (root / "web/good.js").write_text("export const title = document.body?.title ?? await fetch('/');\n")
+    (root / "web/good.js").write_text("export const title = document.body?.title ?? (await fetch('/'));\n")
     (root / "web/wrong.js").write_text("export const a = 1;\nexport const b = documnet.title;\n")
+    (root / "web/long.js").write_text("//" + " word" * 24 + "\n")
+    (root / "web/ugly.css").write_text("a{color:red}\n")
     code, said = lint(root, since)
-    assert code == 1 and said[1:] == ["eslint: 2 files, 1 findings", "lint: 1 findings in 2 new files"], said
-    assert said[0].startswith("web/wrong.js:2:") and "no-undef" in said[0]
+    assert code == 1 and said[-1] == "lint: 3 findings in 4 new files", said
+    for place, rule in (("wrong.js:2:", "no-undef"), ("long.js:1:", "max-len"), ("ugly.css:1:", "not formatted")):
+        assert [text for text in said if text.startswith("web/" + place) and rule in text], said
 
 
 def test_a_shallow_clone_says_why_nothing_is_checked(released: Tuple[pathlib.Path, str],
