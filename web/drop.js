@@ -166,13 +166,8 @@ export class Drop {
   }
 }
 
-export const testsDrop = () =>
-  new Drop(
-    'tests',
-    'Your tests',
-    'A test file, a folder of tests, or an archive. They run in every project.',
-    layouts.tests,
-  );
+export const testsDrop = (hint = 'A test file, a folder of tests, or an archive. They run in every project.') =>
+  new Drop('tests', 'Your tests', hint, layouts.tests);
 export const solutionDrop = () =>
   new Drop(
     'solution',

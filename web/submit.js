@@ -40,8 +40,22 @@ export const scaleField = (more = {}) =>
     ...more,
   });
 
+function repositoriesField() {
+  const urls = make('textarea', { rows: 2, spellcheck: false, placeholder: 'https://github.com/owner/name' });
+  const element = field(
+    'projects',
+    [make('b', {}, 'Or git repositories'), ' Public repositories, one URL per line.'],
+    urls,
+  );
+  element.className = 'repositories';
+  return element;
+}
+
 export function submission() {
-  const drops = { file: submissionsDrop(), tests: testsDrop(), solution: solutionDrop() };
+  const optional =
+    "Optional: an instructor's test file, folder or archive, to run in every project. " +
+    'Without it, each project runs its own tests.';
+  const drops = { file: submissionsDrop(), tests: testsDrop(optional), solution: solutionDrop() };
   const seen = make('div', { className: 'seen', ariaLive: 'polite' });
   const layout = choice(
     { auto: 'Detect automatically', class: 'Each folder is a project', one: 'All folders are one project' },
@@ -52,19 +66,12 @@ export function submission() {
   const form = new Form(
     'New evaluation',
     [
-      sides(drops.file.element, drops.tests.element),
+      sides(drops.file.element, repositoriesField(), drops.tests.element),
       seen,
       sides(input('name', 'Name', { maxLength: 100, placeholder: 'week-3' }), scaleField()),
       folded(
         'More options',
-        sides(
-          drops.solution.element,
-          field(
-            'projects',
-            'Git repositories instead of files (one URL per line)',
-            make('textarea', { rows: 4, placeholder: 'https://github.com/owner/name' }),
-          ),
-        ),
+        drops.solution.element,
         sides(
           field('layout', 'Folder layout', layout),
           input('by', 'Your name', { maxLength: 100, value: localStorage.by ?? '', autocomplete: 'name' }),
@@ -78,8 +85,7 @@ export function submission() {
     async () => {
       preview?.abort();
       const sent = await entries();
-      if (!sent.file && !sent.projects)
-        throw new Error('Choose the submissions, or enter repositories under "More options".');
+      if (!sent.file && !sent.projects) throw new Error('Choose the submissions, or enter the URL of a repository.');
       localStorage.by = form.values.by;
       location.href = address('run', (await form.send('/evaluation', sent)).id);
     },

@@ -15,7 +15,7 @@ from mesh import Mesh
 from node import ROOT, Node
 
 WEB = pathlib.Path(ROOT, "web")
-GZIPPED_MAX = 60 * 1024
+GZIPPED_MAX = 60 * 1024  # of the files that one page loads
 TOKEN = "a token of the course 2026"
 HOSTILE = '<img src=x onerror=alert(1)>'
 HOSTILE_TESTS = f"""import pytest
@@ -39,12 +39,27 @@ def texts(page: Any, selector: str) -> list[str]:
     return page.locator(selector).all_inner_texts()
 
 
-def test_all_files_are_small(node: Node) -> None:
+def test_each_page_is_small(node: Node) -> None:
+    """A page is page.html and one module that main.js chooses, with all that they import, at once or later."""
     page = node.get("/", headers={"Accept": "text/html"}).body
     folder = re.findall(rb'"(/assets/\w+/)', page)[0].decode()
-    files = [node.get(f"{folder}{path.relative_to(WEB)}") for path in WEB.rglob("*.*") if path.suffix != ".html"]
-    assert all(file.status == 200 for file in files)
-    assert sum(len(gzip.compress(body)) for body in (page, *(file.body for file in files))) <= GZIPPED_MAX
+    names = [str(path.relative_to(WEB)) for path in WEB.rglob("*.*") if path.suffix != ".html"]
+    files = {name: node.get(folder + name) for name in names}
+    assert all(file.status == 200 for file in files.values())
+
+    def loaded_with(module: str) -> set[str]:
+        loaded, new = set(), {module, *re.findall(folder + '([^"]+)', page.decode())}
+        while new:
+            loaded |= new
+            new = {found for name in new for found in re.findall(r"'\./([^']+)'", files[name].body.decode())} - loaded
+        return loaded
+
+    assert loaded_with("project.js") >= {"style.css", "account.js", "prism/prism-python.min.js"}
+    sizes = {name: len(gzip.compress(file.body)) for name, file in files.items()}
+    size, module = max((sum(sizes[name] for name in loaded_with(module)), module) for module in names)
+    size += len(gzip.compress(page))
+    print(f"the largest page is {module}, with {size} bytes")
+    assert size <= GZIPPED_MAX
 
 
 def test_programs_get_text_and_files_are_kept(node: Node) -> None:
@@ -62,7 +77,7 @@ def test_from_a_file_to_a_failure(chromium: Browser, own_node: Node, tmp_path: p
     (tmp_path / "tests.zip").write_bytes(calculators.tests()[3])
     page = chromium.open(f"http://{own_node.address}/")
     page.get_by_role("button", name="Run", exact=True).click()
-    page.get_by_text("Choose the submissions, or enter repositories").wait_for()
+    page.get_by_text("Choose the submissions, or enter the URL of a repository").wait_for()
     choose(page, "Submissions", tmp_path / "class.zip")
     page.get_by_role("heading", name="5 projects, 1 without Python files").wait_for()
     page.get_by_text("You have not chosen tests.").wait_for()
@@ -282,6 +297,7 @@ def test_a_new_account_gets_the_pages_of_its_scopes(chromium: Browser, tmp_path:
         chromium.check_quiet()
 
 
+@pytest.mark.ci
 def test_the_mesh_and_a_run_whose_leader_dies(chromium: Browser, tmp_path: pathlib.Path) -> None:
     with Mesh(tmp_path, 3) as nodes:
         files = {f"p{number}/test_a.py": zips.sleeping(1.5) for number in range(12)}

@@ -5,6 +5,8 @@ import pathlib
 from typing import Any
 
 import calculators
+import gitserver
+import pytest
 import worksheets
 import zips
 from browser import Browser, check_accessible, choose, download, drop, press, write
@@ -40,6 +42,27 @@ def test_files_and_folders_are_dropped(chromium: Browser, node: Node, tmp_path: 
     page.get_by_role("heading", name="2 projects", exact=True).wait_for()
     assert page.locator(".over").count() == 0 and len(page.context.pages) == 1
     chromium.check_quiet()
+
+
+def test_a_repository_runs_its_own_tests(chromium: Browser, tmp_path: pathlib.Path) -> None:
+    if gitserver.missing():
+        pytest.skip(gitserver.missing())
+    with (gitserver.GitServer(tmp_path / "git") as git,
+          Node(tmp_path, *git.node_options(), env=git.node_env(), is_warm=True) as node):
+        git.repository("owner/calc", {"test_a.py": TEST})
+        page = chromium.open(f"http://{node.address}/")
+        page.get_by_text("Optional: an instructor's test").wait_for()
+        upload, beside = (page.locator(area).first.bounding_box() for area in (".drop", ".repositories"))
+        assert upload["y"] == beside["y"] and upload["x"] < beside["x"]
+        urls = page.get_by_label("Or git repositories")
+        urls.fill("calc")
+        press(page, "Run")
+        page.get_by_role("alert").get_by_text("https://").wait_for()
+        urls.fill(f" {git.url('owner/calc')}\n")
+        press(page, "Run")
+        page.wait_for_url("**/run/*/*")
+        assert [project["passed"] for project in node.wait_done(page.url.split("/")[4])["projects"].values()] == [1]
+        chromium.check_quiet(422)
 
 
 def test_doubts_are_named_before_anything_runs(chromium: Browser, node: Node, tmp_path: pathlib.Path) -> None:
