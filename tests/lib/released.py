@@ -8,6 +8,7 @@ from node import ROOT
 
 COMMIT = "e463c74d35e7a0f5ff452d78557295a4e1300930"  # the first release
 PREVIOUS = "a4f71426544a131dc41569024e842714177f0d95"  # the last one without strict mode
+LATEST = "3fc932f707e5a7375ee983cf9b6604f1ab076130"  # the first one with assignments and adjusted marks
 FOLDER = os.path.join(ROOT, "build", "released")
 BUILD_S = 600
 

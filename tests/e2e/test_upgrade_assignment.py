@@ -1,0 +1,100 @@
+"""The latest release and this one: an assignment with an adjusted mark, in one data folder and in one mesh."""
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+
+import calculators
+import pytest
+import released
+import zips
+from course import STAFF, Course, ask, mesh_with_tokens, token_options
+from gate import Gate
+from mesh import Mesh
+from node import PROGRAM, Node
+
+pytestmark = pytest.mark.ci
+
+TESTS = {calculators.MODULE: calculators.TESTS,
+         "testmesh.ini": "[testmesh]\nscale = 100\n\n[points]\ntest_add = 3\ntest_mul = 2\ntest_div = 5\n"}
+ROSTER = "Ana\nRui\nZoé\n"
+
+
+@pytest.fixture(scope="module")
+def old_program() -> str:
+    try:
+        return released.program(released.LATEST)
+    except released.NoHistory as why:
+        pytest.skip(str(why))
+
+
+def adjust(course: Course, student: str, mark: float) -> None:
+    response = course.ask("PUT", f"/evaluation/{course.id}/marks/{student}", {"mark": mark, "comment": "oral exam"})
+    assert response.status == 200, response
+
+
+def start_course(node: Node) -> Course:
+    course = Course.create(node, STAFF, TESTS, ROSTER)
+    course.hand_in("Ana", {"calc.py": calculators.LOOKS_UP})
+    course.hand_in("Rui", {"calc.py": calculators.SUM})
+    assert course.wait_marked() == {"Ana": 50, "Rui": 80, "Zoé": None}
+    adjust(course, "Rui", 87.5)
+    return course
+
+
+def read_results(course: Course) -> dict[str, Any]:
+    path = f"/evaluation/{course.id}"
+    projects, table = course.get(path)["projects"], course.ask("GET", path + "/results.csv?tests=1")
+    assert table.status == 200, table
+    return {"marks": {name: [row.get(key) for key in ("nota", "mark", "adjustment")] for name, row in projects.items()},
+            "table": table.body, "code": course.get(path + "/code/Rui/calc.py")["text"]}
+
+
+def wait_for_marks(mesh: Mesh, id: str, marks: dict[str, float | None]) -> None:
+    def marks_at(node: Node) -> dict[str, float | None] | None:
+        found = ask(node, STAFF, "GET", f"/assignments/{id}").json()
+        return {row["name"]: row["mark"] for row in found["students"]} if found.get("pending") == 0 else None
+
+    mesh.wait(lambda: all(marks_at(node) == marks for node in mesh.nodes), f"the marks {marks} on all nodes", 180)
+
+
+def test_a_data_folder_opens_with_the_same_marks(old_program: str, tmp_path: Path) -> None:
+    with Node(tmp_path, *token_options(tmp_path), program=old_program) as node:
+        course = start_course(node)
+        before = read_results(course)
+        assert before["marks"]["Rui"][:2] == [80, 87.5]
+        node.stop()
+        node.program = PROGRAM
+        node.start()
+        assert read_results(course) == before
+        course.hand_in("Zoé", {"calc.py": calculators.SUM})  # with the old link, tests and points
+        assert course.wait_marked() == {"Ana": 50, "Rui": 87.5, "Zoé": 80}
+
+
+def check_both_run_modules(mesh: Mesh, receiver: Node) -> None:
+    """Each node has one slot, so two modules that run at the same time run on both."""
+    gate = Gate()
+    files = {f"{name}/test_{name}.py": gate.module for name in ("a", "b")}
+    path = "/evaluation/" + receiver.submit(zips.of_files(files), headers={"Authorization": f"Bearer {STAFF}"})
+    mesh.wait(lambda: ask(receiver, STAFF, "GET", path).json()["executing"] == 2, "a module on each node", 180)
+    gate.open(*mesh.nodes)
+    for node in mesh.nodes:
+        document = ask(node, STAFF, "GET", path + "?wait=180").json()
+        rows = [row for modules in document["module_results"].values() for row in modules.values()]
+        assert {row["node"]: row["passed"] for row in rows} == {member.home: 1 for member in mesh.nodes}
+
+
+def test_both_releases_work_in_one_mesh(old_program: str, tmp_path: Path) -> None:
+    with mesh_with_tokens(tmp_path, 2, "--slots", "1") as mesh:
+        old, new = mesh.nodes
+        old.program = old_program
+        mesh.start()
+        for first, second in ((old, new), (new, old)):
+            check_both_run_modules(mesh, first)
+            here = start_course(first)
+            wait_for_marks(mesh, here.id, {"Ana": 50, "Rui": 87.5, "Zoé": None})
+            there = Course(second, STAFF, here.id)
+            there.hand_in("Zoé", {"calc.py": calculators.GOOD})
+            adjust(there, "Ana", 55)
+            wait_for_marks(mesh, here.id, {"Ana": 55, "Rui": 87.5, "Zoé": 100})
+            assert read_results(here) == read_results(there)
