@@ -6,6 +6,7 @@
 #include "node/marks/names.h"
 #include "node/report/document.h"
 #include "node/report/reviews.h"
+#include "node/report/viewing.h"
 #include "node/request/classes.h"
 #include "node/request/pending.h"
 #include "proto/base/clock.h"
@@ -71,12 +72,26 @@ static json_t *read_body(const struct request *request, struct err *err)
 
 /* ---- marks ----------------------------------------------------------------------------------- */
 
+/* A deletion erases the adjustments, and may have come while the view was made. */
+static int check_exists(const struct request *request, uint64_t id, struct err *err)
+{
+    const struct doc *doc = store_find(request->backend->config.store, id, err);
+    if (doc && !assignment_is_deleted(doc))
+        return 0;
+    if (!doc && err->code != ERR_NOT_FOUND)
+        return err->code;
+    return err_refuse(err, ERR_NOT_FOUND, "evaluation-not-found",
+                      "evaluation %" PRIu64 " does not exist", id);
+}
+
 /* A class lacks the students without an attempt, so its roster decides who is meant. Returns a
- * project of `summary`, or `absent`, or NULL with the errors of names_find(). */
+ * project of `summary`, or `absent`, or NULL with the errors of check_exists() and names_find(). */
 static const struct summary_project *find_project(const struct request *request,
                                                   const struct summary *summary,
                                                   struct summary_project *absent, struct err *err)
 {
+    if (check_exists(request, summary->id, err))
+        return NULL;
     const char *wanted = http_param(request->x, "project");
     const struct ledger *ledger = classes_find(request->backend, summary->id);
     if (!ledger)
@@ -122,34 +137,40 @@ static void adjust(const struct request *request, const struct doc *doc,
     store(request, doc, &change, &response);
 }
 
-void review_put_mark(const struct request *request, const struct doc *doc)
+static void put_mark(const struct request *request, const struct view *view)
 {
     struct err err = ERR_INIT;
     owned_adjustment adjustment = {0};
-    owned_summary summary;
-    summary_init(&summary, doc, NULL);
     const char *by = request->viewer.name[0] ? request->viewer.name : NULL;
     struct summary_project absent;
-    const struct summary_project *project = find_project(request, &summary, &absent, &err);
+    const struct summary_project *project = find_project(request, &view->summary, &absent, &err);
     owned_json *body = project ? read_body(request, &err) : NULL;
     if (!body || adjustment_read(&adjustment, body, project, by, &err) ||
         check_releases(request, "adjusted marks", &err))
         http_reply_problem(request->x, &err);
     else
-        adjust(request, doc, project, &adjustment);
+        adjust(request, view->doc, project, &adjustment);
+}
+
+static void delete_mark(const struct request *request, const struct view *view)
+{
+    struct err err = ERR_INIT;
+    struct summary_project absent;
+    const struct summary_project *project = find_project(request, &view->summary, &absent, &err);
+    if (project)
+        adjust(request, view->doc, project, NULL);
+    else
+        http_reply_problem(request->x, &err);
+}
+
+void review_put_mark(const struct request *request, const struct doc *doc)
+{
+    viewing_handle(request, doc, AUDIENCE_STAFF, put_mark);
 }
 
 void review_delete_mark(const struct request *request, const struct doc *doc)
 {
-    struct err err = ERR_INIT;
-    owned_summary summary;
-    summary_init(&summary, doc, NULL);
-    struct summary_project absent;
-    const struct summary_project *project = find_project(request, &summary, &absent, &err);
-    if (project)
-        adjust(request, doc, project, NULL);
-    else
-        http_reply_problem(request->x, &err);
+    viewing_handle(request, doc, AUDIENCE_STAFF, delete_mark);
 }
 
 /* ---- the name -------------------------------------------------------------------------------- */

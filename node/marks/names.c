@@ -194,6 +194,25 @@ const struct summary_project *names_project(const struct summary *summary, const
     return names_find(&names, wanted, &at, err) ? NULL : &summary->projects[at];
 }
 
+int names_stored_project(const struct doc *doc, const char *wanted, struct doc_project *out,
+                         struct err *err)
+{
+    owned_names names = {.kind = NAMES_PROJECTS};
+    size_t count = doc->req ? doc_student_count(doc->req) : 0;
+    size_t at = 0;
+    for (uint32_t p = 0; p < count; p++) {
+        struct student student;
+        doc_project(doc, p, out);
+        student_read_stored(out, &student);
+        names_add(&names, out->name, student.name);
+    }
+    if (names_find(&names, wanted, &at, err))
+        return err->code;
+    assert(at < count);
+    doc_project(doc, (uint32_t)at, out);
+    return 0;
+}
+
 const struct summary_module *names_module(const struct summary *summary,
                                           const struct summary_project *project, const char *wanted,
                                           struct err *err)

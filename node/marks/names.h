@@ -40,6 +40,10 @@ int names_find(struct names *self, const char *wanted, size_t *at, struct err *e
 const struct summary_project *names_project(const struct summary *summary, const char *wanted,
                                             struct err *err);
 
+/* The same look-up in a document, which spares marking the class. `out` borrows from `doc`. */
+int names_stored_project(const struct doc *doc, const char *wanted, struct doc_project *out,
+                         struct err *err) ERR_CHECKED;
+
 /* Looks in `project`; if that is NULL, returns the first module of that path in any project. */
 const struct summary_module *names_module(const struct summary *summary,
                                           const struct summary_project *project, const char *wanted,

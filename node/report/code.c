@@ -183,15 +183,10 @@ static void start(const struct request *request, const struct doc *doc, bool is_
     static const struct pending_kind kind = {0};
     struct err err = ERR_INIT;
     struct doc_project project;
-    owned_summary summary;
-    summary_init(&summary, doc, NULL);
-    const struct summary_project *found =
-        names_project(&summary, http_param(request->x, "project"), &err);
-    if (!found) {
+    if (names_stored_project(doc, http_param(request->x, "project"), &project, &err)) {
         http_reply_problem(request->x, &err);
         return;
     }
-    doc_project(doc, found->p, &project);
     struct code *self = pending_new(request, &kind, sizeof *self);
     self->bundle = project.bundle;
     self->is_list = is_list;

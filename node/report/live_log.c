@@ -1,7 +1,7 @@
 #include "node/report/live_log.h"
 
 #include "node/marks/names.h"
-#include "node/request/pending.h"
+#include "node/report/viewing.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 
@@ -10,7 +10,7 @@
 #define STORED_MAX     (1u << 20) /* twice CAPTURE_HEAD_BYTES, and a line */
 
 struct live_log {
-    struct pending pending;
+    struct viewing viewing;
     struct host_peek peek;
     uint64_t until_ms;
     bool has_module; /* `peek` names it, by the plan with this hash */
@@ -110,14 +110,14 @@ static void answer_ended(struct live_log *self, const struct summary_module *mod
             continue;
         self->outputs[self->output_count++] =
             (struct pending_blob){recs[i]->out, STORE_EXT_OUTPUT, recs[i]->node};
-        is_here = is_here && store_has_blob(self->pending.request.backend->config.store,
+        is_here = is_here && store_has_blob(self->viewing.pending.request.backend->config.store,
                                             &recs[i]->out, STORE_EXT_OUTPUT);
     }
     if (is_here)
-        answer_stored(&self->pending);
+        answer_stored(&self->viewing.pending);
     else
-        pending_get_blobs(&self->pending, self->peek.eval, self->outputs, self->output_count,
-                          answer_stored);
+        pending_get_blobs(&self->viewing.pending, self->peek.eval, self->outputs,
+                          self->output_count, answer_stored);
 }
 
 /* ---- a module that runs, or will run --------------------------------------------------------- */
@@ -143,18 +143,19 @@ static void on_output(void *arg, bool is_running, const struct capture_piece *pi
 {
     struct live_log *self = arg;
     struct capture_piece nothing = {.from = self->peek.from, .next = self->peek.from};
-    bool has_time = clock_mono_ms() < self->until_ms && !self->pending.request.backend->is_draining;
+    bool has_time =
+        clock_mono_ms() < self->until_ms && !self->viewing.pending.request.backend->is_draining;
     (void)is_running;
     if (piece->len == 0 && has_time)
-        pending_sleep(&self->pending, POLL_MS, ask_mesh);
+        pending_sleep(&self->viewing.pending, POLL_MS, ask_mesh);
     else
-        answer(pending_end(&self->pending).x, true,
+        answer(pending_end(&self->viewing.pending).x, true,
                piece->len > 0 || piece->next > 0 ? piece : &nothing);
 }
 
 static void peek(struct live_log *self)
 {
-    host_peek(self->pending.request.backend->config.host, &self->peek, on_output, self);
+    host_peek(self->viewing.pending.request.backend->config.host, &self->peek, on_output, self);
 }
 
 /* Needs no summary, which is slow for a large evaluation. */
@@ -165,21 +166,19 @@ static bool is_still_open(const struct live_log *self, const struct doc *doc)
            !doc_result(doc, self->peek.p, self->peek.m);
 }
 
-static void find_module(struct live_log *self, const struct doc *doc)
+static void on_view(struct viewing *viewing, const struct view *view)
 {
-    const struct request *request = &self->pending.request;
+    struct live_log *self = (struct live_log *)viewing;
+    const struct request *request = &self->viewing.pending.request;
     struct err err = ERR_INIT;
-    owned_view view = {0};
-    if (doc)
-        view_init(&view, doc, NULL, NULL, request_audience(request));
-    const struct summary_project *project = log_find_project(request->x, &view, &err);
+    const struct summary_project *project = log_find_project(request->x, view, &err);
     const struct summary_module *module =
-        project ? log_find_module(request->x, &view, project, &err) : NULL;
+        project ? log_find_module(request->x, view, project, &err) : NULL;
     if (module && module->phase != SUMMARY_FINISHED && module->parts > 1) {
         self->has_module = false; /* the outputs of parts have a common position only at the end */
         on_output(self, false, &(struct capture_piece){0});
     } else if (module && module->phase != SUMMARY_FINISHED) {
-        const struct doc_plan *plan = doc_plan(doc, module->p);
+        const struct doc_plan *plan = doc_plan(view->doc, module->p);
         self->peek.p = module->p;
         self->peek.m = module->m;
         self->has_module = plan != NULL;
@@ -187,24 +186,34 @@ static void find_module(struct live_log *self, const struct doc *doc)
         peek(self);
     } else if (module) {
         answer_ended(self, module);
-    } else if (project && names_awaits_modules(&view.summary, project)) {
+    } else if (project && names_awaits_modules(&view->summary, project)) {
         on_output(self, false, &(struct capture_piece){0});
     } else {
-        http_reply_problem(pending_end(&self->pending).x, &err);
+        http_reply_problem(pending_end(&self->viewing.pending).x, &err);
     }
+}
+
+/* `doc` is NULL if the evaluation has been deleted. */
+static void find_module(struct live_log *self, const struct doc *doc)
+{
+    if (doc)
+        viewing_start(&self->viewing, doc, request_audience(&self->viewing.pending.request),
+                      on_view);
+    else
+        on_view(&self->viewing, &(struct view){0});
 }
 
 static void poll_module(struct live_log *self)
 {
     const struct doc *doc =
-        store_find(self->pending.request.backend->config.store, self->peek.eval, NULL);
+        store_find(self->viewing.pending.request.backend->config.store, self->peek.eval, NULL);
     if (doc && is_still_open(self, doc))
         peek(self);
     else
         find_module(self, doc);
 }
 
-static const struct pending_kind kind = {0};
+static const struct pending_kind kind = {.fini = viewing_fini};
 
 void live_log_show_parts(const struct request *request, uint64_t eval,
                          const struct summary_module *module)

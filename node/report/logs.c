@@ -2,6 +2,7 @@
 #include "node/report/download.h"
 #include "node/report/live_log.h"
 #include "node/report/report.h"
+#include "node/report/viewing.h"
 
 #include <string.h>
 
@@ -24,20 +25,14 @@ static const struct summary_module *find_module(const struct request *request,
     return module;
 }
 
-void logs_module(const struct request *request, const struct doc *doc)
+static void send_output(const struct request *request, const struct view *view)
 {
     static const struct download_kind kind = LOG_KIND(STORE_EXT_OUTPUT);
-    if (http_query(request->x, "from")) {
-        live_log_show(request, doc);
-        return;
-    }
-    owned_view view;
-    view_init(&view, doc, NULL, NULL, request_audience(request));
-    const struct summary_module *module = find_module(request, &view);
+    const struct summary_module *module = find_module(request, view);
     if (module && module->joined)
-        live_log_show_parts(request, doc->id, module);
+        live_log_show_parts(request, view->doc->id, module);
     else if (module && module->rec && doc_hash_is_set(&module->rec->out))
-        download_blob(request, doc->id, &module->rec->out, module->rec->node, &kind);
+        download_blob(request, view->doc->id, &module->rec->out, module->rec->node, &kind);
     else if (module)
         request_refuse(request, ERR_NOT_FOUND, LOG_NOT_FOUND,
                        module->phase == SUMMARY_FINISHED ? "the module printed nothing"
@@ -58,36 +53,52 @@ static const struct doc_rec *find_files(const struct summary_module *module, con
     return NULL;
 }
 
-void logs_files(const struct request *request, const struct doc *doc)
+static void send_files(const struct request *request, const struct view *view)
 {
     static const struct download_kind kind = {.ext = STORE_EXT_FILES,
                                               .type = "application/zip",
                                               .reason = LOG_NOT_FOUND,
                                               .message = "no reachable node has the files"};
-    owned_view view;
-    view_init(&view, doc, NULL, NULL, request_audience(request));
-    const struct summary_module *module = find_module(request, &view);
+    const struct summary_module *module = find_module(request, view);
     const struct doc_rec *rec = module ? find_files(module, http_query(request->x, "hash")) : NULL;
     if (rec)
-        download_blob(request, doc->id, &rec->files, rec->node, &kind);
+        download_blob(request, view->doc->id, &rec->files, rec->node, &kind);
     else if (module)
         request_refuse(request, ERR_NOT_FOUND, LOG_NOT_FOUND,
                        "the module's process returned no files");
 }
 
-void logs_set_up(const struct request *request, const struct doc *doc)
+static void send_set_up(const struct request *request, const struct view *view)
 {
     static const struct download_kind kind = LOG_KIND(STORE_EXT_SET_UP);
     struct err err = ERR_INIT;
-    owned_view view;
-    view_init(&view, doc, NULL, NULL, request_audience(request));
-    const struct summary_project *project = log_find_project(request->x, &view, &err);
+    const struct summary_project *project = log_find_project(request->x, view, &err);
     if (!project)
         http_reply_problem(request->x, &err);
     else if (project->log && doc_hash_is_set(project->log))
-        download_blob(request, doc->id, project->log, 0, &kind);
+        download_blob(request, view->doc->id, project->log, 0, &kind);
     else
         request_refuse(request, ERR_NOT_FOUND, LOG_NOT_FOUND,
-                       view.is_student ? "the student's view has no log of the preparation"
-                                       : "the preparation of the project has no log");
+                       view->is_student ? "the student's view has no log of the preparation"
+                                        : "the preparation of the project has no log");
+}
+
+/* These need a view: which modules are hidden can depend on the results of the whole class. */
+
+void logs_module(const struct request *request, const struct doc *doc)
+{
+    if (http_query(request->x, "from"))
+        live_log_show(request, doc);
+    else
+        viewing_handle(request, doc, request_audience(request), send_output);
+}
+
+void logs_files(const struct request *request, const struct doc *doc)
+{
+    viewing_handle(request, doc, request_audience(request), send_files);
+}
+
+void logs_set_up(const struct request *request, const struct doc *doc)
+{
+    viewing_handle(request, doc, request_audience(request), send_set_up);
 }

@@ -15,14 +15,9 @@ static int find_bundle(const struct request *request, const struct doc *doc, str
         return err_refuse(err, ERR_INVALID, "bad-query", "part: must be project or tests");
     if (is_tests && access_decide(&request->viewer, ACCESS_INSPECT, &subject, err))
         return err->code;
-    owned_summary summary;
-    summary_init(&summary, doc, NULL);
-    const struct summary_project *found =
-        names_project(&summary, http_param(request->x, "project"), err);
-    if (!found)
-        return err->code;
     struct doc_project project;
-    doc_project(doc, found->p, &project);
+    if (names_stored_project(doc, http_param(request->x, "project"), &project, err))
+        return err->code;
     *out = is_tests ? doc->req->overlay : project.bundle;
     if (doc_hash_is_set(out))
         return 0;

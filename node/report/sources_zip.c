@@ -190,11 +190,9 @@ void sources_zip(const struct request *request, const struct doc *doc)
     static const struct pending_kind kind = {.fini = fini};
     struct sources_zip *self = pending_new(request, &kind, sizeof *self);
     uint64_t random, bytes = 0;
-    owned_summary summary;
-    summary_init(&summary, doc, NULL);
     rand_system(&random, sizeof random);
     self->eval = doc->id;
-    self->count = summary.project_count;
+    self->count = doc->req ? doc_student_count(doc->req) : 0;
     self->missing = SIZE_MAX;
     self->spool = -1;
     self->folder =
@@ -205,8 +203,8 @@ void sources_zip(const struct request *request, const struct doc *doc)
     self->bundles = mem_new_array(self->count + 1, sizeof *self->bundles);
     for (size_t p = 0; p < self->count; p++) {
         struct doc_project project;
-        doc_project(doc, summary.projects[p].p, &project);
-        self->names[p] = mem_strdup(summary.projects[p].name);
+        doc_project(doc, (uint32_t)p, &project);
+        self->names[p] = mem_strdup(project.name);
         self->bundles[p] = project.bundle;
         bytes += project.bytes;
     }

@@ -3,6 +3,7 @@
 #include "node/score/summary.h"
 #include "proto/base/mem.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -75,20 +76,19 @@ static void add_module(struct share *self, const struct summary_module *module, 
     add_project(node, id);
 }
 
-void share_init(struct share *out, const struct doc *doc)
+void share_init(struct share *out, const struct doc *doc, const struct summary *summary)
 {
+    assert(summary->id == doc->id);
     *out = (struct share){0};
-    owned_summary summary;
-    summary_init(&summary, doc, NULL);
-    out->projects = mem_new_array(summary.project_count + 1, sizeof *out->projects);
-    for (uint32_t p = 0; p < summary.project_count; p++) {
-        const struct summary_project *project = &summary.projects[p];
+    out->projects = mem_new_array(summary->project_count + 1, sizeof *out->projects);
+    for (uint32_t p = 0; p < summary->project_count; p++) {
+        const struct summary_project *project = &summary->projects[p];
         owned_mem char *identity = summary_identity(doc, p);
         out->projects[p] = hash_u64(identity, strlen(identity));
         for (size_t i = 0; i < project->module_count; i++)
-            add_module(out, &summary.modules[project->first_module + i], out->projects[p]);
+            add_module(out, &summary->modules[project->first_module + i], out->projects[p]);
     }
-    out->project_count = keep_different(out->projects, summary.project_count);
+    out->project_count = keep_different(out->projects, summary->project_count);
     for (size_t i = 0; i < out->node_count; i++)
         out->nodes[i].project_count =
             keep_different(out->nodes[i].projects, out->nodes[i].project_count);

@@ -9,6 +9,8 @@
 #include "node/doc/doc.h"
 #include "proto/base/json.h"
 
+struct summary;
+
 #define TOTALS_NODE_NAME 17
 
 struct share_node {
@@ -27,8 +29,9 @@ struct share {
     size_t project_count;
 };
 
-/* Fills `out` (share_fini) with what the document adds to the totals by now. */
-void share_init(struct share *out, const struct doc *doc);
+/* Fills `out` (share_fini) with what the document adds to the totals by now. `summary` is that of
+ * `doc`. */
+void share_init(struct share *out, const struct doc *doc, const struct summary *summary);
 void share_fini(struct share *self);
 
 void share_encode(const struct share *share, struct json_out *out);

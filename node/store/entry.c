@@ -141,7 +141,7 @@ void entry_derive(struct entry *self)
         summary_init(&summary, self->doc, NULL);
         show(self, &summary);
         share_fini(&self->share);
-        share_init(&self->share, self->doc);
+        share_init(&self->share, self->doc, &summary);
         find_sources(self);
         self->is_gone = false;
     }

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import socket
 
+import pytest
 import worksheets
 import zips
 from node import SANITIZED, Node
@@ -42,6 +43,7 @@ def cost(node: Node, method: str, path: str, body: bytes | None = None) -> tuple
     return after[0] - before[0], after[1] - before[1]
 
 
+@pytest.mark.soak
 def test_no_answer_about_a_large_run_holds_the_loop(own_node: Node) -> None:
     id = own_node.submit(large_run())
     own_node.wait_done(id)
@@ -51,7 +53,8 @@ def test_no_answer_about_a_large_run_holds_the_loop(own_node: Node) -> None:
              if path.startswith("/evaluation/{id}") and path.count("{") == 1 and "get" in methods]
     assert start + "/matrix?project=p07&failures=1" in paths
     paths += [start, start + "/tests?limit=1000", start + "/results.csv?tests=1", start + "/junit.xml",
-              start + "/feedback.zip"]
+              start + "/feedback.zip", start + "/code/p07", start + "/sources/p07",
+              start + "/logs/p07/tests/test_a.py?from=0"]
     asked: list[tuple[str, str, bytes | None]] = [("GET", path, None) for path in paths]
     asked.append(("POST", start + "/worksheet", worksheets.moodle(f"p{number:02}" for number in range(5000)).encode()))
     held, beside = {}, 0.0
@@ -68,8 +71,9 @@ def test_clients_that_leave_before_their_answer_harm_nobody(own_node: Node) -> N
     id = own_node.submit(zips.of_files(zips.project("one", test_a="def test_a():\n    assert 0\n")))
     own_node.wait_done(id)
     host, port = own_node.address.rsplit(":", 1)
+    paths = ("junit.xml", "feedback.zip", "tests", "matrix", "events", "logs/one", "logs/one/tests/test_a.py?from=0")
     for number in range(200):
-        path = ("junit.xml", "feedback.zip", "tests", "matrix", "events")[number % 5]
+        path = paths[number % len(paths)]
         with socket.create_connection((host, int(port)), 30) as leaving:
             leaving.sendall(f"GET /evaluation/{id}/{path} HTTP/1.1\r\nHost: {host}\r\n\r\n".encode())
     assert own_node.get_json(f"/evaluation/{id}")["projects"]["one"]["failed"] == 1

@@ -22,7 +22,7 @@ static void check_summary(const struct doc *doc)
     if (good != summary_good(&summary.tally) || summary.marks.nota_e5 > 2000000)
         __builtin_trap();
     struct share share;
-    share_init(&share, doc);
+    share_init(&share, doc, &summary);
     share_fini(&share);
 }
 

@@ -368,7 +368,9 @@ static void totals_count_each_test_and_each_project_once(void **unused)
         ended(0, 0, OUTCOME_PASSED, (struct doc_tally){.passed = 10, .xpassed = 1});
         ended(0, 1, OUTCOME_FAILED, (struct doc_tally){.failed = 1, .errors = 1});
         ended(1, 0, OUTCOME_PASSED, (struct doc_tally){.passed = 4, .skipped = 2});
-        share_init(&shares[i], doc);
+        owned_summary marked;
+        summary_init(&marked, doc, NULL);
+        share_init(&shares[i], doc, &marked);
     }
     owned_buf text = BUF_INIT;
     struct json_out json;

@@ -171,7 +171,9 @@ static void a_commit_does_not_change_the_identity(void **unused)
         assert_string_equal(a, "github.com/Owner/a");
         assert_string_equal(b, "github.com/Owner/b");
         struct share share;
-        share_init(&share, doc);
+        owned_summary marked;
+        summary_init(&marked, doc, NULL);
+        share_init(&share, doc, &marked);
         assert_int_equal(share.project_count, 2);
         share_fini(&share);
         cloned(0, "https://github.com/Owner/a/tree/1111");
