@@ -14,6 +14,7 @@ import {
   size,
   state,
   table,
+  warningsOf,
 } from './text.js';
 import { ask, latest, repeat, useToken } from './data.js';
 import { Form, input, sides } from './form.js';
@@ -61,7 +62,8 @@ function feedback(attempt, it) {
   const head = make('div', { className: 'seen receipt', tabIndex: -1 });
   const line = make('p', { className: 'result', ariaLive: 'polite' });
   const why = make('p', { className: 'error' });
-  const element = make('section', {}, make('h2', {}, `Attempt ${attempt.number}`), head, line, why);
+  const warnings = make('div');
+  const element = make('section', {}, make('h2', {}, `Attempt ${attempt.number}`), head, warnings, line, why);
   let update;
   repeat(
     address('evaluation', attempt.evaluation),
@@ -80,6 +82,7 @@ function feedback(attempt, it) {
         ]),
       );
       fill(why, own.message);
+      fill(warnings, warningsOf(doc));
       update(doc);
     },
     1000,

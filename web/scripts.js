@@ -1,5 +1,5 @@
 // Runs one script in a sandbox.
-import { duration, fill, make, pre, quiet, state } from './text.js';
+import { duration, fill, make, pre, quiet, state, warningsOf } from './text.js';
 import { ask } from './data.js';
 import { Form, formData } from './form.js';
 import { editor } from './editor.js';
@@ -12,10 +12,12 @@ export function scripts(main) {
   const form = new Form('Script', [code.element, stdin.element], 'Run', async () => {
     fill(result);
     const body = formData({ file: new File([code.area.value], 'script.py'), stdin: stdin.area.value });
-    const { outcome, time, exit_code, output, error, files } = await ask('/execute', { method: 'POST', body });
+    const response = await ask('/execute', { method: 'POST', body });
+    const { outcome, time, exit_code, output, error, files } = response;
     fill(
       result,
       make('p', {}, state(outcome), ` in ${duration(time)}, exit code ${exit_code}`),
+      warningsOf(response),
       pre(output),
       error.trim() && pre(error),
       files.map(({ filename, encoding, content }) =>

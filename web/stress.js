@@ -16,6 +16,7 @@ import {
   state,
   view,
   warning,
+  warningsOf,
 } from './text.js';
 import { ask, latest, watch } from './data.js';
 import { session } from './account.js';
@@ -78,6 +79,7 @@ function found(search) {
     hasRun &&
       confirmed === false &&
       warning('Repeating the round gave another result: a program does not depend on its input alone.'),
+    warningsOf(search),
     search.incomplete && warning('The mesh could not run some of the rounds.'),
     hasRun &&
       sides(

@@ -119,6 +119,9 @@ export const counts = ({ passed, failed, errors, skipped }) =>
 
 export const warning = (...inside) => make('p', {}, make('b', { className: 'error' }, 'Warning: '), inside);
 
+/** The optional `warnings` of a response. */
+export const warningsOf = ({ warnings = [] }) => warnings.map(({ why }) => warning(why));
+
 /** One word for a POSIX shell. */
 export const quoted = text => (/^[\w./:=@%+,-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
 

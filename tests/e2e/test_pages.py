@@ -227,12 +227,17 @@ def test_everybody_can_use_them(chromium: Browser, node: Node, run: str, place: 
 
 
 def test_scripts_and_stress_tests(chromium: Browser, node: Node) -> None:
+    def add_warning(route: Any) -> None:
+        route.fulfill(json={**route.fetch().json(), "warnings": [{"why": "no sandbox"}]})
+
     page = chromium.open(f"http://{node.address}/scripts")
+    page.route("**/execute", add_warning)
     page.get_by_label("Python", exact=True).fill("print(input())\nopen('out.txt', 'w').write('x')\n")
     page.get_by_label("Input", exact=True).fill("words")
     page.get_by_role("button", name="Run").click()
     page.get_by_role("link", name="out.txt").wait_for()
     assert page.locator(".result pre").first.inner_text().strip() == "words"
+    assert "Warning: no sandbox" in page.locator(".result").inner_text()
     page.get_by_role("link", name="Stress test").click()
     page.get_by_label("First seed").fill("101")
     press(page, "Start")  # the samples: a maximum that is never below 0
