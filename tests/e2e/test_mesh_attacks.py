@@ -5,6 +5,7 @@ import os
 import socket
 import stat
 
+import pytest
 import zips
 from mesh import new_key
 from node import Node
