@@ -31,6 +31,7 @@ def test_what_is_small_or_no_text_goes_as_it_is(node: Node, examples: dict[str, 
     assert "content-encoding" not in events.headers and b"event: end" in events.body
 
 
+@pytest.mark.ci
 def test_a_large_answer_is_packed_in_slices(node: Node) -> None:
     files: dict[str, str] = {}
     for number in range(20):

@@ -4,6 +4,8 @@ import pytest
 import zips
 from node import Node
 
+pytestmark = pytest.mark.ci
+
 GOOD = "def add(a, b):\n    return a + b\ndef mul(a, b):\n    return a * b\n"
 CLASS = {"good/calc.py": GOOD, "half/calc.py": GOOD.replace("a * b", "0"), "broken/calc.py": "def (",
          "absent/other.py": ""}
@@ -36,6 +38,7 @@ def test_marks(node: Node, tests: dict[str, str]) -> None:
         "good": 20, "half": 10, "broken": 0, "absent": 0}
 
 
+@pytest.mark.quick
 def test_check50_is_refused_by_name(node: Node) -> None:
     response = node.post_zip(zips.of_files(CLASS), fields=fields_of({".cs50.yml": "check50: true\n"}))
     assert (response.status, response.json()["code"]) == (422, "tests-refused")

@@ -82,7 +82,6 @@ def in_order(document: dict) -> list[dict]:
 
 
 @pytest.mark.parametrize("which", ["banco", "private"])
-@pytest.mark.quick
 def test_what_each_link_means(node, server, request, which):
     """Told by the number of tests; and the source says the commit and the folder."""
     banco: Class = request.getfixturevalue(which)
@@ -152,6 +151,7 @@ def test_a_repository_without_its_history(node, server, banco):
     assert run(node, [server.url("o/shallow")])["projects"]["shallow"]["passed"] == 6
 
 
+@pytest.mark.quick
 def test_the_only_branch_is_the_default(node, server):
     """HEAD names a branch that nobody ever pushed."""
     server.repository("o/headless", modules(2), branch="trunk")

@@ -93,7 +93,6 @@ def helpers(node):
             if b"--helper\0fetch\0" in read(f"/proc/{pid}/cmdline")]
 
 
-@pytest.mark.quick
 def test_the_token_is_nowhere(server, odd, tmp_path):
     """Not in any command line, environment, log, file or answer, while it is used and after."""
     secrets = secrets_of(server)

@@ -10,6 +10,8 @@ import worksheets
 import zips
 from node import SANITIZED, Node
 
+pytestmark = pytest.mark.ci
+
 PROJECTS, MODULES, TESTS = 30, 5, 20
 LOOP_MS = 3  # of the loop's thread, for a whole answer
 ROUNDS = 3  # the node has other things to do, too: the least counts

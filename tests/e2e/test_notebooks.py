@@ -27,7 +27,6 @@ def secrets_seen(node: Node, evaluation: str) -> set[str]:
     return set(re.findall(r"SECRET_[a-z]+", tests + feedback(node, evaluation, "spy")))
 
 
-@pytest.mark.quick
 def test_nbgrader(node: Node) -> None:
     """The spy's visible test fails with all the secrets that its process can find."""
     spy = ipynb.submission(mean=ipynb.answer("mean", ipynb.SPY + "def mean(xs):\n    raise ValueError(spy())"))

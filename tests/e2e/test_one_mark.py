@@ -70,7 +70,6 @@ def graded(node: Node, tmp_path_factory: pytest.TempPathFactory) -> Graded:
                   rounded(sum(exact.values(), Fraction()) / len(exact)))
 
 
-@pytest.mark.quick
 def test_the_client_and_the_exports(node: Node, graded: Graded) -> None:
     for table in (graded.table, said(node, "show", graded.id)):
         rows = dict(re.findall(r"^(\w+ \w+)(?: +\d+){4} +([\d.]+) ", table, re.M))

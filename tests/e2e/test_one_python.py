@@ -62,6 +62,7 @@ def results(document: dict[str, Any]) -> set[tuple[float, str]]:
     return {(project["nota"], project["python"]) for project in document["projects"].values()}
 
 
+@pytest.mark.quick
 def test_nodes_announce_their_tools(mixed: tuple[Mesh, str, str]) -> None:
     mesh, usual, rare = mixed
     tools = {node["name"]: node["tools"] for node in mesh[0].get_json("/nodes")["nodes"]}
@@ -69,7 +70,6 @@ def test_nodes_announce_their_tools(mixed: tuple[Mesh, str, str]) -> None:
     assert tools["node-2"]["architecture"] == os.uname().machine and "c" in tools["node-2"]["compilers"]
 
 
-@pytest.mark.quick
 def test_only_the_instructor_chooses_the_version_of_a_class(mixed: tuple[Mesh, str, str]) -> None:
     mesh, usual, rare = mixed
     students = {f"s{number}/calc.py": f"X = {number}\n" for number in range(5)}

@@ -14,6 +14,8 @@ from browser import Browser, check_accessible, choose, download, log_in, press
 from mesh import Mesh
 from node import ROOT, Node
 
+pytestmark = pytest.mark.ci
+
 WEB = pathlib.Path(ROOT, "web")
 GZIPPED_MAX = 60 * 1024  # of the files that one page loads
 TOKEN = "a token of the course 2026"
@@ -62,6 +64,7 @@ def test_each_page_is_small(node: Node) -> None:
     assert size <= GZIPPED_MAX
 
 
+@pytest.mark.quick
 def test_programs_get_text_and_files_are_kept(node: Node) -> None:
     assert node.get("/").headers["content-type"].startswith("text/plain")
     page = node.get("/", headers={"Accept": "text/html,*/*;q=0.8"})
@@ -72,6 +75,7 @@ def test_programs_get_text_and_files_are_kept(node: Node) -> None:
     assert node.get("/assets/0/main.js").status == 404
 
 
+@pytest.mark.quick
 def test_from_a_file_to_a_failure(chromium: Browser, own_node: Node, tmp_path: pathlib.Path) -> None:
     (tmp_path / "class.zip").write_bytes(calculators.download())
     (tmp_path / "tests.zip").write_bytes(calculators.tests()[3])
@@ -302,7 +306,6 @@ def test_a_new_account_gets_the_pages_of_its_scopes(chromium: Browser, tmp_path:
         chromium.check_quiet()
 
 
-@pytest.mark.ci
 def test_the_mesh_and_a_run_whose_leader_dies(chromium: Browser, tmp_path: pathlib.Path) -> None:
     with Mesh(tmp_path, 3) as nodes:
         files = {f"p{number}/test_a.py": zips.sleeping(1.5) for number in range(12)}

@@ -12,6 +12,8 @@ import zips
 from browser import Browser, check_accessible, choose, download, drop, press, write
 from node import Node
 
+pytestmark = pytest.mark.ci
+
 HOSTILE = "<img src=x onerror=alert(1)>"
 TEST = "def test_a():\n    pass\n"
 

@@ -15,6 +15,8 @@ import pytest
 from node import ROOT, Node
 from plugin_runs import command, compare, counts, run, said, write
 
+pytestmark = pytest.mark.ci
+
 MIXED = {
     "tests/test_many.py": '''
 import logging, sys, unittest, warnings
@@ -123,6 +125,7 @@ def test_a_project_that_begins_below_the_rootdir(node, tmp_path, words):
             words, 0)
 
 
+@pytest.mark.quick
 def test_the_last_failures_run_again(node, tmp_path):
     folder = write(tmp_path, MIXED)
     assert run(folder, "--mesh", node.address).returncode == 1
@@ -136,6 +139,7 @@ def test_the_address_comes_from_the_environment(node, tmp_path):
     assert done.returncode == 0 and f"mesh: http://{node.address}" in done.stdout, done
 
 
+@pytest.mark.quick
 def test_no_node_answers(tmp_path):
     folder = write(tmp_path, {"test_fine.py": BROKEN["test_fine.py"]})
     done = run(folder, "--mesh", "http://127.0.0.1:1")
@@ -235,7 +239,6 @@ def test_the_recipes_without_the_projects_packages(node: Node, tmp_path: pathlib
     assert counts(folder / "report.xml")[0]["tests"] == "1"
 
 
-@pytest.mark.ci
 def test_the_recipes_with_a_packages_warning_filter(node: Node, tmp_path: pathlib.Path) -> None:
     """pytest imports the warning class before any plugin. With `-S` it has only the packages of the recipe."""
     folder = write(tmp_path / "project", {

@@ -6,6 +6,8 @@ import sys
 
 import pytest
 
+pytestmark = pytest.mark.ci
+
 HARNESS = pathlib.Path(__file__).resolve().parents[2] / "runner" / "harness"
 PROGRAM = """
 import os, sys, types, pytest

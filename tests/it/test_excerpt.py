@@ -12,6 +12,8 @@ import pytest
 from _pytest._code import source
 from node import FULL
 
+pytestmark = pytest.mark.ci
+
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 LINES = 40 if FULL else 20  # of each file
 

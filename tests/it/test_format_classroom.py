@@ -14,6 +14,8 @@ import classrooms  # noqa: E402
 import formats  # noqa: E402
 from classrooms import SUBMISSIONS, autograding  # noqa: E402
 
+pytestmark = pytest.mark.ci
+
 YML = ".github/workflows/classroom.yml"
 
 # The points that the original actions give; no package index has them. Those of Classroom 50 follow its runner's rules.

@@ -10,6 +10,8 @@ import ipynb
 import pytest
 from ipynb import answer, code, graded, managed, notebook, submission
 
+pytestmark = pytest.mark.ci
+
 TESTS = {"tests/" + path: content for path, content in ipynb.SOURCE.items()}
 
 
@@ -29,6 +31,7 @@ def test_the_survey(surveyed: formats.Surveyed) -> None:
 
 
 @pytest.mark.parametrize("name", ipynb.NBGRADER_CLASS if ipynb.FULL else ["edited", "warns"])
+@pytest.mark.quick
 def test_points_are_those_of_nbgrader(surveyed: formats.Surveyed, name: str) -> None:
     results = surveyed.run(ipynb.NBGRADER_CLASS[name][0])
     assert {test.partition("::")[2]: result.earned for test, result in results.items()

@@ -21,7 +21,8 @@ FOUND = [("ugly.c", "1", "-Wclang-format-violations"), ("tests/test_unused.py", 
          ("bare.py", "1", "no-untyped-def"), ("part.h", "1", "misc-redundant-expression"),
          ("wrong.c", "6", "clang-analyzer-core.NullDereference")]
 
-pytestmark = pytest.mark.skipif(shutil.which("clang-tidy") is None, reason="clang-tidy is not here: ./boot.sh lint")
+pytestmark = [pytest.mark.ci,
+              pytest.mark.skipif(shutil.which("clang-tidy") is None, reason="clang-tidy is not here: ./boot.sh lint")]
 
 
 def git(root: pathlib.Path, *words: str) -> str:

@@ -11,6 +11,8 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(
 
 from intake import PROGRAM, call, files_below, make_zip  # noqa: E402, F401
 
+pytestmark = pytest.mark.ci
+
 TESTS = {"tests/test_calc.py": "given"}
 
 
