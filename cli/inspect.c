@@ -68,18 +68,19 @@ static const struct opt_table table = {
     .row_count = countof(rows),
 };
 
-static json_t *describe(const struct inspect_options *self, const char *folder,
+static json_t *describe(const struct inspect_options *self, const struct unpack *unpack,
                         const char *flag, const struct cli_parts *parts, struct err *err)
 {
     owned_fd int fd = memfd_create("describe.zip", MFD_CLOEXEC);
     owned_mem char *program = mem_printf("/proc/%d/fd/%d", (int)getpid(), fd);
-    const char *const argv[] = {self->python, "-I", program, folder, flag, NULL};
+    owned_mem char *settings = mem_printf("--settings=%s", unpack->settings ? unpack->settings : "");
+    const char *const argv[] = {self->python, "-I", program, unpack->tree, settings, flag, NULL};
     const struct local_run spec = {
         .argv = argv, .timeout_ms = DESCRIBE_MS, .output_max = DESCRIBE_MAX};
     owned_buf out = BUF_INIT;
     if (file_write_all(fd, parts->describe_zip, parts->describe_zip_len, err) != 0 ||
         local_run(&spec, &out, err) != 0) {
-        err_wrap(err, "reading %.200s", folder);
+        err_wrap(err, "reading %.200s", unpack->tree);
         return NULL;
     }
     return json_in_parse(buf_str(&out), out.len, err);
@@ -323,7 +324,7 @@ static int add_project(struct inspection *self, const json_t *project, struct er
     if (failure != NULL)
         described = json_pack("{s:s}", "failure", failure);
     else if (unpack_project(&self->unpack, project, err) == 0)
-        described = describe(self->options, self->unpack.tree, NULL, self->parts, err);
+        described = describe(self->options, &self->unpack, NULL, self->parts, err);
     if (described == NULL)
         return err->code;
     self->modules += json_array_size(candidates_of(described));
@@ -355,7 +356,7 @@ static int add_given(struct inspection *self, struct unpack *unpack, const json_
     const char *failure = json_in_str(tests, "failure", NULL);
     owned_json *found = NULL;
     if (failure == NULL && unpack_project(unpack, tests, err) == 0)
-        found = describe(self->options, unpack->tree, "--formats", self->parts, err);
+        found = describe(self->options, unpack, "--formats", self->parts, err);
     failure = json_in_str(found, "refusal", failure);
     if (failure != NULL)
         return err_set(err, ERR_UNPROCESSABLE, "%s", failure);

@@ -14,6 +14,7 @@
 
 #define HELPER_MS  120000 /* as in a node */
 #define ANSWER_MAX ((size_t)16 << 20)
+#define SETTINGS_FILE ".testmesh-settings.json" /* INI_FILES_NAME */
 
 /* Returns the helper's answer, owned, or NULL with the error that it told. */
 static json_t *ask(const char *const *argv, struct err *err)
@@ -100,9 +101,14 @@ int unpack_project(struct unpack *self, const json_t *project, struct err *err)
     free(self->tree);
     self->tree = mem_printf("%s/%s", self->folder, json_in_str(project, "name", "project"));
     owned_mem char *bundle = mem_printf("%s/bundles/%s.zst", self->folder, hash);
-    const char *const argv[] = {"/proc/self/exe", "--helper", "materialise", self->tree,
-                                bundle,           hash,       NULL};
+    owned_mem char *settings = mem_printf("%s/" SETTINGS_FILE, self->folder);
+    const char *const argv[] = {"/proc/self/exe", "--helper", "materialise", "--settings", self->folder,
+                                self->tree,       bundle,     hash,          NULL};
+    mem_free_at(&self->settings);
+    if (file_remove_tree(settings, err) != 0)
+        return err->code;
     owned_json *done = ask(argv, err);
+    self->settings = realpath(settings, NULL);
     return done != NULL ? 0 : err->code;
 }
 
@@ -150,6 +156,7 @@ void unpack_fini(struct unpack *self)
         fprintf(stderr, "testmesh: %s\n", err.text);
     json_decref(self->found);
     free(self->tree);
+    free(self->settings);
     free(self->folder);
     *self = (struct unpack){0};
 }

@@ -15,6 +15,7 @@
 #include "proto/base/file.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
+#include "runner/intake/ini_files.h"
 
 #include <assert.h>
 #include <event2/event.h>
@@ -247,6 +248,7 @@ static char *unit_name(const struct prepare_work *work, const struct prepare_spe
     struct hash unit;
     char hex[HASH_HEX];
     hash_init(&state);
+    hash_update(&state, INI_FILES_FORMAT, strlen(INI_FILES_FORMAT));
     hash_update(&state, spec->tree.bytes, HASH_BYTES);
     if (spec->overlay_path)
         hash_update(&state, spec->overlay.bytes, HASH_BYTES);
@@ -314,6 +316,7 @@ struct prepared *prepare_start(struct prepare_host *host, const struct prepare_s
         work->given[work->given_count++] = mem_strdup(spec->given[i]);
     work->unit = mem_printf("%s/%s", host->dir, unit);
     work->src = mem_printf("%s/src", work->unit);
+    work->settings = mem_printf("%s/settings", work->unit);
     work->done = done;
     work->arg = arg;
     work->state = PREPARE_DUE;
@@ -381,6 +384,7 @@ void prepare_free(struct prepared *self_owned)
     free(work->given);
     free(work->unit);
     free(work->src);
+    free(work->settings);
     free(work->output.path);
     free(work->output.fresh);
     free(work->failure.message);

@@ -78,6 +78,7 @@ struct prepare_work {
     bool keeps_own;        /* the project's folder of tests */
     char *unit;            /* DIR/<unit> */
     char *src;
+    char *settings; /* the layer of runner/intake/ini_files.h; absent without a testmesh.ini */
 
     /* Written by prepare_host.c. */
     struct prepare_work *next; /* of all */

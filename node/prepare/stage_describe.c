@@ -4,8 +4,10 @@
 #include "proto/base/file.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
+#include "runner/intake/ini_files.h"
 #include "runner/services/services.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -93,6 +95,11 @@ static bool load(struct prepare_work *work)
 static enum stage_result start(struct prepare_work *work)
 {
     struct job_spec spec = stage_job(work, JOB_DESCRIBE, NULL);
+    if (file_exists(work->settings)) {
+        assert(spec.layer_count < JOB_LAYERS_MAX && spec.arg_count == 0);
+        spec.layers[spec.layer_count++] = work->settings;
+        spec.args[spec.arg_count++] = INI_FILES_FLAG;
+    }
     owned_buf questions = BUF_INIT;
     put_questions(work, &questions);
     for (char *rest = questions.data; *rest != '\0' && spec.arg_count < JOB_ARGS_MAX;)

@@ -70,6 +70,7 @@ static enum stage_result start(struct prepare_work *work)
                                     .replaces_tests = work->given_count > 0 && !work->keeps_own,
                                     .placement = work->placement,
                                     .clashes_path = clashes,
+                                    .settings_dir = work->settings,
                                     .out_dir = work->output.fresh,
                                     .program = work->host->program};
     if (file_make_dirs(work->unit, 0755, &err) ||

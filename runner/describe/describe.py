@@ -49,7 +49,7 @@ from describe_reader import choose_python, read_lines
 from describe_requirements import find_requirements, own_dependencies
 from describe_run import find_run, manifest_command
 from describe_services import find_services
-from describe_settings import Reader, read_python, read_settings
+from describe_settings import find_mistake, load_files, nearest_files, read_python, read_settings
 from describe_simple import count_python, is_simple
 from describe_tests import find_candidates, find_near, find_test_files, pytest_settings
 from describe_tools import wanted_python
@@ -126,15 +126,15 @@ def beyond(full, requirements):
 def describe(root, args=(), formats=None):
     """`formats` is runner/formats/_survey.py, for an instructor's tests."""
     names, packages, notes = formats.survey_project(root) if formats else ([], [], [])
-    keys = formats.KEYS if formats else []
-    found = describe_upload(root, lambda project: describe_folder(project, args, packages, keys), read_asked(args).given)
+    asked = read_asked(args)
+    ini_files = load_files(root, asked.settings)
+    found = describe_upload(root, lambda project: describe_folder(project, asked, packages, ini_files), asked.given)
     return clean(dict(found, notes=notes + found["notes"],
                       run=dict(found["run"] or {}, formats=names) if names else found["run"]))
 
 
-def describe_folder(project, args, packages, keys):
-    project.format_keys = keys
-    asked = read_asked(args)
+def describe_folder(project, asked, packages, ini_files):
+    project.ini_files = ini_files
     versions = asked.versions
     testmesh = read_settings(project)
     settings = pytest_settings(project)
@@ -145,7 +145,7 @@ def describe_folder(project, args, packages, keys):
     run = find_run(project, settings, candidates, asked.given)
     refusal = add_asked(project, asked, better + [requirements], packages)
     services = find_services(project, testmesh.services, asked, requirements["text"])
-    run["env"].update(find_variables(project, services.env, testmesh.env, asked.given))
+    run["env"].update(find_variables(project, services.env, testmesh, asked.given))
     run["paths"] = keep_own(project, own, better + [requirements]) + source_roots(project)
     requirements = in_plain_form(requirements, project.notes)
     required = testmesh.python or own.python
@@ -188,14 +188,24 @@ def describe_folder(project, args, packages, keys):
     }
 
 
-def name_formats(root):
+def survey(root, question, out, formats):
+    """As survey() of `formats`, after a check of the instructor's settings."""
+    mistake = find_mistake(question["settings_path"], question["rows"])
+    return clean({"bad_settings": mistake} if mistake else formats.survey(root, question, out))
+
+
+def name_formats(root, args):
     """Of an instructor's tests, which are in `root` or in its only folder."""
     from testmesh_formats import _survey
 
     whole, entries = Project(root), os.listdir(root)
     is_inside = len(entries) == 1 and os.path.isdir(os.path.join(root, entries[0]))
     inner = Project(root, entries[0]) if is_inside else whole
-    rows = [(section, key, value, 0) for section, keys in Reader(inner).rows().items() for key, value in keys.items()]
+    inner.ini_files = load_files(root, read_asked(args).settings)
+    rows = [row for file in nearest_files(inner) for row in file["rows"]]
+    mistake = find_mistake("testmesh.ini", rows)
+    if mistake:
+        return clean({"refusal": mistake})
     modules = find_candidates(whole, pytest_settings(whole))[0]
     found = _survey.name_formats(root, {"modules": modules, "rows": rows, "settings_path": "testmesh.ini"})
     return clean(dict(found, modules=modules))
@@ -205,7 +215,7 @@ def main(args):
     if not args or not os.path.isdir(args[0]):
         sys.stderr.write("usage: describe.py ROOT [VERSION...]\n")
         return 2
-    json.dump(name_formats(args[0]) if args[1:] == ["--formats"] else describe(args[0], args[1:]), sys.stdout)
+    json.dump((name_formats if "--formats" in args else describe)(args[0], args[1:]), sys.stdout)
     sys.stdout.write("\n")
     return 0
 

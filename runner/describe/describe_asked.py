@@ -20,16 +20,18 @@ class Asked(NamedTuple):
     class_python: Optional[str]  # the instructor's requirement, which alone counts; None outside of a class
     here: List[str]      # this node's releases, where `versions` are the minor versions of the mesh
     services: List[str]
+    settings: str        # the file of runner/intake/ini_files.h; "" if the upload has no testmesh.ini
 
 
 def read_asked(args: Sequence[str]) -> Asked:
-    """As put_questions() in node/prepare/prepare.c writes them."""
+    """As put_questions() in node/prepare/stage_describe.c writes them."""
     def values(flag: str) -> List[str]:
         return [word.partition("=")[2] for word in args if word.startswith("--%s=" % flag)]
 
     return Asked([word for word in args if not word.startswith("--")], "".join(values("python")),
                  "".join(values("prefer-python")), values("extra"), values("group"), "--coverage" in args,
-                 "--given" in args, next(iter(values("class-python")), None), values("here"), values("service"))
+                 "--given" in args, next(iter(values("class-python")), None), values("here"), values("service"),
+                 "".join(values("settings")))
 
 
 def asked_python(asked: Asked, required: Optional[str]) -> str:

@@ -38,7 +38,7 @@ class Project:
         self.root = os.path.join(self.top, folder) if folder else self.top
         self.ups = ["../" * count for count in range(folder.count("/") + 2 if folder else 1)]  # up to the top
         self.notes: List[str] = []
-        self.format_keys: List[str] = []  # of testmesh.ini, which the formats of an instructor's tests read
+        self.ini_files: List[Dict[str, Any]] = []  # every testmesh.ini of the upload, parsed (describe_settings.py)
         self.texts: Dict[str, Optional[str]] = {}
         self.pyproject = self.toml("pyproject.toml") or {}
         self.setup_cfg = self.ini("setup.cfg")

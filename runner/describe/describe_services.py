@@ -38,7 +38,7 @@ class Account(NamedTuple):
 
 
 class Services(NamedTuple):
-    wanted: List[Dict[str, Any]]  # as node/prepare/prepare_services.c reads them
+    wanted: List[Dict[str, Any]]  # as node/prepare/stage_services.c reads them
     env: Dict[str, str]  # for the tests
 
 
@@ -68,7 +68,7 @@ def find_services(project: Project, key: Optional[str], asked: Asked, requiremen
 
 def read_names(text: str) -> List[str]:
     names = {name: server.name for server in SERVERS for name in server.aliases}
-    words = re.findall(r"[^\s,\"'`«»‘’‚“”„\[\]]+", re.sub(r"\s;.*", "", text).lower())
+    words = re.findall(r"[^\s,\"'`«»‘’‚“”„\[\]]+", text.lower())
     return [names.get(word, word[:60]) for word in words if word != "none"]
 
 

@@ -1,4 +1,4 @@
-"""The project's own testmesh.ini, as people write it: a part of describe.py.
+"""The values of testmesh.ini that describe a project: a part of describe.py.
 
     [testmesh]
     requirements = requirements-test.txt      files, or requirements themselves
@@ -11,21 +11,29 @@
     [env]
     NAME = value                              a variable for the tests
 
-What is not understood is said with its line; it is never a reason not to run."""
-import configparser
-import difflib
+The file is parsed in C, which also notes unknown keys (runner/intake/ini_files.h). An invalid value is a note with its
+line, never a reason not to run. Only an instructor's upload is refused for it: see find_mistake()."""
+import json
+import os
 import re
-from typing import Dict, List, NamedTuple, Optional, Tuple
+from typing import Any, Dict, List, NamedTuple, Optional, Sequence, Tuple
 
-from describe_project import JUNK, UNSEEN, Project, strings
+from describe_project import Project, strings
+from describe_reader import read_lines
 from packaging.requirements import InvalidRequirement, Requirement
 from packaging.specifiers import InvalidSpecifier, SpecifierSet
 
 NAME = "testmesh.ini"
-KEYS = ("requirements", "dependencies", "python", "install", "services", "dist")
-OF_GRADING = ("test_timeout", "own_tests", "scale", "solution", "submission", "accept")
-SECTIONS = ("testmesh", "env", "points", "hidden")
 QUOTES = "\"'`«»‘’‚“”„"
+
+
+class Row(NamedTuple):
+    """As ini_put_row() in proto/base/ini.h writes it."""
+    section: str
+    key: str
+    value: str
+    line: int
+    text: str
 
 
 class Settings(NamedTuple):
@@ -37,93 +45,99 @@ class Settings(NamedTuple):
     divides: bool
     services: Optional[str]  # as written; None without the key
     env: Dict[str, str]
+    has_own_env: bool  # in the project's own file, even if the instructor's has replaced it
+
+
+def load_files(root: str, path: str) -> List[Dict[str, Any]]:
+    """The parsed files. `path` is absolute or relative to `root`; "" if there are none."""
+    if not path:
+        return []
+    with open(os.path.join(root, path), "rb") as file:
+        return list(json.load(file))
+
+
+def nearest_files(project: Project) -> List[Dict[str, Any]]:
+    """The parsed files at the path that applies to this folder. The last one has replaced the others."""
+    name = project.nearest(NAME)
+    return [file for file in project.ini_files
+            if name and file["path"] == os.path.normpath(os.path.join(project.folder, name))]
+
+
+def read_section(rows: Sequence[Sequence[Any]], section: str) -> Dict[str, Row]:
+    """The last row of each key. Only variables have case."""
+    return {row.key if section == "env" else row.key.lower(): row
+            for row in map(Row._make, rows) if row.section == section}
 
 
 def read_settings(project: Project) -> Settings:
-    reader = Reader(project)
-    found = reader.values()
+    parsed = nearest_files(project)
+    found, env = read_values(project, parsed[-1]) if parsed else ({}, {})
     files, items = read_requirements(project, found.get("requirements", ""))
     return Settings(
         names_requirements="requirements" in found or "dependencies" in found,
         files=files,
-        items=items + [unquote(line) for line in strings(found.get("dependencies"))],
-        python=found.get("python") or None,
-        is_editable=bool(found.get("install")),
-        divides=found.get("dist", "").lower() == "load",
+        items=items + read_dependencies(found.get("dependencies", "")),
+        python=read_python(unquote(found.get("python", ""))) or None,
+        is_editable=bool(unquote(found.get("install", ""))),
+        divides=unquote(found.get("dist", "")).lower() == "load",
         services=found.get("services"),
-        env=reader.env,
+        env={name: unquote(text) for name, text in env.items()},
+        has_own_env=any(read_section(file["rows"], "env") for file in parsed if not file["is_given"]),
     )
 
 
-class Reader:
-    def __init__(self, project: Project) -> None:
-        self.project = project
-        self.text = (project.read(project.nearest(NAME) or NAME) or "").translate(UNSEEN)
-        self.env: Dict[str, str] = {}  # values() fills it
-
-    def note(self, word: str, text: str) -> None:
-        """`word` is what its line begins with."""
-        lines = [line.strip(" \t[" + QUOTES) for line in self.text.splitlines()]
-        number = next((i for i, line in enumerate(lines, 1) if line.startswith(word)), 1)
-        self.project.note("%s line %d: %s" % (NAME, number, text))
-
-    def rows(self) -> Dict[str, Dict[str, str]]:
-        parser = configparser.RawConfigParser(strict=False, allow_no_value=True, delimiters=("=", ":"),
-                                              comment_prefixes=("#", ";"), inline_comment_prefixes=("#",))
-        parser.optionxform = str  # type: ignore[assignment,method-assign]
-        has_section = re.search(r"^[^\S\n]*\[", self.text, re.M)
-        try:
-            parser.read_string(self.text if has_section else "[testmesh]\n" + self.text)
-        except JUNK as error:
-            self.project.note("%s could not be read: %s" % (NAME, str(error).split("\n")[0]))
-        return {section: {key: value or "" for key, value in parser.items(section)} for section in parser.sections()}
-
-    def values(self) -> Dict[str, str]:
-        """Those of [testmesh] by their plain names."""
-        found: Dict[str, str] = {}
-        for section, rows in self.rows().items():
-            if plain(section) == "testmesh":
-                for key, value in rows.items():
-                    self.take(found, key, value)
-            elif plain(section) == "env":
-                for key, value in rows.items():
-                    self.take_variable(key, value)
-            elif plain(section) not in SECTIONS:
-                self.note(section, "unknown section [%s]; the sections are [testmesh] and [env]" % section)
-        return found
-
-    def take_variable(self, key: str, value: str) -> None:
-        name = re.sub(r"^export\s+", "", unquote(key))
-        if re.fullmatch(r"[A-Za-z_][A-Za-z0-9_]*", name):
-            self.env[name] = unquote(value)
-        else:
-            self.note(key, '"%s" is not the name of a variable' % key)
-
-    def take(self, found: Dict[str, str], key: str, value: str) -> None:
-        name = plain(key)
-        if name in ("python", "install", "dist"):
-            value = unquote(re.split(r"\s;", value)[0])
-        if name == "python":
-            value = read_python(value)
-            if value and not is_specifier(value):
-                self.note(key, "python = %s is not valid; write for example >=3.10" % value)
-                return
-        if name == "install" and value.lower() != "editable":
-            if value:
-                self.note(key, "install = %s is not valid; the only value is editable" % value)
-            return
-        if name == "dist" and value.lower() not in ("load", "loadfile", ""):
-            self.note(key, "dist = %s is not valid; the values are load and loadfile" % value)
-            return
-        if name in KEYS:
-            found[name] = value
-        elif name not in OF_GRADING and name not in self.project.format_keys:
-            near = difflib.get_close_matches(name, KEYS, 1)
-            self.note(key, 'unknown key "%s"%s' % (key, '; did you mean "%s"?' % near[0] if near else ""))
+def read_values(project: Project, file: Dict[str, Any]) -> Tuple[Dict[str, str], Dict[str, str]]:
+    """The valid texts of [testmesh] and of [env]; the others become notes. An instructor got the parser's notes at the
+    upload, and only tests that an earlier release has stored can have invalid values."""
+    notes = [] if file["is_given"] else list(file["notes"])
+    texts: Dict[str, Dict[str, str]] = {"testmesh": {}, "env": {}}
+    for section, valid in texts.items():
+        for key, row in read_section(file["rows"], section).items():
+            why = check_value(row)
+            if why:
+                notes.append("line %d: %s" % (row.line, why))
+            else:
+                valid[key] = row.text
+    for note in notes:
+        project.note("%s%s %s" % ("the instructor's " * file["is_given"], file["path"], note))
+    return texts["testmesh"], texts["env"]
 
 
-def plain(name: str) -> str:
-    return unquote(name).lower().replace("-", "_")
+def check_value(row: Row) -> Optional[str]:
+    """Why the row is invalid; None if it is valid."""
+    key, value = row.key.lower(), unquote(row.text)
+    if row.section == "env":
+        return None if re.fullmatch(r"[A-Za-z_]\w*", row.key, re.A) else '"%s" is not the name of a variable' % row.key
+    if key == "python" and not is_specifier(read_python(value)):
+        return "python = %s is not valid; write for example >=3.10" % value
+    if key == "install" and value.lower() not in ("editable", ""):
+        return "install = %s is not valid; the only value is editable" % value
+    if key == "dist" and value.lower() not in ("load", "loadfile", ""):
+        return "dist = %s is not valid; the values are load and loadfile" % value
+    return None
+
+
+def check_packages(row: Row) -> Optional[str]:
+    """Why no node could install a row's requirements; None if one could. Named files may be the students'."""
+    lines = read_dependencies(row.text) if row.key.lower() == "dependencies" else []
+    if row.key.lower() == "requirements":
+        lines = [word for line in strings(row.text) if not is_requirement(unquote(line))
+                 for word in map(unquote, re.split(r"[,\s]+", line)) if re.search("[<>=]", word)]
+    return next(("%s has an invalid requirement: %s" % (row.key, found["words"])
+                 for found in read_lines("\n".join(lines), [])[1] if found["kind"] in ("syntax", "wrong")), None)
+
+
+def find_mistake(path: str, rows: Sequence[Sequence[Any]]) -> Optional[str]:
+    """The refusal for an instructor's new file, or None. node/submit/submit_grading.c checks the other keys."""
+    for row in read_section(rows, "testmesh").values():
+        why = check_value(row) or check_packages(row)
+        if why:
+            return "%s, line %d: %s" % (path, row.line, why)
+    return None
+
+
+def read_dependencies(text: str) -> List[str]:
+    return [unquote(line) for line in strings(text)]
 
 
 def unquote(text: str) -> str:
@@ -150,7 +164,7 @@ def is_specifier(text: str) -> bool:
 def is_requirement(text: str) -> bool:
     try:
         Requirement(text)
-    except InvalidRequirement:
+    except (InvalidRequirement, RecursionError):
         return False
     return not text.lower().endswith((".txt", ".in"))
 

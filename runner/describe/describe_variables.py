@@ -8,6 +8,7 @@ from typing import Dict, Iterable, List, NamedTuple, Set
 
 from describe_environ import ASKS, DEFAULT, NEEDED, SWITCH, Code, find_uses
 from describe_project import Project, strings, table
+from describe_settings import Settings
 from describe_tests import SET_UP_BY, find_pytest_settings, walk_near
 from describe_workflow import find_test_jobs
 
@@ -31,13 +32,12 @@ class Source(NamedTuple):
     values: Dict[str, str]
 
 
-def find_variables(project: Project, of_services: Dict[str, str], written: Dict[str, str],
-                   is_given: bool) -> Dict[str, str]:
-    """The guesses, replaced by `of_services`, replaced by `written`: the [env] of the project's testmesh.ini.
+def find_variables(project: Project, of_services: Dict[str, str], own: Settings, is_given: bool) -> Dict[str, str]:
+    """The guesses, replaced by `of_services`, replaced by the [env] of the project's testmesh.ini.
     `is_given`: an instructor's tests decide."""
     sources = [source for source in find_sources(project) if source.values]
-    found = {**class_variables(project, set(of_services)), **of_services} if is_given else {**of_services, **written}
-    if is_given and written:
+    found = {**class_variables(project, set(of_services)), **of_services} if is_given else {**of_services, **own.env}
+    if is_given and own.has_own_env:
         project.note("testmesh.ini: with an instructor's tests only their section [env] applies")
     if sources:
         found.update(guess(project, sources, set(found), is_given))

@@ -365,7 +365,7 @@ def describe(job, root, stream, parts):
     describer, formats = parts["describe"](), parts["survey"]() if reads_given(job) else None
     if job["output"]:  # the survey of an instructor's tests (node/submit/survey.h)
         with open(os.open("question.json", os.O_RDONLY, dir_fd=job["output_fd"]), "rb") as file:
-            report = describer.clean(formats.survey(root, json.load(file), job["output_fd"]))
+            report = describer.survey(root, json.load(file), job["output_fd"], formats)
     else:
         report = describer.describe(root, job["args"], formats)
     stream.send_blob(json.dumps(report).encode())

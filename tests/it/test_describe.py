@@ -4,12 +4,12 @@ import os
 import subprocess
 import sys
 
+import describing
 import pytest
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 DESCRIBE = os.path.join(HERE, "..", "..", "runner", "describe", "describe.py")
 sys.path.insert(0, os.path.dirname(DESCRIBE))
-import describe  # noqa: E402
 import describe_project  # noqa: E402
 
 needs_toml = pytest.mark.skipif(describe_project.tomllib is None, reason="this Python has no TOML reader")
@@ -26,7 +26,7 @@ def project(tmp_path):
             path = tmp_path / "p" / name
             path.parent.mkdir(parents=True, exist_ok=True)
             path.symlink_to(target)
-        return describe.describe(str(tmp_path / "p"))
+        return describing.describe(str(tmp_path / "p"))
     return make
 
 
@@ -324,7 +324,7 @@ def test_names_that_are_not_utf_8_and_devices(tmp_path):
     os.mkfifo(tmp_path / "requirements.txt")
     open(os.fsencode(str(tmp_path)) + b"/test_\xff.py", "w").close()
     (tmp_path / "loop").symlink_to(".")
-    got = describe.describe(str(tmp_path))
+    got = describing.describe(str(tmp_path))
     assert got["candidates"] == []
     assert any("UTF-8" in note for note in got["notes"])
 

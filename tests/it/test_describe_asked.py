@@ -1,15 +1,11 @@
 """What describe.py makes of a request's extras, groups and Python, and of the section [env]."""
 from __future__ import annotations
 
-import os
-import sys
 from pathlib import Path
 from typing import Any
 
+import describing
 import pytest
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "runner", "describe"))
-import describe  # noqa: E402
 
 PYPROJECT = """
 [project]
@@ -23,7 +19,7 @@ lint = ["ruff"]
 
 def described(root: Path, *args: str) -> dict[str, Any]:
     (root / "pyproject.toml").write_text(PYPROJECT)
-    return describe.describe(str(root), ["3.11.7", "3.12.4", "3.9.2", *args])
+    return describing.describe(str(root), ["3.11.7", "3.12.4", "3.9.2", *args])
 
 
 @pytest.mark.parametrize("arg, package", [

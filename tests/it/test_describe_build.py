@@ -1,13 +1,9 @@
 """What only a project's build makes, told from its files."""
-import os
-import sys
 from pathlib import Path
 from typing import Dict
 
+import describing
 import pytest
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "runner", "describe"))
-import describe  # noqa: E402
 
 BUILT = {"setup.py": "from setuptools import setup\nsetup(name='my-name')\n"}
 TYPES = "from typing import TYPE_CHECKING\nif TYPE_CHECKING:\n    from ._types import T\n"
@@ -19,7 +15,7 @@ def makes(tmp_path: Path):  # type: ignore[no-untyped-def]
         for name, text in files.items():
             (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
             (tmp_path / name).write_text(text)
-        return str(describe.describe(str(tmp_path))["build"]["makes"])
+        return str(describing.describe(str(tmp_path))["build"]["makes"])
     return run
 
 

@@ -1,15 +1,11 @@
 """Which folder of an upload describe.py takes for the project."""
 from __future__ import annotations
 
-import os
-import sys
 from pathlib import Path
 from typing import Any
 
+import describing
 import pytest
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "runner", "describe"))
-import describe  # noqa: E402
 
 TEST = "def test_a():\n    pass\n"
 PYPROJECT = '[project]\nname = "shop"\nversion = "1"\ndependencies = ["six"]\n'
@@ -20,7 +16,7 @@ def described(top: Path, files: dict[str, str], *args: str) -> dict[str, Any]:
     for name, text in files.items():
         (top / name).parent.mkdir(parents=True, exist_ok=True)
         (top / name).write_text(text)
-    found: dict[str, Any] = describe.describe(str(top), ["3.11.7", *args])
+    found: dict[str, Any] = describing.describe(str(top), ["3.11.7", *args])
     return found
 
 

@@ -8,11 +8,11 @@ import sys
 from pathlib import Path
 from typing import Any
 
+import describing
 import pytest
 
 RUNNER = Path(__file__).resolve().parents[2] / "runner"
 sys.path.insert(0, str(RUNNER / "describe"))
-import describe  # noqa: E402
 import describe_servers  # noqa: E402
 
 WORKFLOW = """
@@ -53,7 +53,7 @@ def described(root: Path, files: dict[str, str], *args: str) -> dict[str, Any]:
     for name, text in {"test_a.py": "def test(): pass\n", **files}.items():
         (root / name).parent.mkdir(parents=True, exist_ok=True)
         (root / name).write_text(text, encoding="utf-8")
-    found = describe.describe(str(root), list(args))
+    found = describing.describe(str(root), list(args))
     return {"services": {row["name"]: row for row in found["services"] or ()}, "notes": "\n".join(found["notes"]),
             "env": (found["run"] or {}).get("env", {})}
 

@@ -1,15 +1,11 @@
 """What describe.py makes of a project's own testmesh.ini, as people write it."""
 from __future__ import annotations
 
-import os
-import sys
 from pathlib import Path
 from typing import Any, Callable
 
+import describing
 import pytest
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "runner", "describe"))
-import describe  # noqa: E402
 
 Settings = Callable[..., "dict[str, Any]"]
 NEEDS = "six==1.17.0\n"
@@ -23,14 +19,15 @@ def settings(tmp_path: Path) -> Settings:
             (tmp_path / name).parent.mkdir(exist_ok=True)
             (tmp_path / name).write_text(content)
         (tmp_path / "testmesh.ini").write_bytes(text.encode(encoding))
-        return describe.describe(str(tmp_path), ["3.11.7", "3.12.4"])
+        return describing.describe(str(tmp_path), ["3.11.7", "3.12.4"])
     return read
 
 
 @pytest.mark.parametrize("value", [
     "needs.txt", '"needs.txt"', "“needs.txt”", "Needs.TXT", "mis requisitos.txt", "deps\\needs.txt", "six==1.17.0",
     "six == 1.17.0  # of the course", "needs.txt # of the course", "needs.txt, deps/needs.txt",
-    "needs.txt deps/needs.txt", "\n    needs.txt\n    deps/needs.txt", "\u00a0needs.txt"])
+    "needs.txt deps/needs.txt", "\n    needs.txt\n    deps/needs.txt", "\u00a0needs.txt",
+    '"needs.txt", "deps/needs.txt"'])
 @pytest.mark.parametrize("line", ["[testmesh]\nrequirements = %s", "[Testmesh]\nRequirements: %s",
                                   "\nREQUIREMENTS=%s\n"], ids=["plain", "capitals", "no section"])
 def test_requirements(settings: Settings, line: str, value: str) -> None:
@@ -79,6 +76,8 @@ def test_dist(settings: Settings, value: str, divides: bool) -> None:
 
 
 @pytest.mark.parametrize("text, note", [
+    ("\n[env", "line 2: a section's name ends with ]"),
+    ("{\\rtf1 dist = load}", "is a word processor's document; save it as plain text"),
     ("[testmesh]\ndist = each", "line 2: dist = each is not valid; the values are load and loadfile"),
     ("[testmesh]\n\nrequirments = needs.txt", 'line 3: unknown key "requirments"; did you mean "requirements"?'),
     ("[tests]\nrequirements = needs.txt", "line 1: unknown section [tests]; the sections are [testmesh] and [env]"),
@@ -90,3 +89,32 @@ def test_what_is_not_understood_is_named(settings: Settings, text: str, note: st
 
 def test_an_instructors_file_is_none_of_a_project(settings: Settings) -> None:
     assert settings("[testmesh]\nscale = 100\n[points]\ntest_a.py = 10\n[hidden]\ntest_b.py = count")["notes"] == []
+
+
+def test_a_value_whose_meaning_has_changed_gets_a_note_without_it(settings: Settings) -> None:
+    got = settings('dependencies = six ; os_name != "nt"\nrequirements = needs.txt ; old\n'
+                   '[env]\nA = secret ; b\nB = "secret #1"\nC=#fff # white\nD = "a ; b"\nE =\n "a": "b"\n\n c\n')
+    assert got["run"]["env"] == {"A": "secret", "B": "secret #1", "C": "#fff", "D": "a ; b", "E": '"a": "b"\n\nc'}
+    assert got["requirements"]["text"] == 'six ; os_name != "nt"\n' + NEEDS
+    assert [note.split(": ")[1] for note in got["notes"]] == ["requirements", "A", "B"]
+    assert "secret" not in str(got["notes"])
+
+
+def test_a_large_file_elsewhere_and_a_long_value_do_no_harm(settings: Settings) -> None:
+    got = settings("[env]\nA = " + "a" * 20000, **{"a/testmesh.ini": "#" * (1 << 20)})
+    assert (len(got["run"]["env"]["A"]), got["notes"]) == (20000, [])
+    assert settings("#" * (2 << 20))["notes"] == ["testmesh.ini was not read: the settings exceed 1 MiB"]
+
+
+def test_the_file_may_be_a_link(tmp_path: Path) -> None:
+    (tmp_path / "ci.ini").write_text("dist = load\n")
+    (tmp_path / "testmesh.ini").symlink_to("ci.ini")
+    assert describing.describe(str(tmp_path))["divides"]
+
+
+def test_stored_tests_with_an_invalid_value_still_run(tmp_path: Path) -> None:
+    (tmp_path / "testmesh.ini").write_text("install = wheel\ncolour = red\ndependencies = six\n")
+    got = describing.describe(str(tmp_path), is_given=True)
+    assert (got["refusal"], got["requirements"]["text"]) == (None, "six\n")
+    assert got["notes"] == ["the instructor's testmesh.ini line 1: install = wheel is not valid; the only value is "
+                            "editable"]

@@ -1,16 +1,12 @@
 """Which variables describe.py takes from .env.example and from the CI workflow, and which files it runs as tests."""
 from __future__ import annotations
 
-import os
 import random
-import sys
 from pathlib import Path
 from typing import Any, Callable
 
+import describing
 import pytest
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "runner", "describe"))
-import describe  # noqa: E402
 
 Describe = Callable[..., "dict[str, Any]"]
 CI = ".github/workflows/ci.yml"
@@ -28,7 +24,7 @@ def project(tmp_path_factory: pytest.TempPathFactory) -> Describe:
         for name, text in files.items():
             (root / name).parent.mkdir(parents=True, exist_ok=True)
             (root / name).write_bytes(text if isinstance(text, bytes) else text.encode())
-        found = describe.describe(str(root), args)
+        found = describing.describe(str(root), args)
         return {"env": {}, "tests": [], **found, **(found["run"] or {})}
     return make
 
