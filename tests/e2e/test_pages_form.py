@@ -49,8 +49,8 @@ def test_files_and_folders_are_dropped(chromium: Browser, node: Node, tmp_path: 
 def test_a_repository_runs_its_own_tests(chromium: Browser, tmp_path: pathlib.Path) -> None:
     if gitserver.missing():
         pytest.skip(gitserver.missing())
-    with (gitserver.GitServer(tmp_path / "git") as git,
-          Node(tmp_path, *git.node_options(), env=git.node_env(), is_warm=True) as node):
+    with gitserver.GitServer(tmp_path / "git") as git, Node(
+            tmp_path, *git.node_options(), env=git.node_env(), is_warm=True) as node:
         git.repository("owner/calc", {"test_a.py": TEST})
         page = chromium.open(f"http://{node.address}/")
         page.get_by_text("Optional: an instructor's test").wait_for()
