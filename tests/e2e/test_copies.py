@@ -91,7 +91,7 @@ def check_missing_details(node: Node, id: str) -> None:
         assert "details of some tests are missing" in cli(node, *command).stderr, command
 
 
-@pytest.mark.parametrize("how", ["leave", "kill"])
+@pytest.mark.parametrize("how", [pytest.param("leave", marks=pytest.mark.soak), "kill"])
 @pytest.mark.parametrize("size", [3, 4])
 def test_every_node_is_replaced(tmp_path: Path, how: str, size: int) -> None:
     with Mesh(tmp_path, 2 * size, ["--slots", "1"], start=False) as mesh:

@@ -314,6 +314,7 @@ def test_src_that_is_a_package_is_no_layout(project):
     b"[testmesh]\nrequirements\ninstall\npython\n[pytest]\ntestpaths\naddopts = '\n",
     b"[pytest]\ntestpaths = ** **/**/** [ *\n[testenv]\ndeps\n",
 ], ids=range(14))
+@pytest.mark.ci
 def test_junk_raises_nothing(project, name, text):
     got = project({name: text, "tests/test_a.py": "",
                    **({"pyproject.toml": "[project]\nname='x'\n"} if name == "uv.lock" else {})})
