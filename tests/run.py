@@ -177,6 +177,8 @@ def build_for(suites, options):
     for suite, preset in (("sim", "sim"), ("fuzz", "fuzz"), ("e2e-tsan", "tsan")):
         if suite in suites and "ci" in options.sizes:
             build_preset(preset)
+    if "ci" in options.sizes and not options.only and not options.parts:  # else the first test that needs one builds it
+        run_step("build-releases", [sys.executable, os.path.join(ROOT, "tests", "lib", "released.py")])
 
 
 # ---- cmocka ----

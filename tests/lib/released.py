@@ -1,5 +1,6 @@
 """The programs of earlier releases, built from this repository's own history: what today's has to live with."""
 
+import contextlib
 import fcntl
 import os
 import subprocess
@@ -49,3 +50,9 @@ def build(commit: str, folder: str) -> None:
         made = subprocess.run(command, cwd=folder, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                               stderr=subprocess.STDOUT, text=True, timeout=BUILD_S)
         assert made.returncode == 0, made.stdout[-4000:]
+
+
+if __name__ == "__main__":
+    with contextlib.suppress(NoHistory):  # the tests are skipped with that reason
+        for release in COMMIT, PREVIOUS, LATEST:
+            program(release)
