@@ -5,12 +5,11 @@ import pathlib
 import re
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
-MARKING = {"summary_init", "view_init"}
+MARKING = {"summary_init", "view_init", "kept_weights_init", "rerun_delta"}
 # Not handlers. Whoever adds one must be able to say how often it runs.
 ON_THE_LOOP = {
     "entry_derive",  # at most once for each change of a document
     "tell_all",  # commit statuses; pauses in proportion to its cost
-    "kept_weights_init",  # once for a rerun that keeps results
 }
 FUNCTION = re.compile(r"^\w[^;{}()=]*?(\w+)\([^;{}]*\)(\n\{\n.*?^\}| \{[^\n]*\})$", re.M | re.S)
 # The step of a request or of a job, and the first step of a reader.

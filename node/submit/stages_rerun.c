@@ -5,6 +5,7 @@
 #include "node/submit/submit_run.h"
 #include "proto/base/mem.h"
 
+#include <assert.h>
 #include <string.h>
 
 static int refuse_gone(struct err *err, const char *what)
@@ -36,7 +37,7 @@ static int ask_earlier(struct submit *self, const struct submit_facts *facts,
 {
     (void)facts;
     (void)err;
-    if (*self->stage == &stage_merge_earlier || self->input.has_archive[SUBMIT_PROJECTS])
+    if (*self->stage == &stage_find_earlier || self->input.has_archive[SUBMIT_PROJECTS])
         *out = (struct submit_effect){.kind = SUBMIT_ASK, .id = self->input.rerun_of};
     return 0;
 }
@@ -103,22 +104,48 @@ const struct submit_stage stage_fetch_base = {fetch_base, on_base};
 
 /* ---- after the unpacking --------------------------------------------------------------------- */
 
-static int merge_earlier(struct submit *self, const struct submit_event *event,
-                         const struct submit_facts *facts, struct err *err)
+static int on_earlier(struct submit *self, const struct submit_event *event,
+                      const struct submit_facts *facts, struct err *err)
 {
-    const struct intake_result *projects = &self->unpacked[SUBMIT_PROJECTS];
-    owned_delta sent = {0};
+    (void)facts;
     if (check_earlier(self, event, err))
         return err->code;
-    submit_request_build(self, facts, &sent);
+    self->earlier = event->doc;
+    return 0;
+}
+
+const struct submit_stage stage_find_earlier = {ask_earlier, on_earlier};
+
+/* The merge is pure, but it marks the earlier class. As an effect it can leave the event loop. */
+static int merge(struct submit *self, const struct submit_facts *facts, struct submit_effect *out,
+                 struct err *err)
+{
+    const struct intake_result *projects = &self->unpacked[SUBMIT_PROJECTS];
+    (void)err;
+    assert(self->earlier && !self->delta.req);
+    submit_request_build(self, facts, &self->delta);
     if (projects->project_count == 1)
         self->input.rerun.folder = projects->projects[0].folder;
-    if (rerun_delta(event->doc, &self->input.rerun, sent.req, &self->delta, err))
-        return err->code;
+    *out = (struct submit_effect){.kind = SUBMIT_MERGE,
+                                  .earlier = steal_ptr(&self->earlier),
+                                  .rerun = &self->input.rerun,
+                                  .delta = &self->delta};
+    return 0;
+}
+
+static int on_merged(struct submit *self, const struct submit_event *event,
+                     const struct submit_facts *facts, struct err *err)
+{
+    (void)facts;
+    if (event->err)
+        return (*err = *event->err).code;
+    delta_fini(&self->delta);
+    self->delta = *event->merged;
+    *event->merged = (struct delta){0};
     return submit_run_check(self->delta.req, err);
 }
 
-const struct submit_stage stage_merge_earlier = {ask_earlier, merge_earlier};
+const struct submit_stage stage_merge_earlier = {merge, on_merged};
 
 static bool was_sent(const struct submit *self, const struct hash *bundle)
 {

@@ -34,6 +34,7 @@ enum submit_effect_kind {
     SUBMIT_CANCEL,   /* make the outstanding SUBMIT_UNPACK return now, without a result */
     SUBMIT_SURVEY,   /* ask `question` about `tests` (survey.h). Returns `report` */
     SUBMIT_PACK,     /* write a bundle of `programs`, an empty one for NULL. Returns `unpacked` */
+    SUBMIT_MERGE,    /* rerun_delta() of `earlier`, `rerun` and `delta`. Returns `merged` */
     SUBMIT_FETCH,    /* get `bundles` of the evaluation `id`. Returns `missing` */
     SUBMIT_STORE,    /* make `bundles` and `secret` durable. Returns `secret` */
     SUBMIT_ANNOUNCE, /* give `delta` to the mesh. Returns `replicas` or `retry_s` */
@@ -60,6 +61,8 @@ struct submit_effect {
     size_t bundle_count;
     const struct secret *secret; /* to be sealed with the input's digest; or NULL */
     const struct delta *delta;
+    const struct rerun_request *rerun;
+    const struct doc *earlier; /* `doc` of the event, and valid only as long as that */
 };
 
 enum submit_event_kind {
@@ -78,6 +81,7 @@ struct submit_event {
     unsigned retry_s;
     const char *report;
     struct intake_result *unpacked; /* the machine may take its content, and zero it */
+    struct delta *merged;           /* likewise */
     const struct hash *missing;     /* the first bundle that no node has; or NULL */
     struct hash secret;             /* the sealed blob; or none */
 };
@@ -113,10 +117,11 @@ struct submit {
     unsigned draws;                /* of ids that were taken */
     struct intake_result controls; /* in the order of enum doc_control */
     struct opt_list env_names;
-    struct buf question;      /* of the survey */
-    char *top_name;           /* for a project at the top of the archive */
-    struct git_url token_url; /* the first repository: only its host gets the token */
-    struct hash base;         /* of a rerun with changes: the bundle that they apply to */
+    struct buf question;       /* of the survey */
+    char *top_name;            /* for a project at the top of the archive */
+    struct git_url token_url;  /* the first repository: only its host gets the token */
+    struct hash base;          /* of a rerun with changes: the bundle that they apply to */
+    const struct doc *earlier; /* of a rerun; set only within one step */
     struct submit_bundle *bundles;
     struct secret secret; /* borrows from the input */
     struct hash sealed;

@@ -1,5 +1,7 @@
 #include "node/submit/submit_job.h"
 
+#include "node/doc/doc_view.h"
+#include "node/pool.h"
 #include "node/submit/stress_bundle.h"
 #include "node/submit/survey.h"
 #include "node/submit/unpack_queue.h"
@@ -81,7 +83,7 @@ struct submit_job *submit_job_new(struct backend *backend, struct err *err)
 void submit_job_free(struct submit_job *self)
 {
     const struct backend_config *config = &self->backend->config;
-    assert(self->effect.kind != SUBMIT_STORE && !self->intake);
+    assert(self->effect.kind != SUBMIT_STORE && self->effect.kind != SUBMIT_MERGE && !self->intake);
     survey_drop(self->survey);
     host_forget(config->host, self);
     unpack_queue_leave(&self->backend->submit_jobs->queue, &self->entry);
@@ -214,6 +216,44 @@ static void pack(struct submit_job *self)
                     : stress_bundle(self->effect.programs, fd, path, &result, &err);
     step(self, (struct submit_event){
                    .kind = SUBMIT_RETURN, .unpacked = &result, .err = rc ? &err : NULL});
+}
+
+struct merging {
+    struct pool_job job;
+    struct submit_job *owner;  /* its effect does not change meanwhile */
+    const struct doc *earlier; /* owned: doc_view.h */
+    struct delta merged;
+    struct err err;
+    int rc;
+};
+
+static bool merge_in_pool(struct pool_job *job)
+{
+    struct merging *self = (struct merging *)job;
+    const struct submit_effect *effect = &self->owner->effect;
+    assert(effect->kind == SUBMIT_MERGE);
+    self->rc =
+        rerun_delta(self->earlier, effect->rerun, effect->delta->req, &self->merged, &self->err);
+    return false;
+}
+
+static void on_merged(struct pool_job *job)
+{
+    owned_mem struct merging *self = (struct merging *)job;
+    doc_view_free(self->earlier);
+    step(self->owner, (struct submit_event){.kind = SUBMIT_RETURN,
+                                            .merged = &self->merged,
+                                            .err = self->rc ? &self->err : NULL});
+    delta_fini(&self->merged);
+}
+
+static void merge(struct submit_job *self)
+{
+    struct merging *merging = mem_new(sizeof *merging);
+    *merging = (struct merging){.job = {.step = merge_in_pool, .done = on_merged},
+                                .owner = self,
+                                .earlier = doc_view_new(self->effect.earlier)};
+    pool_submit(self->backend->config.pool, QUEUE_DOCUMENTS, &merging->job);
 }
 
 static bool has_bundle(const struct submit_job *self, size_t at)
@@ -370,6 +410,9 @@ static void step(struct submit_job *self, struct submit_event event)
         break;
     case SUBMIT_PACK:
         pack(self);
+        break;
+    case SUBMIT_MERGE:
+        merge(self);
         break;
     case SUBMIT_FETCH:
         fetch(self);

@@ -23,7 +23,7 @@ unsigned submit_jobs_count(const struct backend *backend);
 struct submit_job *submit_job_new(struct backend *backend, struct err *err);
 
 /* Removes the staging folder, and frees. Allowed before the start, from `done` on, and when the
- * node ends, after store_flush(). */
+ * node ends, after pool_flush() and store_flush(). */
 void submit_job_free(struct submit_job *self_owned);
 
 /* Borrowed. To be changed only before the start. */

@@ -49,17 +49,17 @@ static const struct scenario {
     {SUBMIT_CHECK, {{"tests", "2"}}, "AUVUPUSN"},
     {SUBMIT_PREVIEW, {{"file", "1"}, {"tests", "2"}}, "UUVP"},
     {SUBMIT_SEARCH, {{NULL, NULL}}, "APSN"},
-    {SUBMIT_RERUN, {{NULL, NULL}}, "AAFSN"},
+    {SUBMIT_RERUN, {{NULL, NULL}}, "AAMFSN"},
     {SUBMIT_RERUN,
      {{"file", "1"}, {"options", "{\"changes\": {\"removed\": [\"a.py\"]}}"}, {"env", variables}},
-     "AAFUAFSN"},
+     "AAFUAMFSN"},
     {SUBMIT_HAND_IN, {{"file", "1"}}, "AUAFSN"},
     {SUBMIT_DOWNLOAD, {{"file", "1"}}, "US"},
 };
 
 static const char letters[] = {
-    [SUBMIT_ASK] = 'A',   [SUBMIT_UNPACK] = 'U',   [SUBMIT_PACK] = 'P',  [SUBMIT_FETCH] = 'F',
-    [SUBMIT_STORE] = 'S', [SUBMIT_ANNOUNCE] = 'N', [SUBMIT_SURVEY] = 'V'};
+    [SUBMIT_ASK] = 'A',   [SUBMIT_UNPACK] = 'U',   [SUBMIT_PACK] = 'P',   [SUBMIT_FETCH] = 'F',
+    [SUBMIT_STORE] = 'S', [SUBMIT_ANNOUNCE] = 'N', [SUBMIT_SURVEY] = 'V', [SUBMIT_MERGE] = 'M'};
 
 /* The node around the machine. */
 struct world {
@@ -200,7 +200,8 @@ static struct submit_effect perform(struct world *self, const struct submit_effe
 {
     struct err err = ERR_INIT;
     __attribute__((cleanup(intake_result_fini))) struct intake_result result = {0};
-    struct submit_event event = {.kind = SUBMIT_RETURN};
+    owned_delta merged = {0};
+    struct submit_event event = {.kind = SUBMIT_RETURN, .merged = &merged};
     size_t at = self->count++;
     bool is_key = effect->kind == SUBMIT_ASK && effect->id != EARLIER;
     assert_true(at + 1 < sizeof self->effects && !self->has_left && !self->has_failed);
@@ -228,6 +229,9 @@ static struct submit_effect perform(struct world *self, const struct submit_effe
         result = unpacked(effect, (uint8_t)(at + 10));
         event.unpacked = &result;
     }
+    if (effect->kind == SUBMIT_MERGE && !event.err &&
+        rerun_delta(effect->earlier, effect->rerun, effect->delta->req, &merged, &err))
+        event.err = &err;
     if (effect->kind == SUBMIT_FETCH && event.err)
         event.missing = &effect->bundles[0].hash;
     if (effect->kind == SUBMIT_STORE)
@@ -310,7 +314,7 @@ static void a_refusal_by_a_check_stores_nothing(void **unused)
          "unprocessable"},
         {{SUBMIT_ARCHIVE, {{"file", "1"}, {"options", "{\"paths\": [\"a.py\"]}"}}, "AU"},
          "path-missing"},
-        {{SUBMIT_RERUN, {{"options", "{\"projects\": [\"nobody\"]}"}}, "AA"}, "project-not-found"},
+        {{SUBMIT_RERUN, {{"options", "{\"projects\": [\"nobody\"]}"}}, "AAM"}, "project-not-found"},
     };
     for (size_t i = 0; i < countof(cases); i++) {
         struct world world;
