@@ -82,13 +82,15 @@ static int start(struct own *self, struct err *err)
     if (err->code == ERR_CANCELLED || needs_stored(self))
         return err->code;
     nodes_stop(&self->nodes);
+    self->nodes.data = NULL;
+    *err = (struct err)ERR_INIT;
+    if (nodes_start(&self->nodes, NULL, err) != 0)
+        return err->code; /* so the folder was not the cause */
     if (self->use == OWN_STORES)
         fprintf(stderr,
                 "warning: these results will not be stored: %s is in use or cannot be written\n",
                 self->data);
-    self->nodes.data = NULL;
-    *err = (struct err)ERR_INIT;
-    return nodes_start(&self->nodes, NULL, err);
+    return 0;
 }
 
 static struct own *running;

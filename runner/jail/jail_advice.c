@@ -15,6 +15,13 @@
 #define NAMESPACES                                                                                 \
     "The sandbox needs user namespaces. If they are disabled, run as root:\n"                      \
     "  sysctl user.max_user_namespaces=10000 kernel.unprivileged_userns_clone=1\n" CONTAINER
+#define BWRAP_PROFILE                                                                              \
+    "The likely cause is AppArmor's profile bwrap-userns-restrict (Ubuntu 25.04\n"                 \
+    "and later), which takes all capabilities from children of /usr/bin/bwrap.\n"                  \
+    "This remedy is untested. Use a copy of bubblewrap at another path:\n"                         \
+    "  sudo install -D /usr/bin/bwrap /usr/local/lib/testmesh/bwrap\n"                             \
+    "  export PATH=/usr/local/lib/testmesh:$PATH\n"
+#define RESTRICTED "AppArmor restricts user namespaces, as it does on Ubuntu 24.04 and later.\n"
 
 static void put_profile_name(const char *program, struct buf *out)
 {
@@ -37,12 +44,12 @@ void jail_put_apparmor(const char *program, struct buf *out)
     buf_puts(out, "\" flags=(unconfined) {\n  userns,\n}\n");
 }
 
-static void advise_apparmor(const char *program, struct buf *out)
+static void advise_apparmor(const char *cause, const char *program, struct buf *out)
 {
     owned_buf name = BUF_INIT;
     put_profile_name(program, &name);
-    buf_puts(out, "AppArmor restricts user namespaces, as it does on Ubuntu 24.04 and later.\n"
-                  "Install a profile that allows them for this program:\n  ");
+    buf_puts(out, cause);
+    buf_puts(out, "Install a profile that allows user namespaces for this program:\n  ");
     shell_put_word(program, out);
     buf_printf(out,
                " doctor --apparmor | sudo tee /etc/apparmor.d/%s\n"
@@ -70,7 +77,10 @@ void jail_advise(const char *problem, const char *program, bool is_in_kubernetes
                       "(RuntimeDefault forbids namespaces), appArmorProfile Unconfined, and a\n"
                       "host that allows user namespaces.");
     else if (strstr(problem, "RTM_NEWADDR") || strstr(problem, "uid map"))
-        advise_apparmor(program, out);
+        advise_apparmor(RESTRICTED, program, out);
+    else if (strstr(problem, "a pid namespace inside: Operation not permitted") ||
+             strstr(problem, "a pid namespace inside: Permission denied"))
+        advise_apparmor(BWRAP_PROFILE, program, out);
     else if (strstr(problem, "make / slave") || strstr(problem, "mount namespace"))
         buf_puts(out, CONTAINER);
     else

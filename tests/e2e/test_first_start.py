@@ -63,6 +63,16 @@ def test_other_messages_get_their_remedies(public: pathlib.Path, message: str, r
     assert code == 7 and message in said and remedy in said and "doctor --apparmor" not in said, said
 
 
+def test_a_bubblewrap_whose_children_have_no_capabilities(public: pathlib.Path) -> None:
+    """Imitates the AppArmor profile bwrap-userns-restrict."""
+    (public / "bwrap").write_text(f'#!/bin/bash\nexec {shutil.which("bwrap")} "${{@/#--cap-add/--cap-drop}}"\n')
+    (public / "bwrap").chmod(0o755)
+    code, said = say(PROGRAM, "doctor", PATH=f"{public}:{os.environ['PATH']}")
+    assert code == 7 and "sysctl" not in said and "--security-opt" not in said, said
+    for words in ("bwrap-userns-restrict", "untested", "sudo install -D /usr/bin/bwrap", "doctor --apparmor"):
+        assert words in said, said
+
+
 def test_doctor_creates_a_sandbox_and_leaves_nothing(tmp_path: pathlib.Path) -> None:
     assert re.search(r"^ok +sandbox ", say(PROGRAM, "doctor", TMPDIR=str(tmp_path))[1], re.M)
     assert not list(tmp_path.iterdir())
@@ -79,7 +89,7 @@ def test_run_names_the_cause_once(public: pathlib.Path, tmp_path: pathlib.Path) 
     except netns.NoNamespaces as error:
         pytest.skip(str(error))
     assert code == 3 and said.count(UBUNTU) == 1 and "TESTMESH_ALLOW_UNSANDBOXED=1" in said, said
-    assert said.endswith("the node did not start\n")
+    assert said.endswith("the node did not start\n") and "warning" not in said, said
 
 
 def test_the_variable_of_the_advice_starts_a_node(public: pathlib.Path) -> None:
