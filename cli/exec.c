@@ -169,6 +169,7 @@ static void tell_end(const struct exec_options *options, const json_t *result)
     const char *outcome = json_in_str(result, "outcome", "");
     size_t count = json_array_size(json_object_get(result, "files"));
     int64_t left_out = json_in_int(result, "files_left_out", 0);
+    verb_warn(result);
     if (strcmp(outcome, "oom") == 0)
         fprintf(stderr, "testmesh: the script used too much memory\n");
     if (strcmp(outcome, "output_limit") == 0)

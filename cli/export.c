@@ -194,7 +194,7 @@ static int export_form(struct http_client *http, const char *id, const struct ex
 
 /* The form gets the worksheet's maximum. */
 static int export_all(struct http_client *http, const char *id, const struct export_options *self,
-                      struct err *err)
+                      const json_t *document, struct err *err)
 {
     owned_buf out_of = BUF_INIT;
     const struct outputs outputs = outputs_of(self);
@@ -203,7 +203,8 @@ static int export_all(struct http_client *http, const char *id, const struct exp
                                                 .column = self->column,
                                                 .out_of = self->out_of,
                                                 .groups = self->groups,
-                                                .keeps_marks = self->keep_marks};
+                                                .keeps_marks = self->keep_marks,
+                                                .document = document};
     if (self->into != NULL && worksheet_into(http, id, &worksheet, &out_of, err) != 0)
         return err->code;
     return outputs.has_form
@@ -234,7 +235,7 @@ static int run(const void *options, const struct opt_list *operands, const struc
     bool has_marks = self->form != FORM_JUNIT || self->into != NULL;
     if (is_withheld && has_marks)
         fputs("testmesh: there are no marks, so nothing was written\n", stderr);
-    else if (export_all(http, id, self, &err) != 0)
+    else if (export_all(http, id, self, document, &err) != 0)
         return verb_fail(&err);
     return is_withheld ? CLI_USAGE : CLI_PASSED;
 }

@@ -181,6 +181,7 @@ static void show(const json_t *result, const struct buf *answer, bool is_json)
     owned_buf out = BUF_INIT;
     const char *words = json_in_str(result, "output", "");
     const json_t *example = json_object_get(result, "counterexample");
+    verb_warn(result);
     if (is_json) {
         buf_append(&out, answer->data, answer->len);
     } else {

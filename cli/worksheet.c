@@ -3,6 +3,7 @@
 #include "cli/client.h"
 #include "cli/text.h"
 #include "cli/verb.h"
+#include "cli/warnings.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
 
@@ -107,7 +108,7 @@ static void tell_report(const json_t *report)
     fputs(buf_str(&text), stderr);
 }
 
-static void tell_warnings(const json_t *report)
+static void tell_warnings(const json_t *report, const json_t *document)
 {
     size_t i;
     json_t *warning;
@@ -115,7 +116,8 @@ static void tell_warnings(const json_t *report)
     {
         owned_buf line = BUF_INIT;
         text_safe(json_is_string(warning) ? json_string_value(warning) : "", WARNING_SHOWN, &line);
-        fprintf(stderr, "warning: %s\n", buf_str(&line));
+        if (!warnings_include(document, "", buf_str(&line)))
+            fprintf(stderr, "warning: %s\n", buf_str(&line));
     }
 }
 
@@ -206,7 +208,7 @@ static int fill(struct http_client *http, const struct worksheet_options *self,
     owned_json *report = json_in_parse(buf_str(&answer.body), answer.body.len, err);
     if (report == NULL || check_release(self, report, err) != 0)
         return err->code;
-    tell_warnings(report);
+    tell_warnings(report, self->document);
     if (json_in_int(report, "filled", 0) == 0) {
         tell_report(report);
         return err_set(err, ERR_UNPROCESSABLE, "no mark was filled in, so nothing was written");

@@ -3,6 +3,7 @@
 #define CLI_WORKSHEET_H
 
 #include "cli/http.h"
+#include "proto/base/json.h"
 
 struct worksheet_options {
     const char *file;   /* the worksheet */
@@ -11,6 +12,7 @@ struct worksheet_options {
     const char *out_of; /* the maximum mark; NULL: the worksheet's */
     const char *groups; /* the file with Canvas's export of a group set; or NULL */
     bool keeps_marks;
+    const json_t *document; /* of the evaluation; the caller has printed its warnings */
 };
 
 /* Has the node fill in the worksheet, writes it, and reports on standard error. Before `file` is

@@ -18,6 +18,7 @@
 #include <event2/event.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 /* Below the data folder; least recently used first. */
@@ -39,10 +40,8 @@ static int check_isolation(struct node *self, struct err *err)
         return 0;
     if (self->options.allow_unsandboxed &&
         self->options.require_isolation == OPTIONS_ISOLATION_NONE) {
-        log_warn("unsandboxed", "tests run without a sandbox, as processes of this user: %s",
-                 self->jail.problem);
         self->jail.advice[0] = '\0';
-        return 0;
+        return unsandboxed_init(&self->unsandboxed, &self->options, self->program, err);
     }
     return err_set(err, ERR_UNAVAILABLE, "the sandbox cannot be created: %s", self->jail.problem);
 }
@@ -164,6 +163,7 @@ static int open_envs(struct node *self, struct err *err)
         .uv = self->options.uv,
         .self = self->program,
         .runtime_dir = self->is_sandboxed ? self->runtime_dir : NULL,
+        .restrictions = self->is_sandboxed ? NULL : &self->unsandboxed.installers,
         /* Not a slot's: what builds must not reach what runs. */
         .uid = (uid_t)self->options.uid_base - 1,
         .egress = self->way_out.egress,
@@ -198,6 +198,12 @@ static int open_engine(struct node *self, struct err *err)
                                    .cores = self->slots.gauge.cores,
                                    .uid_first = (unsigned)self->options.uid_base,
                                    .helper = self->program};
+    if (!self->is_sandboxed) {
+        env_store_probe_tests(self->envs, self->runtime_dir, config.uid_first,
+                              &self->unsandboxed.tests);
+        unsandboxed_settle(&self->unsandboxed, self->jail.problem);
+        config.restrictions = &self->unsandboxed.tests;
+    }
     self->engine = engine_new(self->base, &config, err);
     return self->engine ? 0 : err->code;
 }
@@ -253,6 +259,8 @@ static int open_prepare(struct node *self, struct err *err)
                                                   .remove = remove_tmp,
                                                   .remove_arg = self->store},
                          err);
+    if (!self->is_sandboxed)
+        (void)chmod(cache, 0700); /* it holds all projects; see unsandboxed.h */
     return self->prepare ? engine_warm(self->engine, prepare_host_bare(self->prepare), err)
                          : err->code;
 }
@@ -356,6 +364,7 @@ static void open_calls(struct node *self)
                                                       .host = self->host,
                                                       .environment =
                                                           prepare_host_bare(self->prepare),
+                                                      .is_unsandboxed = !self->is_sandboxed,
                                                       .slots = slots,
                                                       .slot_first = self->slots.pace.most +
                                                                     PREPARE_AT_ONCE + BACKEND_SLOTS,
@@ -570,6 +579,7 @@ void node_dismantle(struct node *self)
         env_store_free(self->envs);
     if (self->is_in_session && !self->options.worker)
         session_end(self->options.data); /* while nobody else can have the folder */
+    unsandboxed_fini(&self->unsandboxed);
     way_out_close(&self->way_out);
     store_close(self->store);
     auth_free(self->auth);

@@ -16,6 +16,7 @@
 #include "runner/intake/intake.h"
 #include "runner/jail/jail.h"
 #include "runner/jail/jail_advice.h"
+#include "runner/jail/restrictions.h"
 #include "runner/services/installed.h"
 
 #include <stdbool.h>
@@ -39,6 +40,7 @@ struct helper {
 static const struct helper helpers[] = {
     {"jail", helper_jail_main, true},
     {"jail-probe", helper_jail_probe_main, true},
+    {"restrict", helper_restrict_main, true},
     {"env", helper_env_main, true},
     {"intake", helper_intake_main, false},
     {"materialise", helper_materialise_main, false},

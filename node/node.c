@@ -188,6 +188,8 @@ static void print_banner(const struct node *self)
     printf("  installer  %s\n", env_store_installer(self->envs));
     printf("  sandbox    %s\n",
            self->is_sandboxed ? self->jail.text : "none: tests run without a sandbox");
+    if (!self->is_sandboxed)
+        unsandboxed_print(&self->unsandboxed);
     if (warning)
         printf("  note       %s\n", warning);
     if (self->options.worker)

@@ -14,6 +14,7 @@
 #include "node/scratch.h"
 #include "node/parcels/parcels.h"
 #include "node/slots/slots.h"
+#include "node/unsandboxed.h"
 #include "node/way_out.h"
 #include "runner/jail/jail.h"
 
@@ -30,6 +31,7 @@ struct node {
     char *pythons;     /* their versions, for people */
     struct jail_report jail;
     bool is_sandboxed;
+    struct unsandboxed unsandboxed; /* zeros if it is sandboxed */
     struct slots slots;
     char name[WIRE_NAME_MAX + 1];
     uint16_t port; /* of the first --listen */

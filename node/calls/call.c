@@ -105,6 +105,7 @@ static void take_result(const struct call *self, struct job_result *from, struct
     *out = (struct call_result){.outcome = from->verdict.outcome,
                                 .exit_code = from->verdict.exit_code,
                                 .took_ms = (uint32_t)from->wall_ms,
+                                .is_unsandboxed = self->host->config.is_unsandboxed,
                                 .output = buf_take(&from->output.kept),
                                 .errors = buf_take(&from->errors.kept)};
     files_read(&out->files, self->is_apart ? from->folder : -1, CALL_SCRIPT);

@@ -28,6 +28,7 @@ struct call_config {
     unsigned slots;                            /* scripts at a time */
     unsigned slot_first;                       /* the engine's slots from here on are for calls */
     uint64_t memory_bytes;                     /* of one */
+    bool is_unsandboxed;
 };
 
 /* Returns owned; copies `config`. */
@@ -55,6 +56,7 @@ struct call_result {
     struct buf output;
     struct buf errors;
     struct files files;
+    bool is_unsandboxed; /* the node that ran it has no sandbox */
 };
 
 /* Called once, from the loop. `result` is NULL where it did not run by a fault of ours: then `err`

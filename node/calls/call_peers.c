@@ -23,6 +23,14 @@ struct calls_peer *call_list_peers(const struct call_host *host, size_t *count)
     return peers;
 }
 
+/* A member that announces no Python announces no tier either. */
+static bool is_unsandboxed(const struct call_host *host, uint64_t peer)
+{
+    struct swim_view view;
+    return swim_member(host_members(host->config.host), peer, &view) &&
+           view.member.caps.pythons != 0 && view.member.caps.tier == 0;
+}
+
 /* ---- what is sent ---------------------------------------------------------------------------- */
 
 static struct wire_bytes bytes_of(const struct buf *from)
@@ -175,6 +183,7 @@ static void hear_return(struct call_host *host, uint64_t peer, const struct wire
     uint64_t id = call->id;
     call->at = 0;
     bool is_done = msg->how == WIRE_RETURN_DONE && take_result(msg, &result);
+    result.is_unsandboxed = is_unsandboxed(host, peer);
     call_step(host, (struct calls_event){.kind = CALLS_RETURNED,
                                          .id = id,
                                          .how = is_done                        ? CALLS_DONE

@@ -4,6 +4,7 @@
 #include "node/marks/mark.h"
 #include "node/marks/result.h"
 #include "node/marks/roster.h"
+#include "node/score/no_sandbox.h"
 #include "proto/base/mem.h"
 
 #include <assert.h>
@@ -186,6 +187,8 @@ void worksheet_fill(struct sheet *sheet, const struct columns *columns,
                                                : columns->out_of      ? columns->out_of
                                                                       : summary->scale * 100};
     roster_init(&self.roster, sheet, columns, summary, spec->groups);
+    if (no_sandbox_find(summary))
+        warn(&self, NO_SANDBOX_WHY);
     warn_of_ids(&self);
     warn_of_names(&self);
     warn_of_maximum(&self);

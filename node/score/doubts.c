@@ -1,5 +1,6 @@
 #include "node/score/doubts.h"
 
+#include "node/score/no_sandbox.h"
 #include "proto/base/mem.h"
 
 #include <string.h>
@@ -387,6 +388,13 @@ void doubts_find_disturbed(struct summary *summary)
                                    project->student.name ? project->student.name : project->name,
                                    module->path, module->rec->disturbed));
     }
+}
+
+void doubts_find_no_sandbox(struct summary *summary, const struct doc *doc)
+{
+    struct doubts self = {.summary = summary, .capacity = summary->warning_count};
+    if (no_sandbox_in(doc))
+        add(&self, NO_SANDBOX_KIND, "", mem_strdup(NO_SANDBOX_WHY));
 }
 
 void doubts_find(struct summary *summary, const struct doc *doc, const struct weights *weights)

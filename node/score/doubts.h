@@ -14,6 +14,9 @@ void doubts_find(struct summary *summary, const struct doc *doc, const struct we
  */
 void doubts_find_disturbed(struct summary *summary);
 
+/* Adds the warning of no_sandbox.h where it applies, however many others there are. */
+void doubts_find_no_sandbox(struct summary *summary, const struct doc *doc);
+
 /* ---- for the parts of this module ------------------------------------------------------------ */
 
 struct doubts {

@@ -145,6 +145,9 @@ struct parts_result *parts_join(const struct doc *doc, uint32_t p, uint32_t m, s
     whole->node = ran->node;
     whole->addr = ran->addr;
     whole->tier = ran->tier;
+    for (size_t i = 0; i < count; i++)
+        if (self->recs[i]->real && self->recs[i]->tier == 0)
+            whole->tier = 0;
     whole->cases = hash_of(digests, count * sizeof *digests);
     whole->dig = hash_u64(digests, count * sizeof *digests);
     choose_recs(self);

@@ -390,7 +390,7 @@ static void take_unpacked(struct build *self, const struct child_result *result)
     next(self, BUILD_WHEELS);
 }
 
-/* Without jails pytest can keep its byte code itself, and another node's environment has it. */
+/* The step needs the paths of a jail, and another node's environment has its byte code. */
 static bool needs_rewriting(const struct build *self)
 {
     owned_mem char *path = mem_printf("%s/" BUILD_REWRITTEN, self->spec.dir);

@@ -323,8 +323,7 @@ int build_command_init(struct build_command *self, const struct build *build, st
         return 0;
     }
     struct seen seen = look(self, build);
-    if (is_jailed(build))
-        bind_all(self, build);
+    bind_all(self, build);
     if (build->step == BUILD_PLUGINS) {
         take_plugins(self, build);
         return 0;
@@ -355,7 +354,7 @@ static int make_writable(const struct build *build, const char *path, struct err
 {
     uid_t uid = build->spec.config->uid;
     int rc = file_make_dirs(path, 0755, err);
-    if (rc == 0 && is_jailed(build) && geteuid() == 0 && chown(path, uid, uid) != 0)
+    if (rc == 0 && env_has_own_user(build->spec.config) && chown(path, uid, uid) != 0)
         rc = err_set(err, ERR_IO, "chown %s: %m", path);
     return rc;
 }
@@ -407,7 +406,7 @@ static int write_uv_config(const struct build *build, struct err *err)
     uid_t uid = build->spec.config->uid;
     owned_mem char *path = mem_printf("%s/in/" UV_CONFIG, build->spec.work);
     owned_fd int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
-    if (fd < 0 || (is_jailed(build) && geteuid() == 0 && fchown(fd, uid, uid) != 0))
+    if (fd < 0 || (env_has_own_user(build->spec.config) && fchown(fd, uid, uid) != 0))
         return err_set(err, ERR_IO, "create %s: %m", path);
     return file_write_all(fd, buf_str(&text), text.len, err);
 }

@@ -4,6 +4,7 @@
 #include "proto/base/mem.h"
 #include "runner/env/build_inner.h"
 #include "runner/env/requirements.h"
+#include "runner/jail/restrictions.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -61,8 +62,14 @@ static int start_child(struct build *self, child_done_fn *done, struct err *err)
     const struct env_config *config = self->spec.config;
     owned_fd int gate = -1;
     self->reached = (struct build_reached){.refusal_count = 0};
-    if (config->runtime_dir == NULL || build_is_ours(self)) {
+    if (build_is_ours(self)) {
         self->child = child_start(self->base, &child, done, self, err);
+    } else if (config->runtime_dir == NULL) {
+        const struct restricted spec = {.child = &child,
+                                        .uid = config->uid,
+                                        .paths = command.binds,
+                                        .path_count = command.bind_count};
+        self->child = restrictions_start(config->restrictions, self->base, &spec, done, self, err);
     } else if (!has_gate(self) || build_gate_open(self, &gate, err) == 0) {
         struct jail_spec jail = {.runtime_dir = config->runtime_dir,
                                  .helper = config->self,

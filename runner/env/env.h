@@ -102,6 +102,7 @@ struct env_peers {
 };
 
 struct python_private;
+struct restrictions;
 
 struct env_config {
     const char *dir; /* data/envs; made when absent */
@@ -117,6 +118,8 @@ struct env_config {
     const char *self;            /* this program, absolute, for `--helper` */
     const char *runtime_dir;     /* where jail_write_runtime() has been; NULL: builds are unjailed,
                                     as --allow-unsandboxed has it, and root is the folder itself */
+    struct restrictions *restrictions; /* of unjailed builds, or NULL; env_store_new() probes them.
+                                          Borrowed for the life of the store */
     uid_t uid;                   /* who installs when the node is root; 0: JAIL_UID_BASE */
     uint32_t build_wall_ms;      /* 0: 600,000 */
     uint32_t failure_ms;         /* a failure is remembered for, 0: 300,000 */
@@ -139,6 +142,9 @@ struct env_config {
     void (*evicted)(void *arg, const char *key);
     void *evicted_arg;
 };
+
+/* Whether installers run as `uid`, and not as the node's user. */
+bool env_has_own_user(const struct env_config *config);
 
 struct env_bind {
     const char *source; /* host */
@@ -251,6 +257,11 @@ struct env_packing *env_pack_start(struct env_store *self, const struct hash *na
 
 /* `done` will not be called. Before env_store_free(). */
 void env_pack_cancel(struct env_packing *packing_owned);
+
+/* restrictions_probe() for tests that run as `uid`, in the environments of this store and with the
+ * harness in `runtime_dir`. */
+void env_store_probe_tests(const struct env_store *self, const char *runtime_dir, uid_t uid,
+                           struct restrictions *restrictions);
 
 /* What the banner and `doctor` tell; borrowed for the life of the store. */
 const struct python *env_store_pythons(const struct env_store *self, size_t *count);

@@ -173,6 +173,9 @@ void env_disk_remove(struct env_store *self, const char *path);
 /* Makes the installer's cache where there is none for the uid that installs. */
 int env_cache_make(struct env_store *self, struct err *err) ERR_CHECKED;
 
+/* Probes `config.restrictions`, once the folder exists and the programs and settings are known. */
+void env_probe_installers(const struct env_store *self);
+
 /* Throws the installer's cache away if it is too large: when no build runs, or after the last. */
 void env_disk_bound_cache(struct env_store *self);
 

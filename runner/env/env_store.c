@@ -100,9 +100,10 @@ static int find_installer(struct env_store *self, const struct env_config *confi
  * --uid-base, or who runs the node) is of no use to it. */
 int env_cache_make(struct env_store *self, struct err *err)
 {
-    bool has_owner = self->config.runtime_dir != NULL && geteuid() == 0;
+    bool has_owner = env_has_own_user(&self->config);
+    uid_t owner = has_owner ? self->config.uid : 0;
     struct stat st;
-    if (has_owner && stat(self->cache, &st) == 0 && st.st_uid != self->config.uid &&
+    if (geteuid() == 0 && stat(self->cache, &st) == 0 && st.st_uid != owner &&
         file_remove_tree(self->cache, err))
         return (int)err->code;
     if (file_make_dirs(self->cache, 0755, err))
@@ -153,9 +154,7 @@ static int open_shared(const struct env_store *self, struct err *err)
     struct stat there;
     if (shared == NULL)
         return 0;
-    int rc = file_make_dirs(self->config.dir, 0755, err);
-    if (rc == 0)
-        rc = lend_open(shared, err);
+    int rc = lend_open(shared, err);
     if (rc == 0 && (stat(self->config.dir, &here) != 0 || stat(shared, &there) != 0))
         rc = err_set(err, ERR_IO, "open %s: %m", shared);
     if (rc == 0 && here.st_dev != there.st_dev)
@@ -210,6 +209,9 @@ static int open_store(struct env_store *self, const struct env_config *config, s
         env_disk_remove(self, self->cache);
         env_disk_remove(self, self->config.shared != NULL ? self->config.shared : self->pyc);
     }
+    rc = file_make_dirs(self->config.dir, 0755, err);
+    if (rc == 0 && config->restrictions != NULL)
+        env_probe_installers(self);
     if (rc == 0)
         rc = open_shared(self, err);
     if (rc == 0)

@@ -1,5 +1,7 @@
 """Jobs without a sandbox, for operators who asked for that: a copy of the project in a folder of its
-own, limits by process, and an init that ends what the payload leaves behind. Nothing is promised."""
+own, limits by process, and an init that ends what the payload leaves behind. Nothing is promised.
+The server already has the user id and the filter of runner/jail/restrictions.h; the payload adds the file rules."""
+import contextlib
 import os
 import select
 import shutil
@@ -9,12 +11,31 @@ import tempfile
 
 PR_SET_CHILD_SUBREAPER = 36
 PR_SET_PDEATHSIG = 1
+SYS_LANDLOCK_RESTRICT_SELF = 446
 
 
 def _prctl(option, value):
     import ctypes
 
     ctypes.CDLL(None).prctl(option, value, 0, 0, 0)
+
+
+def _restrict(rules: int) -> None:
+    import ctypes
+
+    if ctypes.CDLL(None, use_errno=True).syscall(SYS_LANDLOCK_RESTRICT_SELF, rules, 0) != 0:
+        raise OSError("apply the file rules: " + os.strerror(ctypes.get_errno()))
+    os.close(rules)
+
+
+def _remove(top: str) -> None:
+    """Only root can empty a folder that a test has made read-only."""
+    for folder, names, _ in os.walk(top):
+        for path in (os.path.join(folder, name) for name in names):
+            if not os.path.islink(path):
+                with contextlib.suppress(OSError):
+                    os.chmod(path, 0o700)
+    shutil.rmtree(top, ignore_errors=True)
 
 
 def prepare(job, layers, cgroups):
@@ -31,6 +52,8 @@ def prepare(job, layers, cgroups):
     os.mkdir(root)
     for layer in layers:
         shutil.copytree("/proc/self/fd/%d" % layer, root, symlinks=True, dirs_exist_ok=True)
+    for fd in layers + cgroups:
+        os.close(fd)
     os.chdir(root)
     job["env"] = {name: value.replace("{top}", job["top"]) for name, value in job["env"].items()}
     os.mkdir(os.path.join(job["top"], "tmp"))
@@ -49,6 +72,8 @@ def limit(job, root):
         if hard != resource.RLIM_INFINITY:
             value = min(value, hard)
         resource.setrlimit(number, (value, value))
+    for rules in job["file_rules"]:
+        _restrict(rules)
 
 
 def children():
@@ -84,7 +109,7 @@ def end(job):
         os._exit(0)  # the node reads what the script wrote; who stays behind removes it then
     if job["script"]:
         wait_for_reader(job["status"])
-    shutil.rmtree(job["top"], ignore_errors=True)
+    _remove(job["top"])
     os._exit(0)
 
 

@@ -357,6 +357,7 @@ class Server:
                     self.confine.set_hosts(hosts)
                 root = os.getcwd()
             else:
+                job["file_rules"] = rest[job["cgroups"]:]
                 root = self.parts["plain"].prepare(job, layers, cgroups)
             if job["script"]:
                 self.parts["script"].place(job, fds[0], given, self.parts["records"])

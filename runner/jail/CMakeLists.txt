@@ -22,7 +22,9 @@ target_link_options(testmesh_gate PRIVATE -pie -Wl,-z,relro,-z,now)
 testmesh_room(jail
     SOURCES jail.c jail_advice.c jail_start.c jail_helper.c jail_probe.c jail_runtime.c gate.c gate_network.c
             filter.c confine_spec.c confine.c confine_copy.c confine_limits.c confine_net.c confine_payload.c
+            file_rules.c restrictions.c restrictions_probe.c
     USES child PkgConfig::SECCOMP)
 testmesh_embed(jail jail_confine_bytes ${CMAKE_CURRENT_BINARY_DIR}/testmesh-confine.so)
 testmesh_embed(jail jail_gate_bytes ${CMAKE_CURRENT_BINARY_DIR}/testmesh-gate)
+testmesh_embed(jail restrictions_trial_py restrictions_trial.py)
 add_dependencies(jail testmesh_confine testmesh_gate)

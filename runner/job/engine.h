@@ -27,6 +27,7 @@ struct capture;
 struct event_base;
 struct engine;
 struct job;
+struct restrictions;
 
 enum engine_isolation {
     ENGINE_JAILED,      /* tier A: nothing else is ever tried */
@@ -40,8 +41,9 @@ struct engine_config {
     bool fork_server;     /* false: a cold start for every job; same results */
     unsigned servers_max; /* warm servers kept, least recently used goes first; 0: 8 */
     unsigned cores;       /* that jobs can keep busy; 0: all processors of this process */
-    unsigned uid_first;   /* jailed, as root: servers run as uids from here; 0: JAIL_UID_BASE */
+    unsigned uid_first;   /* as root: servers run as uids from here; 0: JAIL_UID_BASE */
     const char *helper;   /* jailed, as root: path of the program that has `--helper jail` */
+    const struct restrictions *restrictions; /* unsandboxed, or NULL; must outlive the engine */
 };
 
 struct job_bind {

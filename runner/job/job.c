@@ -54,7 +54,7 @@ static void finish(struct job *self)
         return;
     self->finished = true;
     self->ended_ms = clock_mono_ms();
-    if (self->spec.output_dir && self->engine->config.isolation == ENGINE_JAILED)
+    if (self->spec.output_dir)
         (void)chmod(self->spec.output_dir, 0755);
     engine_forget_job(self->engine, self);
     job_tell(self, &end);

@@ -2,6 +2,8 @@
 #include "proto/base/mem.h"
 #include "proto/base/rand.h"
 #include "runner/jail/confine_spec.h"
+#include "runner/jail/file_rules.h"
+#include "runner/jail/restrictions.h"
 #include "runner/job/job_inner.h"
 #include "runner/job/spec.h"
 
@@ -88,8 +90,8 @@ static int open_folders(struct job *self, const struct job_spec *spec, struct er
     }
     if (!spec->output_dir)
         return 0;
-    /* The jail's uid is to write there; what is above it is closed to everybody else. */
-    if (self->engine->config.isolation == ENGINE_JAILED && chmod(spec->output_dir, 0777) < 0)
+    /* The job's uid is to write there; what is above it is closed to everybody else. */
+    if (chmod(spec->output_dir, 0777) < 0)
         return err_set(err, ERR_IO, "chmod %s: %m", spec->output_dir);
     return open_folder(self, spec->output_dir, err);
 }
@@ -119,6 +121,28 @@ static int take_cgroup(struct job *self, struct err *err)
     return code == 0 && self->counts_processes && group->pids_fd >= 0
                ? give_list(self, group->pids_fd, err)
                : code;
+}
+
+/* For the payload alone: its init must still read the layers. */
+static int give_file_rules(struct job *self, struct err *err)
+{
+    const struct engine_config *config = &self->engine->config;
+    const struct job_environment *environment = &self->spec.environment;
+    if (!restrictions_have(config->restrictions, RESTRICTION_FILES))
+        return 0;
+    owned_mem struct jail_bind *paths = mem_new_array(environment->bind_count + 3, sizeof *paths);
+    size_t count = 0;
+    for (; count < environment->bind_count; count++)
+        paths[count].source = environment->binds[count].source;
+    paths[count++].source = config->runtime_dir;
+    paths[count++] = (struct jail_bind){.source = config->temp_dir, .writable = true};
+    if (self->spec.output_dir)
+        paths[count++] = (struct jail_bind){.source = self->spec.output_dir, .writable = true};
+    int fd = file_rules_open(paths, count, config->restrictions->secrets, err);
+    if (fd < 0)
+        return (int)err->code;
+    keep_theirs(self, fd);
+    return 0;
 }
 
 static int build_sandbox(const struct job *self, struct buf *out, struct err *err)
@@ -237,7 +261,7 @@ int job_prepare(struct job *self, struct err *err)
     if ((code = open_record_socket(self, err)) != 0 || (code = open_pipes(self, err)) != 0 ||
         (code = open_folders(self, spec, err)) != 0 ||
         (spec->script && (code = job_open_script(self, err)) != 0) ||
-        (code = take_cgroup(self, err)) != 0)
+        (code = take_cgroup(self, err)) != 0 || (code = give_file_rules(self, err)) != 0)
         return code;
     prepare_supervisor(self);
     if (in_jail && (code = build_sandbox(self, &sandbox, err)) != 0)

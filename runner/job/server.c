@@ -5,6 +5,7 @@
 #include "proto/base/mem.h"
 #include "runner/child/child.h"
 #include "runner/jail/jail.h"
+#include "runner/jail/restrictions.h"
 #include "runner/job/environment.h"
 
 #include <errno.h>
@@ -209,7 +210,7 @@ static struct child *start_jailed(struct server *self, struct event_base *base, 
     return jail_start(base, &spec, child, on_gone, self, err);
 }
 
-static struct child *start_plain(struct server *self, struct event_base *base,
+static struct child *start_plain(struct server *self, struct event_base *base, uid_t uid,
                                  struct child_spec *child, struct err *err)
 {
     const char *argv[ARGUMENTS_MAX];
@@ -222,7 +223,8 @@ static struct child *start_plain(struct server *self, struct event_base *base,
     fill_arguments(self, python, self->config->runtime_dir, script, argv);
     child->argv = argv;
     child->envp = env_of(self);
-    return child_start(base, child, on_gone, self, err);
+    const struct restricted spec = {.child = child, .uid = uid, .is_template = true};
+    return restrictions_start(self->config->restrictions, base, &spec, on_gone, self, err);
 }
 
 static int spawn(struct server *self, struct event_base *base, uid_t uid, struct err *err)
@@ -242,7 +244,7 @@ static int spawn(struct server *self, struct event_base *base, uid_t uid, struct
     };
     self->child = self->config->isolation == ENGINE_JAILED
                       ? start_jailed(self, base, uid, &child, err)
-                      : start_plain(self, base, &child, err);
+                      : start_plain(self, base, uid, &child, err);
     return self->child ? 0 : (int)err->code;
 }
 

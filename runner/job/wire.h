@@ -17,7 +17,8 @@
 #define WIRE_ANSWER_MAX 4096
 
 /* What a descriptor says beside the spec. Descriptors of the system travel next to it, in this
- * order: record socket, stdout, stderr, status pipe, layers, a script and its input, output folder, lists of cgroups. */
+ * order: record socket, stdout, stderr, status pipe, layers, a script and its input, output folder, lists of cgroups,
+ * file rules. */
 struct wire_job {
     uint64_t id;
     const struct job_spec *spec;

@@ -67,6 +67,7 @@ def notes(document: Record, tests: list[Record], is_python_named: bool) -> list[
     found += [f"{record['test']} {LISTED[record['passes_only']]}" for record in tests if "passes_only" in record]
     found += [project["message"] for project in document["projects"].values()
               if project.get("message") and not tests and not project.get("faults")]
+    found += [f"warning: {each['why']}" for each in document.get("warnings", ()) if each["kind"] == "no-sandbox"]
     own = "%d.%d" % sys.version_info[:2]
     others = sorted({module["python"] for module in modules(document).values()
                      if module.get("python") and not (module["python"] + ".").startswith(own + ".")})

@@ -56,6 +56,7 @@ static inline void class_end(uint32_t p, const char *list, enum outcome outcome,
                           .node = 1,
                           .addr = "h:1",
                           .real = true,
+                          .tier = 'A',
                           .outcome = outcome,
                           .blame = blame,
                           .message = outcome == OUTCOME_TIMEOUT ? "out of time" : NULL};

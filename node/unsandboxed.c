@@ -1,0 +1,60 @@
+#include "node/unsandboxed.h"
+
+#include "proto/base/log.h"
+#include "proto/base/mem.h"
+
+#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* Where the mode cannot be changed, the probes find and report the consequence. */
+static void let_pass(const struct unsandboxed *self, bool may_pass)
+{
+    if (geteuid() == 0 && self->secrets[0] != NULL)
+        (void)chmod(self->secrets[0], self->data_mode | (may_pass ? S_IXOTH : 0));
+}
+
+int unsandboxed_init(struct unsandboxed *self, const struct node_options *options,
+                     const char *program, struct err *err)
+{
+    struct stat st;
+    owned_mem char *data = realpath(options->data, NULL);
+    if (data == NULL || stat(data, &st) != 0)
+        return err_set(err, ERR_IO, "open %s: %m", options->data);
+    *self = (struct unsandboxed){.secrets = {steal_ptr(&data)}, .data_mode = st.st_mode & ALLPERMS};
+    const char *const files[] = {options->key_file, options->token_file};
+    for (size_t i = 0, count = 1; i < countof(files); i++) {
+        self->secrets[count] = files[i] != NULL ? realpath(files[i], NULL) : NULL;
+        count += self->secrets[count] != NULL;
+    }
+    self->tests = self->installers =
+        (struct restrictions){.helper = program, .secrets = (const char *const *)self->secrets};
+    let_pass(self, true);
+    return 0;
+}
+
+void unsandboxed_settle(const struct unsandboxed *self, const char *why_no_sandbox)
+{
+    owned_buf text = BUF_INIT;
+    let_pass(self, self->tests.has[RESTRICTION_USER] || self->installers.has[RESTRICTION_USER]);
+    restrictions_describe(&self->tests, &text);
+    buf_puts(&text, "; installers: ");
+    restrictions_describe(&self->installers, &text);
+    log_warn("unsandboxed", "no sandbox (%s); tests: %s", why_no_sandbox, buf_str(&text));
+}
+
+void unsandboxed_print(const struct unsandboxed *self)
+{
+    owned_buf text = BUF_INIT;
+    restrictions_describe(&self->tests, &text);
+    buf_puts(&text, "\n             installers: ");
+    restrictions_describe(&self->installers, &text);
+    printf("             tests: %s\n", buf_str(&text));
+}
+
+void unsandboxed_fini(struct unsandboxed *self)
+{
+    let_pass(self, false);
+    for (size_t i = 0; i < countof(self->secrets); i++)
+        free(self->secrets[i]);
+}

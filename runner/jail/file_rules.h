@@ -1,0 +1,19 @@
+/* file_rules: Landlock rules that allow a process about the files that it would see in a jail.
+ *
+ * It can read the system's folders, write to the temporary ones, and list every folder. */
+#ifndef RUNNER_JAIL_FILE_RULES_H
+#define RUNNER_JAIL_FILE_RULES_H
+
+#include "runner/jail/jail.h"
+
+/* Returns an owned descriptor for landlock_restrict_self(2), or -1. The rules also allow the
+ * `source` of each of `paths` that exists. `secrets` are real paths, with NULL at the end, that
+ * stay unreadable even in a readable folder. Errors: ERR_UNAVAILABLE without Landlock. */
+int file_rules_open(const struct jail_bind *paths, size_t count, const char *const *secrets,
+                    struct err *err) ERR_CHECKED;
+
+/* False for a real path below a temporary folder: Landlock cannot let a process create files in a
+ * folder and keep it out of a part of that folder. */
+bool file_rules_protect(const char *secret);
+
+#endif
