@@ -18,6 +18,14 @@ program=${TESTMESH_PROGRAM:-$root/build/release/testmesh}
 key_file=$state/cluster.key
 own_tokens=$state/tokens # made by `./boot.sh assignment`; the nodes want tokens while it exists
 front=$state/front
+uid_base=${TESTMESH_UID_BASE:-700000}
+nodes_home=$state              # has the data folders of the nodes
+demo_tokens=$state/demo.tokens # exists while the nodes are a demonstration without a sandbox
+demo_header=$state/demo.header # the same token, for curl -H @FILE
+# Replaces $nodes_home in that demonstration if the users of tests cannot reach $state.
+demo_home=/var/lib/testmesh-demo-$(cksum <<<"$state" | cut -d ' ' -f 1)
+demo_options=()
+no_sandbox='' # the cause and the remedy
 jobs=${TESTMESH_JOBS:-$(nproc 2>/dev/null || echo 2)}
 # Of tests and checks. Debian's is built with optimisations that a version manager's usually lacks.
 python=python3
@@ -215,7 +223,7 @@ running() {
     case $name in
     front) [[ $command == "nginx: master process "*" -p $front/ "* ]] || return 1 ;;
     node) [[ $command == *" node "*"--data $state/node "* ]] || return 1 ;; # an earlier version's
-    *) [[ $command == *" node --data $state/$name "* ]] || return 1 ;;
+    *) [[ $command == *" node --data $state/$name "* || $command == *" node --data $demo_home/$name "* ]] || return 1 ;;
     esac
     printf '%s\n' "$pid"
 }
@@ -243,6 +251,12 @@ all_running() {
             printf '%s\n' "$name"
         fi
     done
+}
+
+# option_of NAME OPTION: its value on the command line of a running node.
+option_of() {
+    local pid
+    pid=$(running "$1") && tr '\0' '\n' <"/proc/$pid/cmdline" | grep -A 1 -xF -- "$2" | tail -n 1
 }
 
 # Logs go on over starts, to a bound.
@@ -288,7 +302,7 @@ launch() {
     fi
     say "    $name at $at"
     rotate "$state/$name.log"
-    setsid nohup "$program" node --data "$state/$name" "$@" </dev/null >>"$state/$name.log" 2>&1 &
+    setsid nohup "$program" node --data "$nodes_home/$name" "$@" </dev/null >>"$state/$name.log" 2>&1 &
     printf '%s\n' "$!" >"$state/$name.pid"
     printf '%s\n' "$start_mark" >"$state/$name.start"
 }
@@ -307,7 +321,8 @@ wait_ready() {
 
 # members NAME URL: how many nodes it sees, by the keys of its /network.
 members() {
-    sed 's/^/Authorization: Bearer /' "$state/$1/operator.token" 2>/dev/null | answers "$2/network" -H @- |
+    sed 's/^/Authorization: Bearer /' "$(option_of "$1" --data)/operator.token" 2>/dev/null |
+        answers "$2/network" -H @- |
         python3 -c 'import json, sys; print(len(json.load(sys.stdin)))' 2>/dev/null ||
         printf '0\n'
 }
@@ -339,8 +354,8 @@ start_nodes() {
     step "starting $node_count nodes"
     for ((i = 1; i <= node_count; i++)); do
         local -a options=(--listen "$(address_of "$i")" --name "node-$i" --key-file "$key_file"
-            --uid-base "$((${TESTMESH_UID_BASE:-700000} + (i - 1) * 1024))" --upload-max "$upload_max"
-            --machine-nodes "$node_count" --shared-envs "$state/envs" --trusted-proxy 127.0.0.1)
+            --uid-base "$((uid_base + (i - 1) * 1024))" --upload-max "$upload_max"
+            --machine-nodes "$node_count" --shared-envs "$state/envs" --trusted-proxy 127.0.0.1 "${demo_options[@]}")
         [[ ! -s $own_tokens ]] || options+=(--token-file "$own_tokens")
         for ((other = 1; other <= node_count; other++)); do
             ((other == i)) || options+=(--join "$(address_of "$other")")
@@ -388,9 +403,104 @@ start_front() {
     die "no node answers through nginx at $url; see $front/error.log"
 }
 
+# ---- without a sandbox --------------------------------------------------------------------------
+
+# Prints the cause and the remedy if no sandbox can be created.
+why_no_sandbox() {
+    { NO_COLOR=1 "$program" doctor --python "$python" --node "$url" 2>/dev/null || true; } |
+        awk '/^[a-z]/ { shown = /^missing +(bubblewrap|sandbox) / } shown { print "    " substr($0, 22) }'
+}
+
+is_unsandboxed_allowed() {
+    local value=${TESTMESH_ALLOW_UNSANDBOXED:-}
+    [[ ${value,,} =~ ^(1|yes|true|on)$ ]]
+}
+
+# Only the holder of a token of ours, on this machine, can send code to such nodes.
+is_local_demonstration() {
+    local name
+    for name in TESTMESH_{ADVERTISE,CONFIG,JOIN,MESH,OPEN,REGISTER,REQUIRE_ISOLATION,TOKEN_FILE}; do
+        [[ -z ${!name:-} ]] || return 1
+    done
+    [[ $verb =~ ^(boot|start|restart)$ && ! -s $own_tokens && $address =~ ^127[.][0-9.]+$ && $front_port != *:* ]]
+}
+
+as_tester() { setpriv --reuid="$uid_base" --regid="$uid_base" --clear-groups env "$@" 2>/dev/null; }
+
+# Under root, tests get user ids of their own only if these can reach the data, Python and uv.
+choose_reachable() {
+    local found
+    as_tester true || return 0
+    # Nodes that the user has started without a sandbox keep their evaluations.
+    if ! as_tester test -x "$state" && { [[ -d $demo_home || ! -d $state/node-1 ]] || ! is_unsandboxed_allowed; } &&
+        install -d -m 711 "$demo_home" 2>/dev/null; then
+        nodes_home=$demo_home
+        say "    The nodes keep their data in $demo_home, because only root can reach $state."
+    fi
+    if [[ -z ${TESTMESH_PYTHON:-} ]] && found=$(as_tester python3 -Ic 'import sys; print(sys.executable)'); then
+        demo_options+=(--python "$found")
+    fi
+    if found=$(command -v "${TESTMESH_UV:-uv}") && ! as_tester "$found" --version >/dev/null; then
+        cmp -s "$found" "$nodes_home/uv" || install "$found" "$nodes_home/uv"
+        demo_options+=(--uv "$nodes_home/uv")
+    fi
+}
+
+# Open nodes must not meet nodes without a sandbox, so all stop when the demonstration begins or ends.
+begin_demonstration() {
+    step "there is no sandbox on this machine: starting a local demonstration without one"
+    say "$no_sandbox"
+    if [[ ! -s $demo_tokens ]]; then
+        verb_stop >/dev/null
+        "$program" token new --scope evaluate,run --name demo --token-file "$demo_tokens" >/dev/null 2>&1 ||
+            die "$demo_tokens cannot be written"
+    fi
+    use_own_token
+    (umask 077 && say "Authorization: Bearer $TESTMESH_TOKEN" >"$demo_header")
+    demo_options=(--allow-unsandboxed --token-file "$demo_tokens")
+    choose_reachable
+}
+
+choose_isolation() {
+    no_sandbox=$(why_no_sandbox)
+    if [[ -n $no_sandbox ]] && is_local_demonstration &&
+        { [[ -z ${TESTMESH_ALLOW_UNSANDBOXED:-} ]] || is_unsandboxed_allowed; }; then
+        begin_demonstration
+    elif [[ -n $no_sandbox ]] && ! is_unsandboxed_allowed && [[ -z ${TESTMESH_CONFIG:-} ]]; then
+        die "the sandbox cannot be created, and only the local demonstration runs without one:"$'\n'"$no_sandbox"
+    elif [[ -e $demo_tokens ]]; then
+        verb_stop >/dev/null
+        rm -f "$demo_tokens" "$demo_header"
+    fi
+}
+
+tell_no_sandbox() {
+    [[ -n $no_sandbox ]] || return 0
+    [[ ! -s $demo_tokens ]] || cat <<END
+
+The nodes want a token: in a browser, the first word of $demo_tokens. The README's commands with it:
+    URL=$url AUTH=@$(printf %q "$demo_header")
+    curl -H "\$AUTH" \$URL/network
+    python3 -m zipfile -c projects.zip examples/calculator examples/bank-failing
+    curl -H "\$AUTH" -F file=@projects.zip "\$URL/evaluation?wait=60"
+    curl -H "\$AUTH" -H 'Content-Type: application/json' \\
+         -d '{"projects": ["https://github.com/OWNER/NAME"]}' \$URL/evaluation
+    curl -H "\$AUTH" \$URL/evaluation/ID
+    curl -H "\$AUTH" \$URL/stats
+    export TESTMESH_TOKEN=\$(cut -d ' ' -f 1 $(printf %q "$demo_tokens"))    # for testmesh
+END
+    cat <<END
+
+warning: there is no sandbox, so run only code that you trust. These restrictions remain:
+$(sed -nE 's/^ +((tests|installers): )/    \1/p' "$state/node-1.log" | tail -n 2)
+To get a sandbox, remove this cause (docs/operators/sandbox.md):
+$no_sandbox
+END
+}
+
 # ---- the verbs ----------------------------------------------------------------------------------
 
-start_all() {
+prepare_start() {
     if running member >/dev/null; then
         die "this machine is a member of another mesh (./boot.sh join); run ./boot.sh stop first"
     fi
@@ -398,6 +508,10 @@ start_all() {
         die "TESTMESH_NODES must be a number from 1 to 16"
     fi
     adopt_old_folder
+    choose_isolation
+}
+
+start_all() {
     check_ports
     make_key
     start_nodes
@@ -405,17 +519,36 @@ start_all() {
 }
 
 use_own_token() {
-    if [[ -s $own_tokens ]]; then
-        TESTMESH_TOKEN=$(awk '{ print $1; exit }' "$own_tokens")
+    local file
+    for file in "$own_tokens" "$demo_tokens"; do
+        [[ -s $file ]] || continue
+        TESTMESH_TOKEN=$(awk '{ print $1; exit }' "$file")
         export TESTMESH_TOKEN
-    fi
+    done
+}
+
+build_and_start() {
+    set_up
+    [[ -n ${TESTMESH_PROGRAM:-} ]] || build release testmesh
+    prepare_start
+    start_all
 }
 
 verb_boot() {
-    verb_start
+    build_and_start
+    use_own_token
     step "running the projects in examples/"
-    local code=0
-    "$program" run --node "$url" --name examples examples || code=$?
+    local code=0 folder upload=''
+    local -a samples=(examples)
+    if [[ -n $no_sandbox ]]; then
+        say "    p2p-sudoku is left out: its servers need the private network of a sandbox"
+        samples=()
+        for folder in examples/*/; do
+            [[ $folder == */p2p-sudoku/ || -e $folder.testmesh-ignore ]] || samples+=("${folder%/}")
+        done
+    fi
+    [[ -s $demo_tokens ]] || upload=$'\n'"    curl -F file=@projects.zip $url/evaluation"
+    "$program" run --node "$url" --name examples --layout class "${samples[@]}" || code=$?
     # Some examples fail on purpose: 1 tests failed, 5 no tests, 7 requirements not installable.
     case $code in
     0 | 1 | 5 | 7) ;;
@@ -428,17 +561,18 @@ $node_count nodes run behind $url; the mesh survives the loss of any one. Open t
     export TESTMESH_NODE=$url; alias testmesh=$program
     testmesh run FOLDER             test your own projects (a folder or a zip)
     testmesh ls                     list the evaluations
-    testmesh tests ID --failed      show the failed tests with their messages
-    curl -F file=@projects.zip $url/evaluation
+    testmesh tests ID --failed      show the failed tests with their messages$upload
     ./boot.sh status                show the nodes
-    ./boot.sh stop                  stop everything; the data stays in ${state#"$root/"}
+    ./boot.sh stop                  stop everything; the data stays in ${nodes_home#"$root/"}
 END
+    tell_no_sandbox
 }
 
 verb_assignment() {
     [[ -z ${TESTMESH_TOKEN_FILE:-} ]] ||
         die "TESTMESH_TOKEN_FILE is set, so ./boot.sh start is enough; then use testmesh assignment new"
     verb_build
+    prepare_start
     [[ -s $own_tokens ]] ||
         "$program" token new --scope evaluate,run --name instructor --token-file "$own_tokens" >/dev/null 2>&1 ||
         die "$own_tokens cannot be written"
@@ -457,6 +591,7 @@ As the instructor, open $url and log in with the first word of $own_tokens, or:
     testmesh assignment publish example
 The nodes want a token until you delete $own_tokens and run ./boot.sh start.
 END
+    tell_no_sandbox
 }
 
 verb_test() {
@@ -524,9 +659,8 @@ verb_build() {
 }
 
 verb_start() {
-    set_up
-    [[ -n ${TESTMESH_PROGRAM:-} ]] || build release testmesh
-    start_all
+    build_and_start
+    tell_no_sandbox
 }
 
 # The key of the mesh to join: from a file, the environment, an earlier time, or whoever sits there.
@@ -630,7 +764,7 @@ verb_status() {
     local name pid at some=
     while read -r name; do
         pid=$(running "$name") || continue
-        at=http://$(tr '\0' '\n' <"/proc/$pid/cmdline" | grep -A 1 -xF -- --listen | tail -n 1)
+        at=http://$(option_of "$name" --listen)
         at=${at/0.0.0.0/127.0.0.1}
         say "$name  pid $pid  $at  sees $(members "$name" "$at") nodes  log $state/$name.log"
         some=${some:-$at}
@@ -663,7 +797,7 @@ verb_logs() {
 
 verb_clean() {
     verb_stop
-    rm -rf "$root/build" "$state"
+    rm -rf "$root/build" "$state" "$demo_home"
     say "removed build/ and $state/"
 }
 
@@ -718,8 +852,8 @@ main() {
     local verb=${1:-boot}
     [[ $# -gt 0 ]] && shift
     case $verb in
-    boot | status) use_own_token && "verb_$verb" "$@" ;;
-    assignment | test | lint | build | package | start | stop | restart | logs | join | clean | help) "verb_$verb" "$@" ;;
+    status) use_own_token && "verb_$verb" "$@" ;;
+    boot | assignment | test | lint | build | package | start | stop | restart | logs | join | clean | help) "verb_$verb" "$@" ;;
     docker | docker-node | docker-scale | docker-stop)
         # shellcheck source=deploy/docker/stack.sh
         source "$root/deploy/docker/stack.sh"

@@ -14,56 +14,12 @@ import urllib.request
 
 import pytest
 import transcript
-from front import find_nginx
+from booted import NODES, Boot, needs_nginx
 from mesh import new_key
 from netns import Network, NoNamespaces
-from node import PROGRAM, ROOT, UID_BASE, environment, wait_for
-from ports import free_ports, ports_in_a_row
+from node import ROOT, environment, wait_for
 
 pytestmark = pytest.mark.ci
-
-BOOT = os.path.join(ROOT, "boot.sh")
-BOOT_S = 180
-NODES = 4
-
-needs_nginx = pytest.mark.skipif(find_nginx() is None, reason="nginx is not installed")
-
-
-class Boot:
-    prefix = []  # what it is run through
-
-    def __init__(self, state):
-        self.state = str(state)
-        self.first = ports_in_a_row(NODES)
-        self.front = free_ports(1)[0]
-        self.url = f"http://127.0.0.1:{self.front}"
-
-    def run(self, *words, **env):
-        variables = {**environment(), "TESTMESH_PROGRAM": PROGRAM, "TESTMESH_STATE": self.state,
-                     "TESTMESH_PORT": str(self.first), "HTTP_PORT": str(self.front),
-                     "TESTMESH_UID_BASE": str(UID_BASE), **env}
-        done = subprocess.run([*self.prefix, BOOT, *words], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                              stderr=subprocess.STDOUT, text=True, env=variables, timeout=BOOT_S,
-                              cwd="/")
-        return done.returncode, done.stdout
-
-    def must(self, *words, **env):
-        code, said = self.run(*words, **env)
-        assert code == 0, said
-        return said
-
-    def pids(self):
-        found = {}
-        for name in os.listdir(self.state):
-            if name.endswith(".pid"):
-                with open(os.path.join(self.state, name)) as file:
-                    found[name[:-4]] = int(file.read())
-        return found
-
-    def get(self, path, port=None):
-        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        with opener.open(f"http://127.0.0.1:{port or self.front}{path}", timeout=30) as answer:
-            return json.load(answer)
 
 
 def is_alive(pid):
