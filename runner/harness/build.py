@@ -6,7 +6,8 @@ import os
 import subprocess
 import typing
 
-services: typing.Any = globals().get("services")  # from load() in server.py
+if typing.TYPE_CHECKING:  # server.py supplies it at run time
+    import services
 
 FOLDER = ".built"
 SAID_MAX = 65536

@@ -5,8 +5,10 @@ import argparse
 import contextlib
 import fnmatch
 import inspect
+from typing import TYPE_CHECKING
 
-skip = globals()["skip"]  # server.py hands it over
+if TYPE_CHECKING:  # server.py supplies it at run time
+    import describe_skip as skip
 
 # pytest's defaults of python_files and norecursedirs.
 PATTERNS = ("test_*.py", "*_test.py", *skip.NOT_COLLECTED)

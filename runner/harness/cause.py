@@ -12,9 +12,11 @@ import traceback
 from os import getpid
 from resource import RLIM_INFINITY, RLIMIT_DATA, RLIMIT_FSIZE, RLIMIT_NOFILE, getrlimit
 from types import TracebackType
-from typing import Any, Dict, Iterator, List, Optional, Tuple
+from typing import TYPE_CHECKING, Any, Dict, Iterator, List, Optional, Tuple
 
-skip = globals()["skip"]  # server.py hands it over
+if TYPE_CHECKING:  # server.py supplies these at run time
+    import describe_skip as skip
+    import services
 
 CODE_SHOWN = 80
 PAYLOAD_PID = 2  # in a sandbox (runner/jail/confine.h)
@@ -46,8 +48,6 @@ UNSET = r"(\w+) not found\. Declare it as envvar|Config '(\w+)' is missing|Envir
 GETENV = r"""(?:\b(\w+)["'\]]*(?:: ?\w+)? ?[=:] ?(?:\w+\()?(?:os\.)?)?""" \
          r"""(?:getenv|environ\.get)\(\s*["'](\w+)["']\s*\)(?! or)"""
 NAMES_SHOWN = 10
-
-services: Any = None  # services.py, from load_parts() in server.py
 
 Frame = Tuple[str, int, str]  # file below the root, line, its code
 
@@ -288,7 +288,7 @@ def of_limit(error: BaseException) -> str:
 
 def of_service(error: BaseException) -> str:
     """Names the server, or Docker, that an exception or one in its chain could not reach; else ""."""
-    return str(services.explain(chain(error))) if services else ""
+    return services.explain(chain(error))
 
 
 def find_limit(error: BaseException) -> Optional[Tuple[str, str]]:

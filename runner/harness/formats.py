@@ -9,10 +9,14 @@ import importlib.machinery
 import importlib.util
 import os
 import sys
-from typing import Any, Sequence
+from typing import TYPE_CHECKING, Any, Sequence
 
-# server.py hands these over.
-grades, r, source = (globals()[name] for name in ("grades", "records", "source"))
+if TYPE_CHECKING:  # server.py supplies these at run time
+    import grades
+    import records
+    import source
+
+r = records
 
 PACKAGE = "testmesh_formats"
 # With these, a project could have pytest load its code.
@@ -54,7 +58,7 @@ def take_up(job: dict[str, Any], root: str) -> None:
                       for path, each in job["sources"].items()}
 
 
-class Source(source.Source):  # type: ignore[name-defined]
+class Source(source.Source):
     """Lists the functions of the part that runs here, also those that only the survey knows."""
     listed: dict[str, list[str]]
 

@@ -8,14 +8,22 @@ from __future__ import annotations
 
 import os
 import sys
-from typing import Any, Generator, Iterator, Sequence
+from typing import TYPE_CHECKING, Any, Generator, Iterable, Iterator, Sequence
 
 import pytest
 
-# server.py hands these over: its files are not in sys.modules, where a project would meet them. Nothing
-# else is imported here that a project could have a file of the same name for.
-late, payload, plugin, r, seeds, source, together, watch = (globals()[name] for name in (
-    "late", "payload", "plugin", "records", "seeds", "source", "together", "watch"))
+# Import no module here whose name a file of the project could have.
+if TYPE_CHECKING:  # server.py supplies these at run time
+    import late
+    import payload
+    import plugin
+    import records
+    import seeds
+    import source
+    import together
+    import watch
+
+r = records
 
 # Options of pytest's that choose tests, end a run early or do something else than run: only those of
 # whoever asked for the run count.
@@ -132,7 +140,7 @@ class Timeouts:
             self.recorder.stream.flush()
 
 
-class Guard(plugin.Recorder):  # type: ignore[name-defined]
+class Guard(plugin.Recorder):
     """What holds whether the modules run alone or together."""
 
     def __init__(self, stream: Any, root: str, job: dict[str, Any]) -> None:
@@ -229,7 +237,7 @@ class Guard(plugin.Recorder):  # type: ignore[name-defined]
     def pytest_collection(self, session: pytest.Session) -> None:
         self.watch.begin(session.config)
 
-    def pytest_deselected(self, items: list[pytest.Item]) -> None:
+    def pytest_deselected(self, items: Iterable[pytest.Item]) -> None:
         if self.watch.trusted:
             super().pytest_deselected(items)
 
@@ -292,7 +300,7 @@ class Alone(Guard):
             self.source.tell(self.stream, r)
 
     def _find_gone(self, kept: list[pytest.Item]) -> list[pytest.Item]:
-        return watch.lost(self.seen, kept)  # type: ignore[no-any-return]
+        return watch.lost(self.seen, kept)
 
     def _tell_gone(self, item: pytest.Item, index: int, done: bool) -> None:
         if id(item) in self.deselected:
@@ -305,7 +313,7 @@ class Alone(Guard):
             self.stream.send(r.PHASE, index, when, outcome, 0, r.cut(text, r.MESSAGE_MAX), "", "", "", 0)
 
 
-class Together(Guard, together.Recorder):  # type: ignore[name-defined]
+class Together(Guard, together.Recorder):
     """What the project removes is never reported, so its module runs alone, where the cause is named."""
 
     def __init__(self, stream: Any, root: str, job: dict[str, Any]) -> None:

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import ast
 import os
-from typing import Sequence
+from typing import TYPE_CHECKING, Sequence
 
-source = globals()["source"]  # server.py hands it over
+if TYPE_CHECKING:  # server.py supplies it at run time
+    import source
 
 
 def remove(root: str, hidden: Sequence[str], given: Sequence[str]) -> None:

@@ -15,12 +15,14 @@ import sys
 from _thread import get_ident  # the built-in part: a project may have a threading.py
 from importlib.machinery import SourceFileLoader
 from types import FrameType
-from typing import Any, Callable, Dict, Generator, Iterator, NamedTuple
+from typing import TYPE_CHECKING, Any, Callable, Dict, Generator, Iterator, NamedTuple
 
 import pytest
 from _pytest.assertion.rewrite import AssertionRewritingHook
 
-plugin, blake2b = globals()["plugin"], globals()["blake2b"]  # server.py hands them over
+if TYPE_CHECKING:  # server.py supplies these at run time
+    from hashlib import blake2b
+    import plugin
 
 States = Dict[str, Any]  # of the generators that the instructor has seeded, by library
 RANDOMLY = "pytest_randomly"

@@ -6,17 +6,18 @@ A service's script (runner/services/NAME.sh) runs with `sh` in the server's data
     start [USER DATABASE]...      starts the server in the background, waits for it, and creates these accounts
 
 Its variables are PROGRAM (the path of the server), PORT, PASSWORD (may be empty) and LOG (the file with its output).
-`job["services"]` is the JSON that node/prepare/stage_services.c writes. Everything but explain() runs before any code of
-the project does, and an exception from it is a fault of the mesh.
+`job["services"]` is the JSON that node/prepare/stage_services.c writes. Everything but explain() runs before any
+code of the project does, and an exception from it is a fault of the mesh.
 """
 from __future__ import annotations
 
 import os
 import re
 import socket
-from typing import Any, Iterable
+from typing import TYPE_CHECKING, Any, Iterable
 
-servers: Any = globals()["servers"]  # describe_servers.py, from load() in server.py
+if TYPE_CHECKING:  # server.py supplies it at run time
+    import describe_servers as servers
 
 DATA = "/work/.services"  # also /var/run (runner/jail/jail.c)
 TEMPLATES = os.path.join(os.path.dirname(__file__), "services")

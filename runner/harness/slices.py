@@ -6,11 +6,12 @@ node, which compares it between the parts of a file.
 from __future__ import annotations
 
 import time
-from typing import Any, Callable, Iterator, Sequence
+from typing import TYPE_CHECKING, Any, Callable, Iterator, Sequence
 
 import pytest
 
-blake2b = globals()["blake2b"]  # server.py hands it over
+if TYPE_CHECKING:  # server.py supplies it at run time
+    from hashlib import blake2b
 
 SLICES = 64
 TEST_US = 300  # pytest's own time for a test

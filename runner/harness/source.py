@@ -9,9 +9,10 @@ import ast
 import fnmatch
 import os
 import sys
-from typing import Any, Callable, Dict, Iterable, Iterator, Optional, Sequence, Union
+from typing import TYPE_CHECKING, Any, Callable, Dict, Iterable, Iterator, Optional, Sequence, Union
 
-skip = globals()["skip"]  # server.py hands it over
+if TYPE_CHECKING:  # server.py supplies it at run time
+    import describe_skip as skip
 
 FUNCTIONS, CLASSES = ("test",), ("Test",)  # pytest's own patterns
 # Decorators that leave a test a test, beside marks.

@@ -7,9 +7,10 @@ from __future__ import annotations
 import ast
 import os
 import warnings
-from typing import Iterable, Iterator
+from typing import TYPE_CHECKING, Iterable, Iterator
 
-source = globals()["source"]  # server.py hands it over
+if TYPE_CHECKING:  # server.py supplies it at run time
+    import source
 
 
 class Checker:

@@ -10,13 +10,16 @@ import os
 import struct
 import sys
 import time
-from typing import Any, Generator, Iterable, Iterator
+from typing import TYPE_CHECKING, Any, Generator, Iterable, Iterator
 
 import pytest
 from _pytest import runner
 
-# server.py hands these over: its files are not in sys.modules, where a project would meet them.
-plugin, r = (globals()[name] for name in ("plugin", "records"))
+if TYPE_CHECKING:  # server.py supplies these at run time
+    import plugin
+    import records
+
+r = records
 
 NOBODY = -1
 MAKE_WAY = 0xFFFFFFFF  # among the modules to leave out: all that have not begun
@@ -41,7 +44,7 @@ def _heard(stream: Any) -> set[int]:
     return places
 
 
-class Recorder(plugin.Recorder):  # type: ignore[name-defined]
+class Recorder(plugin.Recorder):
     counted: bool  # collection is over
     picks: bool
     paths: set[str]
