@@ -88,7 +88,7 @@ static bool decode(struct prepare_work *work, const struct buf *json)
 static bool load(struct prepare_work *work)
 {
     owned_buf json = BUF_INIT;
-    return file_read(work->output.path, DESCRIBE_MAX_BYTES, &json, NULL) == 0 &&
+    return file_read(work->output.path, (size_t)DESCRIBE_MAX_BYTES, &json, NULL) == 0 &&
            decode(work, &json);
 }
 
@@ -102,7 +102,7 @@ static enum stage_result start(struct prepare_work *work)
     }
     owned_buf questions = BUF_INIT;
     put_questions(work, &questions);
-    for (char *rest = questions.data; *rest != '\0' && spec.arg_count < JOB_ARGS_MAX;)
+    for (char *rest = questions.data; rest && *rest != '\0' && spec.arg_count < JOB_ARGS_MAX;)
         spec.args[spec.arg_count++] = strsep(&rest, "\n");
     return stage_start_job(work, &spec);
 }
