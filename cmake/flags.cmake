@@ -21,8 +21,8 @@ if(TESTMESH_WERROR)
     target_compile_options(testmesh_flags INTERFACE -Werror)
 endif()
 if(TESTMESH_SANITIZE)
-    # -O1: what is checked stays the same, and the tests need half of the processor time.
-    target_compile_options(testmesh_flags INTERFACE -O1 -fsanitize=address,undefined -fno-sanitize-recover=all)
+    # -Og: the checks stay the same. Tests run much faster than with -O0, and it compiles much faster than -O1.
+    target_compile_options(testmesh_flags INTERFACE -Og -fsanitize=address,undefined -fno-sanitize-recover=all)
     target_link_options(testmesh_flags INTERFACE -fsanitize=address,undefined)
 elseif(TESTMESH_TSAN)
     target_compile_options(testmesh_flags INTERFACE -fsanitize=thread)
