@@ -186,7 +186,7 @@ void executor_prepare(struct executor *self, const struct work *work)
         return;
     }
     /* A chore that failed before, or that was of another commit. */
-    if (project && (!is_same || !is_as_planned(project))) {
+    if (project && (!is_same || project->is_cancelled || !is_as_planned(project))) {
         drop(project);
         project = NULL;
     }

@@ -27,6 +27,7 @@ struct project {
     uint64_t started_ms; /* of the chore */
     bool is_preparing;   /* a chore is under way: from executor_prepare() to its end */
     bool has_modules;    /* it got to its end once */
+    bool is_cancelled;   /* its preparation takes no further slot, and serves no further chore */
     bool is_dropped;     /* freed with its last job */
     bool is_telling;     /* that its chore is over: what is asked for meanwhile must not free it */
     size_t attempts;     /* that are not over */

@@ -295,7 +295,8 @@ static void on_environment(void *arg, struct prepared *prepared)
 void executor_give_slot(struct executor *self, const struct work *work, unsigned slot)
 {
     struct project *project = executor_project(self, work->eval, work->p);
-    if (!project || !project->is_preparing || !work_is_same(&project->chore, work))
+    if (!project || !project->is_preparing || project->is_cancelled ||
+        !work_is_same(&project->chore, work))
         return;
     project->busy = project->prepared;
     project->slot = slot;
@@ -309,6 +310,7 @@ struct prepared *project_prepared(const struct project *project, bool is_given)
 
 void project_cancel(struct project *project)
 {
+    project->is_cancelled = true;
     if (project->busy)
         prepare_cancel(project->busy);
 }
