@@ -83,7 +83,7 @@ def lost_paths(page: str) -> List[str]:
         if "/" in word and word.split("/")[0] in TOP:
             if "NAME" not in word and word not in MADE and not is_there(word):
                 lost.append(word)
-        elif re.fullmatch(r"\w+\.[ch]", word) and word not in NAMES:
+        elif re.fullmatch(r"\w+\.[ch]", word) and "NAME" not in word and word not in NAMES:
             lost.append(word)
     return lost
 
