@@ -11,7 +11,12 @@ import pathlib
 import secrets
 import textwrap
 
+import sandbox_probe
 from node import Node
+
+# Expressions for the folder `runtime`. Without a sandbox, the harness is started by its real path.
+MOUNTED = "'/opt/harness'"
+REAL = "os.path.dirname(open('/proc/self/cmdline').read().split(chr(0))[1])"
 
 
 class Gate:
@@ -19,7 +24,8 @@ class Gate:
 
     def __init__(self) -> None:
         self.name = "gate-" + secrets.token_hex(8)
-        self.is_open = f"os.path.exists('/opt/harness/{self.name}')"  # an expression
+        folder = REAL if sandbox_probe.why_not() else MOUNTED
+        self.is_open = f"os.path.exists({folder} + '/{self.name}')"  # an expression
         self.script = f"import os, time\nwhile not {self.is_open}:\n    time.sleep(0.1)\n"
         self.module = f"def test_{self.name[-8:]}():\n{textwrap.indent(self.script, '    ')}"
 
