@@ -22,8 +22,6 @@ uid_base=${TESTMESH_UID_BASE:-700000}
 nodes_home=$state              # has the data folders of the nodes
 demo_tokens=$state/demo.tokens # exists while the nodes are a demonstration without a sandbox
 demo_header=$state/demo.header # the same token, for curl -H @FILE
-# Replaces $nodes_home in that demonstration if the users of tests cannot reach $state.
-demo_home=/var/lib/testmesh-demo-$(cksum <<<"$state" | cut -d ' ' -f 1)
 demo_options=()
 no_sandbox='' # the cause and the remedy
 jobs=${TESTMESH_JOBS:-$(nproc 2>/dev/null || echo 2)}
@@ -223,7 +221,7 @@ running() {
     case $name in
     front) [[ $command == "nginx: master process "*" -p $front/ "* ]] || return 1 ;;
     node) [[ $command == *" node "*"--data $state/node "* ]] || return 1 ;; # an earlier version's
-    *) [[ $command == *" node --data $state/$name "* || $command == *" node --data $demo_home/$name "* ]] || return 1 ;;
+    *) [[ $command == *" node --data $state/$name "* || $command == *" node --data $(demo_home)/$name "* ]] || return 1 ;;
     esac
     printf '%s\n' "$pid"
 }
@@ -425,6 +423,9 @@ is_local_demonstration() {
     [[ $verb =~ ^(boot|start|restart)$ && ! -s $own_tokens && $address =~ ^127[.][0-9.]+$ && $front_port != *:* ]]
 }
 
+# Replaces $nodes_home in the demonstration if the users of tests cannot reach $state.
+demo_home() { say "/var/lib/testmesh-demo-$(cksum <<<"$state" | cut -d ' ' -f 1)"; }
+
 as_tester() { setpriv --reuid="$uid_base" --regid="$uid_base" --clear-groups env "$@" 2>/dev/null; }
 
 # Under root, tests get user ids of their own only if these can reach the data, Python and uv.
@@ -432,10 +433,10 @@ choose_reachable() {
     local found
     as_tester true || return 0
     # Nodes that the user has started without a sandbox keep their evaluations.
-    if ! as_tester test -x "$state" && { [[ -d $demo_home || ! -d $state/node-1 ]] || ! is_unsandboxed_allowed; } &&
-        install -d -m 711 "$demo_home" 2>/dev/null; then
-        nodes_home=$demo_home
-        say "    The nodes keep their data in $demo_home, because only root can reach $state."
+    if ! as_tester test -x "$state" && { [[ -d $(demo_home) || ! -d $state/node-1 ]] || ! is_unsandboxed_allowed; } &&
+        install -d -m 711 "$(demo_home)" 2>/dev/null; then
+        nodes_home=$(demo_home)
+        say "    The nodes keep their data in $(demo_home), because only root can reach $state."
     fi
     if [[ -z ${TESTMESH_PYTHON:-} ]] && found=$(as_tester python3 -Ic 'import sys; print(sys.executable)'); then
         demo_options+=(--python "$found")
@@ -797,7 +798,7 @@ verb_logs() {
 
 verb_clean() {
     verb_stop
-    rm -rf "$root/build" "$state" "$demo_home"
+    rm -rf "$root/build" "$state" "$(demo_home)"
     say "removed build/ and $state/"
 }
 
