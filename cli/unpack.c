@@ -12,8 +12,8 @@
 #include <strings.h>
 #include <sys/stat.h>
 
-#define HELPER_MS  120000 /* as in a node */
-#define ANSWER_MAX ((size_t)16 << 20)
+#define HELPER_MS     120000 /* as in a node */
+#define ANSWER_MAX    ((size_t)16 << 20)
 #define SETTINGS_FILE ".testmesh-settings.json" /* INI_FILES_NAME */
 
 /* Returns the helper's answer, owned, or NULL with the error that it told. */
@@ -102,8 +102,9 @@ int unpack_project(struct unpack *self, const json_t *project, struct err *err)
     self->tree = mem_printf("%s/%s", self->folder, json_in_str(project, "name", "project"));
     owned_mem char *bundle = mem_printf("%s/bundles/%s.zst", self->folder, hash);
     owned_mem char *settings = mem_printf("%s/" SETTINGS_FILE, self->folder);
-    const char *const argv[] = {"/proc/self/exe", "--helper", "materialise", "--settings", self->folder,
-                                self->tree,       bundle,     hash,          NULL};
+    const char *const argv[] = {"/proc/self/exe", "--helper",   "materialise",
+                                "--settings",     self->folder, self->tree,
+                                bundle,           hash,         NULL};
     mem_free_at(&self->settings);
     if (file_remove_tree(settings, err) != 0)
         return err->code;

@@ -8,8 +8,8 @@
 #include "proto/base/opt.h"
 
 struct unpack {
-    char *folder; /* temporary; everything below lies in it */
-    char *tree;   /* the last project's files */
+    char *folder;   /* temporary; everything below lies in it */
+    char *tree;     /* the last project's files */
     char *settings; /* the file with its parsed testmesh.ini (runner/intake/ini_files.h), or NULL */
     json_t *found;
 };

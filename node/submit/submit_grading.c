@@ -10,7 +10,7 @@
 #include <string.h>
 #include <strings.h>
 
-#define FIELDS "file tests solution name by options layout projects env"
+#define FIELDS         "file tests solution name by options layout projects env"
 #define TIMEOUT_MAX_MS 86400000u
 #define SURVEY_PATH    "tests" /* of its notes: a rerun drops those without a path */
 
@@ -209,23 +209,37 @@ static int take_row(void *arg, const struct ini_row *row, struct err *err)
     const char *why = NULL;
     assert(row->kind != INI_MISTAKE);
     switch (row->kind) {
-    case INI_POINTS: return take_points(self, row, err);
-    case INI_HIDDEN: return take_hidden(self, row, err);
-    case INI_ENV: return take_variable(self, row, err);
-    case INI_TEST_TIMEOUT: return take_test_timeout(self, row, err);
-    case INI_OWN_TESTS: return take_own_tests(self, row, err);
-    case INI_SCALE: return take_scale(self, row, err);
-    case INI_SERVICES: return take_services(self, row, err);
-    case INI_SOLUTION: why = self->solution_problem; break;
-    case INI_PLACEMENT: why = placement_add(&self->placement, row->key, row->value); break;
+    case INI_POINTS:
+        return take_points(self, row, err);
+    case INI_HIDDEN:
+        return take_hidden(self, row, err);
+    case INI_ENV:
+        return take_variable(self, row, err);
+    case INI_TEST_TIMEOUT:
+        return take_test_timeout(self, row, err);
+    case INI_OWN_TESTS:
+        return take_own_tests(self, row, err);
+    case INI_SCALE:
+        return take_scale(self, row, err);
+    case INI_SERVICES:
+        return take_services(self, row, err);
+    case INI_SOLUTION:
+        why = self->solution_problem;
+        break;
+    case INI_PLACEMENT:
+        why = placement_add(&self->placement, row->key, row->value);
+        break;
     case INI_PYTHON:
         free(self->python);
         self->python = mem_strndup(row->value, strcspn(row->value, "\n"));
         break;
     case INI_UNKNOWN_KEY:
-    case INI_UNKNOWN_SECTION: note_unknown(self, row); break;
+    case INI_UNKNOWN_SECTION:
+        note_unknown(self, row);
+        break;
     case INI_DESCRIBED:
-    case INI_MISTAKE: break;
+    case INI_MISTAKE:
+        break;
     }
     return why ? refuse(self, row, why, err) : 0;
 }

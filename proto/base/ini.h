@@ -26,9 +26,9 @@ struct json_out;
 struct ini_row {
     const char *section; /* "" in front of the first; blanks around it are gone */
     const char *key;     /* in [env], without a leading "export" */
-    const char *value; /* lines further in are behind a '\n' each; "" for a key alone */
-    const char *text;  /* the value with its quotes and empty lines, for lists of quoted items */
-    unsigned line;     /* of the key, from 1 */
+    const char *value;   /* lines further in are behind a '\n' each; "" for a key alone */
+    const char *text;    /* the value with its quotes and empty lines, for lists of quoted items */
+    unsigned line;       /* of the key, from 1 */
     unsigned section_line;
     enum ini_kind kind;
     bool has_semicolon_comment;
