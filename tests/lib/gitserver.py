@@ -24,6 +24,7 @@ import threading
 import time
 import zlib
 
+import sandbox_probe
 from ports import free_ports
 
 START_S = 120
@@ -269,6 +270,7 @@ class GitServer:
 
     def node_env(self, installs=False):
         """Reading all authorities costs more than a small clone: only a node that `installs` packages gets them."""
+        installs = installs or bool(sandbox_probe.why_not())  # such a node cannot use a copied environment
         return {"SSL_CERT_FILE": self.bundle() if installs else self.authority, "SSL_CERT_DIR": None}
 
     def url(self, name, more=""):
