@@ -1,4 +1,4 @@
-/* What tests and installers need of the machine, for the probes of runner/jail/restrictions.h. */
+/* The programs and paths of tests and installers, for probes of runner/jail/restrictions.h. */
 #include "proto/base/mem.h"
 #include "runner/env/env_inner.h"
 #include "runner/jail/restrictions.h"

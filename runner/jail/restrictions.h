@@ -1,4 +1,4 @@
-/* restrictions: what limits tests and installers on a machine where no jail can be created.
+/* restrictions: limits for tests and installers on a machine where no jail can be created.
  *
  * They need no namespace, and they are no sandbox: restricted processes share the network, the
  * process table and /tmp with the machine. Any of them may keep a program from running, so
@@ -43,7 +43,7 @@ struct child *restrictions_start(const struct restrictions *self, struct event_b
                                  const struct restricted *spec, child_done_fn *done, void *arg,
                                  struct err *err) ERR_CHECKED;
 
-/* What must keep working. The lists end with NULL; everything is borrowed for the call. */
+/* The needs of a program. The lists end with NULL; everything is borrowed for the call. */
 struct restrictions_needs {
     uid_t uid;
     const char *const *pythons; /* start, and load the compiled modules that they have */
