@@ -214,10 +214,10 @@ build() {
 # program by now: the command line must be a node's or nginx's, with our folder.
 running() {
     local name=$1 pid command
-    [[ -f $state/$name.pid ]] || return 1
-    pid=$(<"$state/$name.pid") || return 1
+    # nginx removes its file when it ends. Under set -e, a failed $(<FILE) would end the script despite the ||.
+    pid=$(cat "$state/$name.pid" 2>/dev/null) || return 1
     [[ $pid =~ ^[0-9]+$ && -r /proc/$pid/cmdline ]] || return 1
-    command=$(tr '\0' ' ' <"/proc/$pid/cmdline" 2>/dev/null) || return 1
+    command=$(tr '\0' ' ' 2>/dev/null <"/proc/$pid/cmdline") || return 1
     case $name in
     front) [[ $command == "nginx: master process "*" -p $front/ "* ]] || return 1 ;;
     node) [[ $command == *" node "*"--data $state/node "* ]] || return 1 ;; # an earlier version's
