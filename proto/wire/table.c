@@ -88,7 +88,7 @@
  * in memory than on the wire; what later versions add to it does not count. */
 #define PART_SHAPE(name_, struct_, ...) GROWN_SHAPE(name_, struct_, 0, __VA_ARGS__)
 
-/* One whose last `newer_` elements are of this version, and may be missing. */
+/* One whose last `newer_` elements came after version 1, and may be missing. */
 #define GROWN_SHAPE(name_, struct_, newer_, ...) \
     static const struct shape_field name_##_fields[] = {__VA_ARGS__};                              \
     static const struct shape name_ = {.name = #name_,                                             \
@@ -119,7 +119,7 @@ PART_SHAPE(member, wire_member, NODE(wire_member, node), U64(wire_member, gen),
 PART_SHAPE(ref, wire_ref, WORK_IDS(wire_ref));
 PART_SHAPE(done, wire_done, U32(wire_done, p), U32(wire_done, m), FENCE(wire_done),
            U16(wire_done, n));
-GROWN_SHAPE(job, wire_job_ref, 2, WORK_IDS(wire_job_ref), ID(wire_job_ref, plan),
+GROWN_SHAPE(job, wire_job_ref, 3, WORK_IDS(wire_job_ref), ID(wire_job_ref, plan),
             U32(wire_job_ref, est_ms), U16(wire_job_ref, session), U8(wire_job_ref, turn),
             U8(wire_job_ref, order));
 PART_SHAPE(running, wire_running, WORK_EVAL(wire_running, work), U32(wire_running, work.p),

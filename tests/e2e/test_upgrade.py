@@ -6,6 +6,7 @@ from typing import NamedTuple
 import pytest
 import released
 import zips
+from gate import Gate
 from mesh import Member, Mesh, differences
 from node import PROGRAM, Node
 
@@ -131,6 +132,22 @@ def lead_and_die(mesh: Mesh, node: Member, number: int) -> str:
     node.kill()
     node.restart()
     return id
+
+
+def test_an_old_leader_gives_work_to_a_new_node(old_program: str, past: Past, tmp_path: str) -> None:
+    """The leader's only slot is held, so the other node has to run the other modules."""
+    gate = Gate()
+    files = zips.project("held", **{f"test_{number}": gate.module for number in range(4)})
+    with Mesh(tmp_path, 2, ["--slots", "1"], start=False) as mesh:
+        old, new = mesh.nodes
+        old.program = old_program
+        mesh.take_environments(past.node).start()
+        gate.open(new)
+        id = old.submit(zips.of_files(files))
+        mesh.wait(lambda: old.evaluation(id)["executed"] > 0, "a result of the new node", 120)
+        gate.open(old)
+        rows = old.wait_done(id)["module_results"]["held"].values()
+        assert [row["outcome"] for row in rows] == ["passed"] * 4 and new.address in [row["node"] for row in rows]
 
 
 def test_a_mesh_is_upgraded_node_by_node(old_program: str, past: Past, tmp_path: str) -> None:

@@ -223,6 +223,10 @@ static void what_an_earlier_version_lacks_is_zero(void **unused)
     assert_int_equal(decode("\x91\x29", 2, &out), 0); /* BYE without a reason */
     assert_int_equal(out.bye.reason, 0);
     wire_msg_fini(&out);
+    /* ASSIGN of version 1, whose work has no session */
+    assert_int_equal(decode("\x94\x34\x05\x92\x01\x02\x91\x95\x01\x02\x03\x04\x09", 13, &out), 0);
+    assert_true(out.assign.work[0].est_ms == 9 && out.assign.work[0].session == 0);
+    wire_msg_fini(&out);
     refused("\x91\x01");         /* but a PING without its number is none */
     refused("\x93\x35\x05\x90"); /* nor is a ballot of nothing */
 }
