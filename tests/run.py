@@ -18,6 +18,7 @@ ended, for diagnosis only: the end says whether it passed alone, and it counts a
 
 import argparse
 import atexit
+import collections
 import concurrent.futures
 import glob
 import hashlib
@@ -495,6 +496,8 @@ def suite_pytest_side_by_side(name, pattern, chooses=lambda options, file: True,
                 row = next((row for row in TOGETHER if os.path.basename(file) in row), [file])
                 key = row[0], parts.part_of(name, file, bool(alone)), bool(alone)
                 rows.setdefault(key, []).append((file, kind, is_harmless))
+            else:
+                options.left_out[size] += 1
         return [job(tests, part, is_alone, options) for (_, part, is_alone), tests in rows.items()]
 
     return jobs
@@ -646,6 +649,7 @@ def parse(argv):
     options.full = options.parts is not None
     options.sizes = (["quick", "ci", "soak"] if options.full else ["ci"] if options.ci else
                      ["quick", "ci"] if options.only else ["quick"])
+    options.left_out = collections.Counter()  # pytest tests of the other sizes
     if options.record and (options.full or options.only):
         parser.error("--record needs all quick tests, or all of --ci")
     options.wants = lambda suite, name: (not options.only or suite in options.only or any(
@@ -688,6 +692,9 @@ def main(argv):
         results = [result for job in jobs for result in ended[job.name]]
         totals = [total + count for total, count in zip(totals, show(name, results))]
         all_results += results
+    for size, option in ("ci", "--ci"), ("soak", "--full"):
+        if options.left_out[size]:
+            print(f"not in this run: {options.left_out[size]} pytest tests that need {option}")
     print(f"CPU time{'' if counter.seconds() else ' of the whole machine'}: "
           f"{counter.seconds() or cpu_time.of_machine() - machine_s:.0f} s in {time.monotonic() - begin:.0f} s")
     if len(all_results) > 1:

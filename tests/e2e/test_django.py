@@ -2,11 +2,8 @@
 import pathlib
 from typing import Dict
 
-import pytest
 import zips
 from node import Node
-
-pytestmark = pytest.mark.ci
 
 SETTINGS = """
 from pathlib import Path

@@ -282,6 +282,16 @@ def test_a_build_reaches_nothing_and_replaces_nothing(installing_node):
     assert sorted(item["test"].split("::")[1] for item in tests) == ["test_a", "test_of_its_own"]
 
 
+@pytest.mark.quick
+def test_a_project_with_setuptools_is_installed(node):
+    files = {"tool/pyproject.toml": '[project]\nname = "tool"\nversion = "1.2"\n',
+             "tool/requirements.txt": "-e .\n",
+             "tool/src/tool/__init__.py": "",
+             "tool/tests/test_it.py": "from importlib.metadata import distribution\n\n\ndef test_it():\n"
+                                      "    assert 'setuptools' in distribution('tool').read_text('WHEEL')\n"}
+    assert node.wait_done(node.submit(zips.of_files(files)))["projects"]["tool"]["nota"] == 20
+
+
 def test_without_a_sandbox_it_says_that_nothing_is_installed(tmp_path):
     folder = tmp_path / "programs"
     folder.mkdir()

@@ -147,6 +147,7 @@ def test_the_accepting_node_is_killed(nodes, server):
     check_no_token(nodes, server)
 
 
+@pytest.mark.quick
 def test_the_token_is_on_the_replicas_until_the_clone_ends(nodes, server):
     commit = server.repository("private/seen-slow", slow_files(0))
     with server.paused():

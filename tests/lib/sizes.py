@@ -36,9 +36,10 @@ def list_test(nodeid: str, kind: str, is_harmless: bool) -> None:
 
 
 def pytest_collectreport(report: pytest.CollectReport) -> None:
-    """A file that is skipped as a whole still gets a job, which reports the reason."""
+    """A file that is skipped as a whole still gets a job in each size, which reports the reason."""
     if report.skipped:
-        list_test(report.nodeid, "quick", True)
+        for size in SIZES:
+            list_test(report.nodeid, size, True)
 
 
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
