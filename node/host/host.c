@@ -425,6 +425,8 @@ const struct swim *host_members(const struct host *self) { return mesh_members(s
 
 bool host_has_key(const struct host *self) { return self->config.key_file != NULL; }
 
+bool host_has_caught_up(const struct host *self) { return self->mesh != NULL; }
+
 bool host_is_cut(const struct host *self, uint64_t peer) { return mesh_is_cut(self->mesh, peer); }
 
 const struct executor_stats *host_executor_stats(const struct host *self)

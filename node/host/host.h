@@ -208,6 +208,10 @@ struct clones_stats host_clones_stats(const struct host *self);
 const struct swim *host_members(const struct host *self);
 bool host_is_cut(const struct host *self, uint64_t peer); /* mesh_is_cut() */
 bool host_has_key(const struct host *self);
+
+/* Says whether this node has had all documents of its peers since its start, or needs none. It then
+ * stays true. */
+bool host_has_caught_up(const struct host *self);
 uint64_t host_self(const struct host *self); /* id_node_short() */
 
 /* What ran on this node: executor_stats(). */
