@@ -62,9 +62,9 @@ bool docs_can_lead(const struct docs *self, const struct doc *doc)
     for (uint32_t p = 0; p < doc->req->project_count; p++) {
         bool is_open = doc_is_uncloned(doc, p) || doc_source(doc, p);
         if (is_open ? !can_clone && (doc_is_uncloned(doc, p) || !has_bundle(self, doc, p))
-                    : !has_bundle(self, doc, p))
+                    : !has_bundle(self, doc, p) && !doc_project_is_complete(doc, p))
             return false;
     }
-    return !is_missing(self, &doc->req->overlay) &&
+    return (!is_missing(self, &doc->req->overlay) || doc_is_complete(doc)) &&
            (doc->req->env.count == 0 || !is_missing(self, &doc->req->secret));
 }

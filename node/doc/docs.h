@@ -82,7 +82,8 @@ bool docs_is_known_to(const struct docs *self, uint64_t id, unsigned version);
 bool docs_needs_secret(const struct docs *self, const struct doc *doc);
 
 /* Says whether this node, which is no replica, could go on from what it has: the bundles are here,
- * or can be had from repositories that are open to all. A secret is for replicas alone. */
+ * or can be had from repositories that are open to all. A secret is for replicas alone. An uploaded
+ * project that is complete needs no bundle: a rerun does not fetch it. */
 bool docs_can_lead(const struct docs *self, const struct doc *doc);
 
 #endif

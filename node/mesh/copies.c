@@ -544,6 +544,15 @@ void copies_got_files(struct mesh *self, uint64_t eval)
     wake(self);
 }
 
+void copies_submitted(struct mesh *self, uint64_t eval)
+{
+    const struct copies *copies = self->copies;
+    const struct holding *holding =
+        copies ? byid_find(copies->holdings, copies->count, eval) : NULL;
+    if (holding && holding->is_final && !OWN_BREAKS(self, OWN_HOARD_UPLOAD))
+        copies_got_files(self, eval);
+}
+
 void copies_changed(struct mesh *self, uint64_t eval, unsigned changed)
 {
     struct copies *copies = self->copies;

@@ -32,6 +32,10 @@ void copies_changed(struct mesh *self, uint64_t eval, unsigned changed);
  * reach the other keepers. */
 void copies_got_files(struct mesh *self, uint64_t eval);
 
+/* Call for each submission. A repeated one may bring sources of a final evaluation that the keepers
+ * have never had. */
+void copies_submitted(struct mesh *self, uint64_t eval);
+
 void copies_hear_kept(struct mesh *self, uint64_t peer, const struct wire_kept *kept);
 void copies_hear_scarce(struct mesh *self, uint64_t peer, const struct wire_scarce *scarce);
 

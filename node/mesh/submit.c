@@ -1,5 +1,6 @@
 #include "node/mesh/submit.h"
 
+#include "node/mesh/copies.h"
 #include "node/mesh/home.h"
 #include "node/mesh/step.h"
 #include "node/mesh/submission.h"
@@ -98,6 +99,7 @@ void submit_peer_lost(struct mesh *self, uint64_t peer)
 
 void submit_take(struct mesh *self, const struct mesh_event *event)
 {
+    copies_submitted(self, event->eval);
     if (!event->delta->req || !event->delta->req->key) {
         step_own(self,
                  (struct own_event){.kind = OWN_SUBMIT, .id = event->eval, .delta = event->delta});

@@ -35,6 +35,9 @@ static uint64_t rank_wait(const struct own *self, const struct doc *doc)
     if (!docs_can_lead(docs, doc) &&
         !(OWN_BREAKS(self, OWN_BORROWED_SECRET) && docs->has_blob(docs->arg, &doc->req->secret)))
         return NEVER;
+    if (OWN_BREAKS(self, OWN_WAIT_FOR_BUNDLE) &&
+        !docs->has_blob(docs->arg, &doc->req->projects[0].bundle))
+        return NEVER;
     uint64_t weight = hash_weight(doc->id, self->self);
     wait += OUTSIDE_WAIT;
     for (size_t i = 0; i < self->peer_count; i++) {

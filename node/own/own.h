@@ -81,6 +81,11 @@ enum own_mutation {
     OWN_LEAVE_WITH_FILES,    /* not here: leaves before other nodes have its files */
     OWN_NO_REPAIR,           /* not here: restores no copies when members change */
     OWN_EXPIRE_WITH_OTHERS,  /* not here: stores the first tombstone that a peer sends */
+    OWN_WAIT_FOR_BUNDLE,     /* as no replica, needs the bundle of a complete project to claim */
+    OWN_HOARD_UPLOAD,        /* not here: does not offer sources that come after the result */
+    OWN_TRUST_RESTARTED,     /* not here: keeps the confirmations of a peer's earlier process */
+    OWN_TRUST_FOR_EVER,      /* not here: confirmations never expire */
+    OWN_NO_REFETCH,          /* not here: does not fetch a quarantined file */
     OWN_MUTATION_COUNT
 };
 

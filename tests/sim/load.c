@@ -157,7 +157,7 @@ struct sim_eval *load_make_search(struct sim *self)
 
 /* A class that runs again: of each project all is kept, or a part, or nothing. What is kept counts
  * as run, by nobody who is there. */
-static struct sim_eval *load_make_again(struct sim *self, unsigned projects)
+struct sim_eval *load_make_again(struct sim *self, unsigned projects)
 {
     static const struct doc_module modules[] = {{"test_a.py", 100}, {"test_b.py", 101}};
     struct sim_eval *eval = load_make(self, projects);

@@ -54,6 +54,8 @@ static const struct mutant {
     {"leave-with-files", .mutation = OWN_LEAVE_WITH_FILES, .scenario = "heir"},
     {"no-repair", .mutation = OWN_NO_REPAIR, .scenario = "repair"},
     {"expire-with-others", .mutation = OWN_EXPIRE_WITH_OTHERS, .scenario = "expired"},
+    {"wait-for-bundle", .mutation = OWN_WAIT_FOR_BUNDLE, .scenario = "orphan"},
+    {"hoard-upload", .mutation = OWN_HOARD_UPLOAD, .scenario = "late-upload"},
     {"loss-twice", .balance_fault = BALANCE_LOSS_TWICE, .scenario = "losses"},
     {"keep-old-plan", .balance_fault = BALANCE_KEEP_OLD_PLAN, .scenario = "plans"},
     {"stay-given-up", .balance_fault = BALANCE_STAY_GIVEN_UP, .scenario = "late-plan"},

@@ -27,6 +27,8 @@ const struct scenario scenarios[] = {
     {"half", 4, play_half},
     {"renamed", 4, play_renamed},
     {"borrowed", 4, play_borrowed},
+    {"orphan", 4, play_orphan},
+    {"late-upload", 4, play_late_upload},
     {"losses", 3, play_losses},
     {"plans", 3, play_plans},
     {"late-plan", 3, play_late_plan},

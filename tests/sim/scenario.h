@@ -84,6 +84,8 @@ void play_successor(struct sim *sim);
 void play_half(struct sim *sim);
 void play_renamed(struct sim *sim);
 void play_borrowed(struct sim *sim);
+void play_orphan(struct sim *sim);
+void play_late_upload(struct sim *sim);
 void play_losses(struct sim *sim);
 void play_plans(struct sim *sim);
 void play_late_plan(struct sim *sim);

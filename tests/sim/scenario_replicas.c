@@ -203,3 +203,56 @@ void play_borrowed(struct sim *sim)
                         sim->nodes[other].label);
     scenario_end(sim);
 }
+
+/* ---- a submission that outlives its node ----------------------------------------------------- */
+
+/* n0 stores a submission and is lost before it has answered. Only the node that is no replica gets
+ * the document, and no node gets the sources. */
+static bool abandon(struct sim *sim, struct sim_eval *eval)
+{
+    owned_delta work = {0};
+    scenario_cut_off(sim, 0);
+    if (!until_request(sim, eval, 0))
+        return false;
+    const struct doc *doc = scenario_doc(sim, 0, eval);
+    doc_work(doc, &work);
+    work.req = doc->req;
+    work.fence = doc->fence;
+    scenario_bring(sim, outsider(sim, eval), 0, &work);
+    node_crash(sim, 0, NODE_POWER);
+    sim->nodes[0].is_gone = true;
+    sim->gone++;
+    return true;
+}
+
+/* A rerun keeps all its results, so no node has its sources, and all its replicas are lost. Another
+ * node must end it (L2). */
+void play_orphan(struct sim *sim)
+{
+    scenario_wait(sim, 3 * SIM_S);
+    struct sim_eval *eval = load_make_again(sim, 1);
+    while (eval->kept.plan_count == 0 || eval->kept.res_count < eval->kept.plans[0].module_count)
+        eval = load_make_again(sim, 1);
+    load_submit(sim, eval, 0);
+    if (!abandon(sim, eval))
+        return;
+    for (size_t place = 1; place <= 2; place++) {
+        unsigned node = replica(sim, eval, place);
+        node_crash(sim, node, NODE_POWER);
+        node_lose_disk(sim, node);
+    }
+    scenario_end(sim);
+}
+
+/* An evaluation ends without its sources, and then the user repeats the upload. The sources must be
+ * copied, although the keepers have confirmed the evaluation (L6). */
+void play_late_upload(struct sim *sim)
+{
+    struct sim_eval *eval = scenario_begin(sim, 0);
+    if (!abandon(sim, eval) ||
+        !scenario_until(sim, is_final, &(struct copy){eval, 1}, 180 * SIM_S, "it is final"))
+        return;
+    scenario_wait(sim, 10 * SIM_S);
+    load_submit(sim, eval, 1);
+    scenario_end(sim);
+}

@@ -414,6 +414,7 @@ void load_check_answers(struct sim *self);
 struct sim_eval *load_find(struct sim *self, uint64_t eval);
 struct sim_eval *load_make(struct sim *self, unsigned projects);
 struct sim_eval *load_make_git(struct sim *self, unsigned projects);
+struct sim_eval *load_make_again(struct sim *self, unsigned projects);
 struct sim_eval *load_make_search(struct sim *self);
 
 /* Says whether a node has the bundles that are needed to run what the submission left to do. */
