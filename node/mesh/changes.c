@@ -9,6 +9,7 @@
 #include "node/mesh/keeper.h"
 #include "node/mesh/led.h"
 #include "node/mesh/pending.h"
+#include "node/mesh/refetch.h"
 #include "node/mesh/results.h"
 #include "node/mesh/share.h"
 #include "node/mesh/step.h"
@@ -93,6 +94,7 @@ static void drop(struct mesh *self, uint64_t eval)
 static void on_changed(struct mesh *self, const struct delta *delta, unsigned changed)
 {
     copies_changed(self, delta->id, changed);
+    refetch_changed(self, delta->id, changed);
     if (changed == DOC_CHANGED_FACT)
         return; /* no evaluation */
     const struct doc *doc = mesh_doc(self, delta->id);
@@ -141,12 +143,14 @@ void changes_fetched(struct mesh *self, const struct mesh_event *event)
     owned_mem struct pending_fetch *fetch = pending_take_fetch(self, event->token);
     if (!fetch)
         return;
-    if (fetch->kept_for && event->is_ok)
+    if (fetch->brings_files) /* A fetch that failed may have brought some. */
         copies_got_files(self, fetch->kept_for);
     if (fetch->taking)
         results_fetched(self, fetch->taking, event->is_ok);
     else if (fetch->offerer)
         keeper_fetched(self, fetch, event->is_ok);
+    else if (fetch->is_sought)
+        refetch_fetched(self);
     else if (fetch->is_clone)
         clone_fetched(self, fetch, event->is_ok);
     else if (fetch->is_submission)

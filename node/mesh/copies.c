@@ -5,6 +5,7 @@
 #include "proto/base/byid.h"
 #include "proto/base/mem.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 #define NEVER UINT64_MAX
@@ -16,8 +17,11 @@
 #define RETRY_MS      250   /* after a sweep with failures; doubles unless the node leaves */
 #define RETRY_MOST_MS 300000
 #define REPORT_MS     500
+#define QUICK_MS      100 /* a batch that takes longer makes the next one smaller */
 
-#define BUNDLE_WEIGHT 16 /* in a batch; bundles are large, and uploads wait behind them */
+#define OFFERS_MAX 64 /* in a batch */
+
+#define BUNDLE_WEIGHT 16 /* in a KEEP; bundles are large, and uploads wait behind them */
 #define REPLICAS_MAX  (COPIES_WANTED + 1)
 
 enum peer_state { PEER_GONE /* or draining */, PEER_DEAD, PEER_FULL, PEER_READY };
@@ -42,7 +46,8 @@ struct nodes {
 struct holding {
     uint64_t id; /* first: see byid.h */
     struct nodes replicas;
-    struct nodes kept; /* keepers that have confirmed */
+    struct nodes kept;  /* keepers that have confirmed */
+    struct nodes fresh; /* the part of `kept` that need not confirm again */
     bool is_final;
     bool is_read; /* `replicas` and `has_files` are known */
     bool has_files;
@@ -50,7 +55,7 @@ struct holding {
     bool is_scarce;
 };
 
-/* The offer of one evaluation, batch by batch. */
+/* The offer of one evaluation. It has one KEEP in a batch. */
 struct offer {
     struct holding *holding; /* NULL: there is none */
     struct wire_file *files; /* owned */
@@ -59,7 +64,6 @@ struct offer {
     struct nodes to;      /* keepers that have confirmed all batches so far */
     struct nodes waiting; /* for the answer to the current batch */
     uint32_t rid;
-    uint64_t sent_ms;
 };
 
 struct copies {
@@ -68,14 +72,20 @@ struct copies {
     struct holding **holdings; /* by id */
     size_t count, room;
     size_t due_count, scarce_count;
-    struct offer offer;
-    uint64_t cursor; /* the sweep goes on at this id */
-    bool has_failed; /* in this sweep */
+    struct offer offers[OFFERS_MAX];
+    size_t width;   /* the most offers in the next batch */
+    size_t awaited; /* answers to the current batch */
+    uint64_t sent_ms;
+    bool was_refused; /* a KEEP of the current batch */
+    uint64_t cursor;  /* the sweep goes on at this id */
+    bool has_failed;  /* in this sweep */
     bool is_finishing;
+    bool is_verifying; /* the last stage of a drain: the keepers hash their copies */
     uint32_t retry_ms;
     uint32_t last_rid;
     uint64_t next_ms; /* of the next batch; while answers are awaited, of giving up */
     uint64_t report_ms;
+    uint64_t renew_ms;
 };
 
 static bool nodes_has(const struct nodes *nodes, uint64_t id)
@@ -122,7 +132,7 @@ static bool can_keep(const struct mesh *self, const struct holding *holding, uin
     bool is_replica = nodes_has(&holding->replicas, id);
     if (id == self->self)
         return !self->is_draining && (is_replica || !self->is_short);
-    if (!peer || (peer->is_cut && !nodes_has(&holding->kept, id) && reaches_any(self->copies)))
+    if (!peer || (peer->is_cut && !nodes_has(&holding->fresh, id) && reaches_any(self->copies)))
         return false;
     return peer->state == PEER_READY || (is_replica && peer->state == PEER_FULL);
 }
@@ -153,6 +163,22 @@ static struct nodes keepers_of(const struct mesh *self, const struct holding *ho
     return keepers;
 }
 
+static struct nodes replicas_of(const struct doc *doc)
+{
+    struct nodes replicas = {0};
+    for (size_t i = 0; doc && doc->fence && i < doc->fence->rep_count; i++)
+        nodes_add(&replicas, id_node_short(&doc->fence->reps[i]));
+    return replicas;
+}
+
+bool copies_is_keeper(const struct mesh *self, const struct doc *doc)
+{
+    assert(self->copies);
+    struct holding holding = {.id = doc->id, .replicas = replicas_of(doc)};
+    struct nodes keepers = keepers_of(self, &holding);
+    return nodes_has(&keepers, self->self);
+}
+
 /* A mesh of two is not short of a third copy, unless its third node has died. */
 static size_t count_wanted(const struct mesh *self)
 {
@@ -168,7 +194,7 @@ static void wake(struct mesh *self)
 {
     struct copies *copies = self->copies;
     uint64_t at_ms = self->now_ms + (self->is_draining ? 0 : GRACE_MS);
-    if (copies->offer.waiting.count == 0 && at_ms < copies->next_ms)
+    if (copies->awaited == 0 && at_ms < copies->next_ms)
         copies->next_ms = at_ms;
 }
 
@@ -182,10 +208,12 @@ static void report_soon(struct mesh *self)
 static struct nodes judge(struct mesh *self, struct holding *holding)
 {
     struct copies *copies = self->copies;
-    struct nodes keepers = keepers_of(self, holding), kept = {0}, missing = {0};
+    struct nodes keepers = keepers_of(self, holding), kept = {0}, fresh = {0}, missing = {0};
     for (size_t i = 0; i < keepers.count; i++) {
         uint64_t id = keepers.ids[i];
-        nodes_add(id == self->self || nodes_has(&holding->kept, id) ? &kept : &missing, id);
+        nodes_add(id == self->self || nodes_has(&holding->fresh, id) ? &fresh : &missing, id);
+        if (nodes_has(&fresh, id) || nodes_has(&holding->kept, id))
+            nodes_add(&kept, id);
     }
     bool is_scarce = holding->has_files && kept.count < count_wanted(self);
     if (is_scarce != holding->is_scarce)
@@ -193,6 +221,7 @@ static struct nodes judge(struct mesh *self, struct holding *holding)
     copies->due_count -= holding->is_due;
     copies->scarce_count -= holding->is_scarce;
     holding->kept = kept;
+    holding->fresh = fresh;
     holding->is_due = missing.count > 0 || (!holding->is_read && count_wanted(self) > 1);
     holding->is_scarce = is_scarce;
     copies->due_count += holding->is_due;
@@ -200,11 +229,13 @@ static struct nodes judge(struct mesh *self, struct holding *holding)
     return missing;
 }
 
-static void drop_offer(struct mesh *self)
+static void drop_offer(struct mesh *self, struct offer *offer)
 {
-    struct offer *offer = &self->copies->offer;
-    if (offer->waiting.count > 0)
-        self->copies->next_ms = self->now_ms;
+    struct copies *copies = self->copies;
+    assert(copies->awaited >= offer->waiting.count);
+    copies->awaited -= offer->waiting.count;
+    if (offer->waiting.count > 0 && copies->awaited == 0)
+        copies->next_ms = self->now_ms;
     free(offer->files);
     *offer = (struct offer){0};
 }
@@ -212,9 +243,10 @@ static void drop_offer(struct mesh *self)
 /* This node has other files than those that were confirmed. */
 static void reset(struct mesh *self, struct holding *holding)
 {
-    if (self->copies->offer.holding == holding)
-        drop_offer(self);
-    holding->kept.count = 0;
+    for (size_t i = 0; i < OFFERS_MAX; i++)
+        if (self->copies->offers[i].holding == holding)
+            drop_offer(self, &self->copies->offers[i]);
+    holding->kept.count = holding->fresh.count = 0;
     holding->is_read = holding->has_files = false;
 }
 
@@ -232,50 +264,95 @@ static void judge_all(struct mesh *self)
     wake(self);
 }
 
+/* Has all keepers confirm again. Their copies count until they fail to. */
+static void renew(struct mesh *self)
+{
+    struct copies *copies = self->copies;
+    for (size_t i = 0; i < OFFERS_MAX; i++)
+        drop_offer(self, &copies->offers[i]);
+    for (size_t i = 0; i < copies->count; i++)
+        copies->holdings[i]->fresh.count = 0;
+    copies->cursor = 0;
+    copies->renew_ms = self->now_ms + COPIES_RENEW_MS;
+    judge_all(self);
+}
+
 /* ---- offering -------------------------------------------------------------------------------- */
 
+static uint64_t clamp(uint64_t value, uint64_t least, uint64_t most)
+{
+    return value < least ? least : value > most ? most : value;
+}
+
+/* Batches grow while the keepers only confirm, and shrink when they fetch much or are busy. */
 static void end_batch(struct mesh *self)
 {
     struct copies *copies = self->copies;
-    struct offer *offer = &copies->offer;
-    struct holding *holding = offer->holding;
-    uint64_t rest_ms = self->now_ms - offer->sent_ms;
-    rest_ms = rest_ms < REST_LEAST_MS ? REST_LEAST_MS : rest_ms;
-    rest_ms = rest_ms > REST_MOST_MS ? REST_MOST_MS : rest_ms;
-    copies->next_ms = self->now_ms + (self->is_draining ? 0 : rest_ms);
-    if (offer->next < offer->count && offer->to.count > 0)
-        return;
-    for (size_t i = 0; i < offer->to.count; i++)
-        nodes_add(&holding->kept, offer->to.ids[i]);
-    holding->is_read = true;
-    holding->has_files = offer->has_files || (offer->next < offer->count && holding->has_files);
-    drop_offer(self);
-    copies->has_failed |= judge(self, holding).count > 0;
+    uint64_t took_ms = self->now_ms - copies->sent_ms;
+    uint64_t width = copies->was_refused ? copies->width / 2 : copies->width * 2;
+    if (took_ms > QUICK_MS)
+        width = copies->width * QUICK_MS / took_ms;
+    copies->width = clamp(width, 1, OFFERS_MAX);
+    copies->next_ms =
+        self->now_ms + (self->is_draining ? 0 : clamp(took_ms, REST_LEAST_MS, REST_MOST_MS));
 }
 
-static void take_answer(struct mesh *self, uint64_t peer, bool is_ok)
+/* Ends an offer, unless it awaits an answer or has more to send. */
+static void try_end_offer(struct mesh *self, struct offer *offer)
 {
-    struct offer *offer = &self->copies->offer;
+    struct holding *holding = offer->holding;
+    if (offer->waiting.count > 0 || (offer->next < offer->count && offer->to.count > 0))
+        return;
+    for (size_t i = 0; i < offer->to.count; i++)
+        nodes_add(&holding->fresh, offer->to.ids[i]);
+    holding->kept = holding->fresh;
+    holding->is_read = true;
+    holding->has_files = offer->has_files || (offer->next < offer->count && holding->has_files);
+    drop_offer(self, offer);
+    self->copies->has_failed |= judge(self, holding).count > 0;
+}
+
+static void take_answer(struct mesh *self, struct offer *offer, uint64_t peer, bool is_ok)
+{
+    struct copies *copies = self->copies;
     if (!nodes_has(&offer->waiting, peer))
         return;
     nodes_remove(&offer->waiting, peer);
     if (!is_ok)
         nodes_remove(&offer->to, peer);
-    if (offer->waiting.count == 0)
+    copies->was_refused |= !is_ok;
+    if (--copies->awaited == 0)
         end_batch(self);
+    try_end_offer(self, offer);
 }
 
-/* A batch may be empty: its confirmation still says that the keeper has the document. */
-static void send_batch(struct mesh *self)
+static bool is_awaited(const struct copies *copies, uint64_t peer)
+{
+    for (size_t i = 0; i < OFFERS_MAX; i++)
+        if (nodes_has(&copies->offers[i].waiting, peer))
+            return true;
+    return false;
+}
+
+static void withdraw_offers(struct mesh *self, uint64_t peer)
+{
+    for (size_t i = 0; i < OFFERS_MAX; i++) {
+        take_answer(self, &self->copies->offers[i], peer, false);
+        nodes_remove(&self->copies->offers[i].to, peer);
+    }
+}
+
+/* A KEEP may be empty: its confirmation still says that the keeper has the document. */
+static void send_keep(struct mesh *self, struct offer *offer)
 {
     struct copies *copies = self->copies;
-    struct offer *offer = &copies->offer;
     struct wire_file files[WIRE_KEEP_MAX];
     struct wire_msg msg = {.kind = WIRE_KEEP,
                            .keep = {.rid = ++copies->last_rid,
                                     .eid = offer->holding->id,
                                     .is_final = offer->holding->is_final,
-                                    .files = files}};
+                                    .files = files,
+                                    .must_hash = copies->is_verifying}};
     for (size_t weight = 0; weight < WIRE_KEEP_MAX && offer->next < offer->count; weight++) {
         const struct wire_file *file = &offer->files[offer->next++];
         if (!mesh_has_blob(self, &file->hash))
@@ -285,27 +362,22 @@ static void send_batch(struct mesh *self)
         offer->has_files = true;
     }
     offer->rid = msg.keep.rid;
-    offer->sent_ms = self->now_ms;
     offer->waiting = offer->to;
-    copies->next_ms = self->now_ms + ANSWER_MS;
+    copies->awaited += offer->to.count;
     for (size_t i = 0; i < offer->to.count; i++)
         step_send(self, offer->to.ids[i], &msg);
-    if (offer->to.count == 0)
-        end_batch(self);
+    try_end_offer(self, offer);
 }
 
-static void begin_offer(struct mesh *self, struct holding *holding)
+static void begin_offer(struct mesh *self, struct offer *offer, struct holding *holding)
 {
-    struct offer *offer = &self->copies->offer;
     const struct doc *doc = mesh_doc(self, holding->id);
     *offer = (struct offer){.holding = holding};
-    holding->replicas.count = 0;
-    for (size_t i = 0; doc && doc->fence && i < doc->fence->rep_count; i++)
-        nodes_add(&holding->replicas, id_node_short(&doc->fence->reps[i]));
+    holding->replicas = replicas_of(doc);
     if (doc && doc->digest != 0)
         offer->count = keeper_list_files(doc, &offer->files);
     else /* it is damaged or empty, and no keeper could get it from here */
-        holding->kept = keepers_of(self, holding);
+        holding->fresh = keepers_of(self, holding);
     struct nodes missing = judge(self, holding);
     for (size_t i = 0; i < missing.count; i++)
         if (!find_peer(self->copies, missing.ids[i])->is_silent)
@@ -320,26 +392,58 @@ static void end_sweep(struct mesh *self)
     copies->next_ms = copies->due_count > 0 ? self->now_ms + copies->retry_ms : NEVER;
     copies->retry_ms = copies->retry_ms < RETRY_MOST_MS / 2 ? copies->retry_ms * 2 : RETRY_MOST_MS;
     copies->cursor = 0;
+    copies->width = 1;
     copies->has_failed = false;
     for (size_t i = 0; i < copies->peer_count; i++)
         copies->peers[i]->is_silent = false;
 }
 
-static void go_on(struct mesh *self)
+/* Moves the cursor past the next holding that is due, and returns it. NULL: there is none. */
+static struct holding *next_due(struct copies *copies)
+{
+    size_t at = byid_place(copies->holdings, copies->count, copies->cursor);
+    while (at < copies->count && !copies->holdings[at]->is_due)
+        at++;
+    if (at == copies->count)
+        return NULL;
+    copies->cursor = copies->holdings[at]->id + 1;
+    return copies->holdings[at];
+}
+
+static void begin_offers(struct mesh *self)
 {
     struct copies *copies = self->copies;
-    if (!copies->offer.holding) {
-        size_t at = byid_place(copies->holdings, copies->count, copies->cursor);
-        while (at < copies->count && !copies->holdings[at]->is_due)
-            at++;
-        if (at == copies->count) {
-            end_sweep(self);
+    for (size_t i = 0, files = 0; i < copies->width && files < KEEPER_STEP_FILES; i++) {
+        if (copies->offers[i].holding)
+            continue;
+        struct holding *holding = next_due(copies);
+        if (!holding)
             return;
-        }
-        copies->cursor = copies->holdings[at]->id + 1;
-        begin_offer(self, copies->holdings[at]);
+        begin_offer(self, &copies->offers[i], holding);
+        files += copies->offers[i].count;
     }
-    send_batch(self);
+}
+
+static void send_batch(struct mesh *self)
+{
+    struct copies *copies = self->copies;
+    size_t sent = 0;
+    assert(copies->awaited == 0);
+    if (copies->is_verifying) /* Every KEEP then takes one of the keeper's fetches. */
+        copies->width = clamp(copies->width, 1, KEEPER_FETCHES_MAX / 2);
+    copies->sent_ms = self->now_ms;
+    copies->next_ms = self->now_ms + ANSWER_MS;
+    copies->was_refused = false;
+    begin_offers(self);
+    for (size_t i = 0; i < OFFERS_MAX && sent < copies->width; i++)
+        if (copies->offers[i].holding) {
+            send_keep(self, &copies->offers[i]);
+            sent++;
+        }
+    if (sent == 0)
+        end_sweep(self);
+    else if (copies->awaited == 0)
+        end_batch(self);
 }
 
 /* ---- reports --------------------------------------------------------------------------------- */
@@ -430,10 +534,12 @@ void copies_init(struct mesh *self)
     if (!takes_part(&self->config.self))
         return;
     struct copies *copies = self->copies = mem_new(sizeof *copies);
-    *copies = (struct copies){.retry_ms = RETRY_MS,
+    *copies = (struct copies){.width = 1,
+                              .retry_ms = RETRY_MS,
                               .last_rid = (uint32_t)self->config.boot,
                               .next_ms = NEVER,
-                              .report_ms = NEVER};
+                              .report_ms = NEVER,
+                              .renew_ms = self->now_ms + COPIES_RENEW_MS};
     self->config.docs->each(self->config.docs->arg, add_stored, copies);
     if (copies->count > 0)
         qsort(copies->holdings, copies->count, sizeof(struct holding *), by_id);
@@ -448,9 +554,10 @@ void copies_free(struct mesh *self)
         free(copies->holdings[i]);
     for (size_t i = 0; i < copies->peer_count; i++)
         free(copies->peers[i]);
+    for (size_t i = 0; i < OFFERS_MAX; i++)
+        free(copies->offers[i].files);
     free(copies->holdings);
     free(copies->peers);
-    free(copies->offer.files);
     free(copies);
 }
 
@@ -463,8 +570,10 @@ void copies_link_down(struct mesh *self, uint64_t id, bool is_broken)
         peer->reported = NEVER;
         report_soon(self);
     }
-    peer->is_silent |= nodes_has(&self->copies->offer.waiting, id);
-    take_answer(self, id, false);
+    if (is_awaited(self->copies, id)) {
+        peer->is_silent = true;
+        withdraw_offers(self, id);
+    }
 }
 
 static enum peer_state state_of(const struct swim_view *view)
@@ -491,10 +600,8 @@ static void replace_dead(struct copies *copies)
 
 static void keepers_changed(struct mesh *self, const struct peer *peer)
 {
-    if (peer->state < PEER_FULL || peer->is_cut) {
-        take_answer(self, peer->id, false);
-        nodes_remove(&self->copies->offer.to, peer->id);
-    }
+    if (peer->state < PEER_FULL || peer->is_cut)
+        withdraw_offers(self, peer->id);
     report_soon(self);
     if (!OWN_BREAKS(self, OWN_NO_REPAIR))
         judge_all(self);
@@ -509,6 +616,14 @@ static void watch_links(struct mesh *self)
         peer->is_cut = !peer->is_cut;
         keepers_changed(self, peer);
     }
+}
+
+/* A node may have lost files while it was down, so its new process confirms everything again. */
+static void doubt(struct mesh *self, uint64_t peer)
+{
+    withdraw_offers(self, peer);
+    for (size_t i = 0; i < self->copies->count && !OWN_BREAKS(self, OWN_TRUST_RESTARTED); i++)
+        nodes_remove(&self->copies->holdings[i]->fresh, peer);
 }
 
 void copies_member(struct mesh *self, const struct swim_view *view)
@@ -526,7 +641,7 @@ void copies_member(struct mesh *self, const struct swim_view *view)
     }
     if (peer->gen != view->member.gen) { /* a new process has neither sent nor got a report */
         *peer = (struct peer){.id = id, .gen = view->member.gen, .state = peer->state};
-        take_answer(self, id, false);
+        doubt(self, id);
     } else if (peer->state == state_of(view)) {
         return;
     }
@@ -572,8 +687,9 @@ void copies_changed(struct mesh *self, uint64_t eval, unsigned changed)
 
 void copies_hear_kept(struct mesh *self, uint64_t peer, const struct wire_kept *kept)
 {
-    if (self->copies && kept->rid == self->copies->offer.rid)
-        take_answer(self, peer, kept->is_ok);
+    for (size_t i = 0; self->copies && i < OFFERS_MAX; i++)
+        if (self->copies->offers[i].rid == kept->rid)
+            take_answer(self, &self->copies->offers[i], peer, kept->is_ok);
 }
 
 void copies_drain(struct mesh *self)
@@ -590,6 +706,10 @@ bool copies_finish(struct mesh *self)
     if (!copies->is_finishing)
         judge_all(self);
     copies->is_finishing = true;
+    if (copies->due_count == 0 && !copies->is_verifying) {
+        copies->is_verifying = true;
+        renew(self);
+    }
     return copies->due_count == 0;
 }
 
@@ -599,15 +719,19 @@ void copies_tick(struct mesh *self)
     if (!copies)
         return;
     watch_links(self);
+    if (copies->renew_ms <= self->now_ms && !OWN_BREAKS(self, OWN_TRUST_FOR_EVER))
+        renew(self); /* This needs no deadline: a node with peers ticks every second. */
     if (copies->report_ms <= self->now_ms)
         report(self);
     if (copies->next_ms > self->now_ms)
         return;
-    struct nodes silent = copies->offer.waiting;
-    for (size_t i = 0; i < silent.count; i++)
-        copies_link_down(self, silent.ids[i], true);
-    if (silent.count == 0)
-        go_on(self);
+    if (copies->awaited == 0) {
+        send_batch(self);
+        return;
+    }
+    for (size_t i = 0; i < copies->peer_count; i++)
+        if (is_awaited(copies, copies->peers[i]->id))
+            copies_link_down(self, copies->peers[i]->id, true);
 }
 
 uint64_t copies_deadline(const struct mesh *self)

@@ -4,20 +4,25 @@
  * hashing. Every node offers the files that it has to the keepers (KEEP), which fetch the missing
  * ones and confirm (KEPT, see keeper.h). It does so when an evaluation becomes final, when its
  * keepers change, and once after the start. A node that leaves is no keeper, so the same rule hands
- * its files over. Confirmations are remembered, so an unchanged mesh sends nothing.
+ * its files over. A confirmation lasts for COPIES_RENEW_MS, or until the keeper restarts.
  *
- * One batch of files is under way at a time. Unless the node leaves, it then rests for as long as
- * the batch took. Workers, and nodes without WIRE_FEATURE_COPIES, take no part. */
+ * One batch is under way at a time, with a KEEP for each of several evaluations. Unless the node
+ * leaves, it then rests for as long as the batch took. Workers, and nodes without
+ * WIRE_FEATURE_COPIES, take no part. */
 #ifndef NODE_MESH_COPIES_H
 #define NODE_MESH_COPIES_H
 
 #include "node/mesh/state.h"
 
-#define COPIES_WANTED 3
+#define COPIES_WANTED   3
+#define COPIES_RENEW_MS (UINT64_C(24) * 3600 * 1000)
 
 /* Sets self->copies, which stays NULL on a node that takes no part. */
 void copies_init(struct mesh *self);
 void copies_free(struct mesh *self);
+
+/* Says whether this node, which must take part, is now a keeper of the evaluation. */
+bool copies_is_keeper(const struct mesh *self, const struct doc *doc);
 
 /* Call when a full node other than this one has come, gone or changed. */
 void copies_member(struct mesh *self, const struct swim_view *view);
@@ -43,7 +48,8 @@ void copies_hear_scarce(struct mesh *self, uint64_t peer, const struct wire_scar
 void copies_drain(struct mesh *self);
 
 /* For a draining node that will store no more results. The first call offers the unfinished
- * evaluations once more. Returns whether the keepers have confirmed everything. */
+ * evaluations once more. When no copy is missing, the keepers hash all their copies of this node's
+ * files. Returns whether they have confirmed that, too. */
 bool copies_finish(struct mesh *self);
 
 void copies_tick(struct mesh *self);

@@ -4,9 +4,8 @@
 #include "node/store/ext.h"
 #include "proto/base/mem.h"
 
+#include <assert.h>
 #include <stdlib.h>
-
-#define FETCHES_MAX 16 /* offers at a time; the sender of another one tries again */
 
 static const char *const exts[WIRE_FILE_KINDS] = {[WIRE_FILE_BUNDLE] = STORE_EXT_BUNDLE,
                                                   [WIRE_FILE_CASES] = STORE_EXT_CASES,
@@ -71,6 +70,19 @@ size_t keeper_list_files(const struct doc *doc, struct wire_file **out_owned)
     return count;
 }
 
+struct pending_blobs keeper_blobs(struct mesh *self, uint64_t eval, const struct wire_file *files,
+                                  size_t count)
+{
+    struct hash *blobs = step_scratch(self, count * sizeof *blobs);
+    const char **kinds = step_scratch(self, count * sizeof *kinds);
+    for (size_t i = 0; i < count; i++) {
+        assert(files[i].kind < WIRE_FILE_KINDS);
+        blobs[i] = files[i].hash;
+        kinds[i] = exts[files[i].kind];
+    }
+    return (struct pending_blobs){.blobs = blobs, .exts = kinds, .count = count, .kept_for = eval};
+}
+
 /* ---- an offer -------------------------------------------------------------------------------- */
 
 static void answer(struct mesh *self, uint64_t peer, uint32_t rid, bool is_ok)
@@ -80,7 +92,7 @@ static void answer(struct mesh *self, uint64_t peer, uint32_t rid, bool is_ok)
 }
 
 /* Files are evicted in the order of their last use, so one date says which were. */
-static bool is_unwanted(const struct mesh *self, const struct docs_info *info)
+bool keeper_is_unwanted(const struct mesh *self, const struct docs_info *info)
 {
     const struct docs *docs = self->config.docs;
     if (self->is_short || info->is_gone)
@@ -102,34 +114,36 @@ void keeper_hear(struct mesh *self, uint64_t peer, const struct wire_keep *keep)
 {
     const struct docs *docs = self->config.docs;
     struct docs_info info;
-    struct hash blobs[WIRE_KEEP_MAX];
-    const char *kinds[WIRE_KEEP_MAX];
-    size_t count = 0;
+    struct wire_file files[WIRE_KEEP_MAX];
+    size_t count = 0, absent = 0;
     /* Others cannot see that a node with a full disk drains, and would wait for it. */
     bool is_going = self->is_draining && !self->is_short;
     if (!self->copies || is_going || !docs->info(docs->arg, keep->eid, &info) ||
-        (keep->is_final && !info.is_final) || count_fetches(self) >= FETCHES_MAX) {
+        (keep->is_final && !info.is_final) || count_fetches(self) >= KEEPER_FETCHES_MAX) {
         answer(self, peer, keep->rid, false);
         return;
     }
-    size_t offered = is_unwanted(self, &info) ? 0 : keep->file_count;
+    size_t offered = keeper_is_unwanted(self, &info) ? 0 : keep->file_count;
     for (size_t i = 0; i < offered; i++) {
         const struct wire_file *file = &keep->files[i];
-        if (file->kind >= WIRE_FILE_KINDS || mesh_has_blob(self, &file->hash))
+        if (file->kind >= WIRE_FILE_KINDS)
             continue;
-        blobs[count] = file->hash;
-        kinds[count++] = exts[file->kind];
+        bool is_absent = !mesh_has_blob(self, &file->hash);
+        absent += is_absent;
+        if (is_absent || keep->must_hash)
+            files[count++] = *file;
     }
     if (count == 0) {
         answer(self, peer, keep->rid, true);
         return;
     }
-    struct pending_blobs wanted = {
-        .blobs = blobs, .exts = kinds, .count = count, .kept_for = keep->eid};
+    struct pending_blobs wanted = keeper_blobs(self, keep->eid, files, count);
+    wanted.copying = keep->must_hash ? MESH_COPY_HASHED : MESH_COPY_OFFERED;
     struct pending_fetch *fetch = pending_fetch(self, &wanted, &peer, 1);
     fetch->offerer = peer;
     fetch->inner = keep->rid;
-    self->counters.copies += count;
+    fetch->brings_files = absent > 0;
+    self->counters.copies += absent;
 }
 
 void keeper_fetched(struct mesh *self, const struct pending_fetch *fetch, bool is_ok)

@@ -10,6 +10,7 @@
 #include "node/mesh/owning.h"
 #include "node/mesh/pending.h"
 #include "node/mesh/progress.h"
+#include "node/mesh/refetch.h"
 #include "node/mesh/results.h"
 #include "node/mesh/secret.h"
 #include "node/mesh/share.h"
@@ -84,6 +85,7 @@ struct mesh *mesh_new(const struct mesh_config *config)
                                                 .mutation = config->mutation,
                                                 .now_ms = config->now_ms});
     copies_init(self);
+    refetch_init(self);
     set_slots(self, config->slots, false);
     config->docs->each_open(config->docs->arg, tell_owner, self);
     members_tell_loads(self);
@@ -117,6 +119,7 @@ void mesh_free(struct mesh *self)
     tree_forget(self, 0);
     clone_free(self);
     copies_free(self);
+    refetch_free(self);
     share_forget(self, 0);
     submission_free(self);
     sync_free(self->sync);
@@ -148,6 +151,7 @@ static void tick(struct mesh *self)
     clone_tick(self);
     excerpt_tick(self);
     copies_tick(self);
+    refetch_tick(self);
 }
 
 static void drain(struct mesh *self)
@@ -226,6 +230,9 @@ static void take(struct mesh *self, const struct mesh_event *event)
         break;
     case MESH_FETCHED:
         changes_fetched(self, event);
+        break;
+    case MESH_DAMAGED:
+        refetch_damaged(self, &event->blob);
         break;
     case MESH_GEN_PERSISTED:
         step_swim(self, (struct swim_event){.kind = SWIM_GEN_PERSISTED, .gen = event->token});
@@ -396,6 +403,7 @@ uint64_t mesh_deadline(const struct mesh *self)
     at = earlier(at, clone_deadline(self));
     at = earlier(at, excerpt_deadline(self));
     at = earlier(at, copies_deadline(self));
+    at = earlier(at, refetch_deadline(self));
     if (self->led_count > 0)
         at = earlier(at, self->loads_told_ms + MEMBERS_LOAD_MS);
     return self->is_begun ? at : self->now_ms;

@@ -91,6 +91,7 @@ enum mesh_event_kind {
 
     MESH_APPENDED, /* token, is_ok, changed */
     MESH_FETCHED,  /* token, is_ok */
+    MESH_DAMAGED,  /* blob: it was quarantined, or is listed as lost */
     MESH_GEN_PERSISTED,
 
     MESH_SUBMIT, /* eval, delta: the request, and what is kept of an earlier run; the blobs
@@ -148,6 +149,7 @@ struct mesh_event {
     uint64_t boot;
     uint64_t token;
     uint64_t eval;
+    struct hash blob;
     const void *bytes; /* borrowed during the step, as all below */
     size_t len;
     const struct delta *delta;
@@ -206,6 +208,13 @@ enum mesh_effect_kind {
     MESH_EXIT,    /* reason: go at once, and do not come back without a person */
 };
 
+/* The purpose of a MESH_FETCH with an evaluation. */
+enum mesh_copying {
+    MESH_COPY_OFFERED,
+    MESH_COPY_HASHED, /* a blob that is here is verified, and fetched if it is damaged */
+    MESH_COPY_SOUGHT, /* a blob that no source has is a loss (refetch.h) */
+};
+
 struct mesh_effect {
     enum mesh_effect_kind kind;
     struct wire_addr addr;
@@ -219,6 +228,7 @@ struct mesh_effect {
     size_t blob_count;
     const struct hash *secret; /* FETCH: one of the blobs; NULL: none of them */
     const char *const *exts;   /* FETCH: what each is (evidence.h); NULL: all are bundles */
+    enum mesh_copying copying;
     const uint64_t *sources;
     size_t source_count;
     uint64_t gen;

@@ -36,6 +36,8 @@ struct pending_fetch {
     struct work work;  /* of the chore that waits for its bundles */
     uint64_t offerer;  /* who sent the KEEP, whose rid is `inner`; see keeper.h */
     uint64_t kept_for; /* and its evaluation */
+    bool brings_files; /* some of the offered files were absent */
+    bool is_sought;    /* see refetch.h */
     bool is_unwanted;
     bool is_submission;            /* see home.h */
     bool is_clone;                 /* see clone.h */
@@ -49,6 +51,7 @@ struct pending_blobs {
     size_t count;
     bool has_secret;   /* the last one is */
     uint64_t kept_for; /* they are copies of this evaluation's files; or 0 */
+    enum mesh_copying copying;
 };
 
 /* Each adds the effect, and returns what to fill in. The delta is copied. */

@@ -67,6 +67,7 @@ struct mesh {
     struct failure *failures;
     struct share *shares[MESH_SHARE_PLACES]; /* by (p, m) */
     struct clone *clones;
+    struct refetch *refetch;
     struct copies *copies;
     struct treed *treed;
     struct view *views;

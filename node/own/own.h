@@ -85,6 +85,7 @@ enum own_mutation {
     OWN_HOARD_UPLOAD,        /* not here: does not offer sources that come after the result */
     OWN_TRUST_RESTARTED,     /* not here: keeps the confirmations of a peer's earlier process */
     OWN_TRUST_FOR_EVER,      /* not here: confirmations never expire */
+    OWN_COUNT_LOST,          /* not here: the store's digest includes a lost document */
     OWN_NO_REFETCH,          /* not here: does not fetch a quarantined file */
     OWN_MUTATION_COUNT
 };

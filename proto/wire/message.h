@@ -570,6 +570,7 @@ struct wire_keep {
     bool is_final; /* at the sender */
     const struct wire_file *files;
     size_t file_count;
+    bool must_hash; /* the sender leaves: a copy counts only if it matches its hash now */
 };
 
 struct wire_kept {

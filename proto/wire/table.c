@@ -229,7 +229,7 @@ FIELDS(env, EVAL(wire_env), BYTES(wire_env, values, WIRE_ENV_MAX));
 
 PART_SHAPE(file, wire_file, U8(wire_file, kind), HASH(wire_file, hash));
 FIELDS(keep, U32(wire_keep, rid), EVAL(wire_keep), BOOL(wire_keep, is_final),
-       LIST(wire_keep, files, file_count, WIRE_KEEP_MAX, file));
+       LIST(wire_keep, files, file_count, WIRE_KEEP_MAX, file), BOOL(wire_keep, must_hash));
 FIELDS(kept, U32(wire_kept, rid), BOOL(wire_kept, is_ok));
 FIELDS(scarce, U32(wire_scarce, count),
        MANY(SHAPE_IDS, wire_scarce, evals, eval_count, WIRE_SCARCE_MAX));
