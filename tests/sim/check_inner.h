@@ -64,7 +64,15 @@ struct check_evidence { /* a blob that a result names */
     bool is_safe; /* two nodes had it then */
 };
 
+struct check_loss { /* see damage.h */
+    unsigned node;
+    uint64_t eval;
+    struct hash blob; /* not set: the final document */
+};
+
 struct check {
+    struct check_loss *losses;
+    size_t loss_count, loss_room;
     struct check_evidence *evidence;
     size_t evidence_count, evidence_room;
     struct check_holder *holders;

@@ -1,5 +1,6 @@
 /* What must come true by itself once nothing goes wrong any more, and what must hold at the end. */
 #include "tests/sim/check_inner.h"
+#include "tests/sim/damage.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -290,6 +291,9 @@ bool check_is_settled(struct sim *self, const char **id, struct buf *why)
         }
         return false;
     }
+    *id = "L7";
+    if (!damage_is_repaired(self, why))
+        return false;
     *id = "L2";
     if (!evals_are_done(self, id, why))
         return false;

@@ -173,18 +173,26 @@ void disk_append(struct sim *self, struct sim_node *node, const struct mesh_effe
     begin_sync(self, node);
 }
 
-/* A node that keeps no word of what was deleted. */
-static void forget_past(struct sim *self, struct sim_disk *disk, struct doc *doc)
+void disk_replace(struct sim_disk *disk, struct doc *doc, struct doc *by_owned)
 {
     size_t at = 0;
-    if (self->options.mutation != OWN_FORGET_PAST || !doc_is_purged(doc))
-        return;
     while (disk->docs[at] != doc)
         at++;
     docs_count(&disk->digests, doc->id, doc_version(doc), doc->digest);
-    memmove(&disk->docs[at], &disk->docs[at + 1],
-            (--disk->doc_count - at) * sizeof(struct doc *));
     doc_free(doc);
+    disk->docs[at] = by_owned;
+    if (by_owned)
+        docs_count(&disk->digests, by_owned->id, doc_version(by_owned), by_owned->digest);
+    else
+        memmove(&disk->docs[at], &disk->docs[at + 1],
+                (--disk->doc_count - at) * sizeof(struct doc *));
+}
+
+/* A node that keeps no word of what was deleted. */
+static void forget_past(struct sim *self, struct sim_disk *disk, struct doc *doc)
+{
+    if (self->options.mutation == OWN_FORGET_PAST && doc_is_purged(doc))
+        disk_replace(disk, doc, NULL);
 }
 
 void disk_let_go(struct sim *self, struct sim_node *node, struct doc *doc)

@@ -1,4 +1,5 @@
 /* What goes wrong, how often and how badly: each seed draws a part of all that could. */
+#include "tests/sim/damage.h"
 #include "tests/sim/sim.h"
 
 #include <inttypes.h>
@@ -17,6 +18,7 @@ enum fault {
     FAULT_DISK_ERROR,
     FAULT_CLOCK,
     FAULT_LEAVE,
+    FAULT_DAMAGE,
 };
 
 /* ---- what a seed has ------------------------------------------------------------------------- */
@@ -113,6 +115,8 @@ void faults_plan(struct sim *self)
         plan_some(self, (unsigned)sim_draw(&self->fault_rand, 1, 2), FAULT_DISK);
     if (mode == SIM_BLACKOUT)
         plan_some(self, (unsigned)sim_draw(&self->fault_rand, 1, 3), FAULT_BLACKOUT);
+    if (mode == SIM_CRASH || mode == SIM_PART || mode == SIM_BLACKOUT) /* The last copy stays. */
+        plan_some(self, strength(self, 60, 60), FAULT_DAMAGE);
     sim_push(self, &(struct sim_event){.at_us = swarm->fault_us, .kind = SIM_CALM});
 }
 
@@ -310,6 +314,9 @@ void faults_event(struct sim *self, const struct sim_event *event)
         return;
     case FAULT_CLOCK:
         jump(self, &self->nodes[any(self)]);
+        return;
+    case FAULT_DAMAGE:
+        damage_strike(self);
         return;
     case FAULT_LEAVE:
         node_leave(self, any(self));

@@ -376,6 +376,8 @@ void disk_synced(struct sim *self, struct sim_node *node);
 void disk_crash(struct sim *self, struct sim_node *node, bool is_power);
 void disk_fail(struct sim *self, struct sim_node *node);
 void disk_let_go(struct sim *self, struct sim_node *node, struct doc *doc); /* by itself, as old */
+/* Frees `doc`, and puts `by_owned` in its place, unless that is NULL. */
+void disk_replace(struct sim_disk *disk, struct doc *doc, struct doc *by_owned);
 uint64_t disk_sync_us(struct sim *self, struct sim_node *node);
 struct doc *disk_find(const struct sim_disk *disk, uint64_t eval); /* NULL: none */
 bool disk_has_blob(const struct sim_disk *disk, const struct hash *hash);

@@ -1,0 +1,21 @@
+/* damage: disks lose records and blobs that they had synced. One copy always stays. */
+#ifndef TESTS_SIM_DAMAGE_H
+#define TESTS_SIM_DAMAGE_H
+
+#include "tests/sim/sim.h"
+
+/* Draws a document of one node. Some or all other nodes lose its records, or one of its files. */
+void damage_strike(struct sim *self);
+
+/* The node loses a final document, or the results in an unfinished one. For the latter it must be
+ * down, because a log is read only at the start. */
+void damage_records(struct sim *self, struct sim_node *node, uint64_t eval);
+
+/* The node loses a file of a final evaluation. With `is_noticed` it must be up, and is told. */
+void damage_blob(struct sim *self, struct sim_node *node, uint64_t eval, const struct hash *blob,
+                 bool is_noticed);
+
+/* L7. Returns false, and says why, while a node lacks something that it has lost. */
+bool damage_is_repaired(struct sim *self, struct buf *why);
+
+#endif
