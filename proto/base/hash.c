@@ -84,10 +84,30 @@ __attribute__((constructor)) static void fill_crc_tables(void)
                 crc_tables[0][crc_tables[k - 1][i] & 0xff] ^ crc_tables[k - 1][i] >> 8;
 }
 
+#ifdef __x86_64__
+/* The processor's instruction is several times as fast as the tables. A word has eight bytes. */
+__attribute__((target("sse4.2"))) static uint32_t crc_of_words(uint64_t crc, const uint8_t *at,
+                                                               size_t count)
+{
+    for (uint64_t word; count > 0; count--, at += sizeof word) {
+        memcpy(&word, at, sizeof word);
+        crc = __builtin_ia32_crc32di(crc, word);
+    }
+    return (uint32_t)crc;
+}
+#endif
+
 uint32_t hash_crc32c(uint32_t crc, const void *bytes, size_t len)
 {
     const uint8_t *at = bytes;
     crc = ~crc;
+#ifdef __x86_64__
+    if (len >= 32 && __builtin_cpu_supports("sse4.2")) { /* tests reach the tables with less */
+        crc = crc_of_words(crc, at, len / 8);
+        at += len - len % 8;
+        len %= 8;
+    }
+#endif
     for (; len >= 8; len -= 8, at += 8) {
         uint32_t low =
             crc ^ (at[0] | (uint32_t)at[1] << 8 | (uint32_t)at[2] << 16 | (uint32_t)at[3] << 24);
