@@ -41,7 +41,7 @@ testmesh_room(node_options
 
 # The daemon: everything above, put together.
 testmesh_room(node
-    SOURCES address.c assemble.c early.c git_policy.c lag.c machine.c node.c repair.c scratch.c session.c
+    SOURCES address.c assemble.c early.c git_policy.c lag.c machine.c node.c repair.c scratch.c
             unsandboxed.c way_out.c
     USES node_options api parcels slots)
 

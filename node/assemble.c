@@ -4,7 +4,6 @@
 #include "node/address.h"
 #include "node/calls/call.h"
 #include "node/machine.h"
-#include "node/session.h"
 #include "proto/base/clock.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
@@ -173,7 +172,6 @@ static int open_envs(struct node *self, struct err *err)
         .allowed_indexes = &self->options.allow_index,
         .build_wall_ms = (uint32_t)self->options.env_timeout_ms,
         .cap_bytes = self->options.envs_max_bytes ? self->options.envs_max_bytes : UINT64_MAX,
-        .is_cache_suspect = self->is_cache_suspect,
         .evicted = on_env_evicted,
         .evicted_arg = self};
     self->envs = env_store_new(self->base, &config, err);
@@ -210,17 +208,6 @@ static int open_engine(struct node *self, struct err *err)
 
 static void remove_tmp(void *arg, const char *path) { store_remove_tmp(arg, path); }
 
-static int remove_suspect_trees(struct node *self, const char *cache, struct err *err)
-{
-    owned_mem char *trash = mem_printf("%s/cache", store_tmp_dir(self->store));
-    log_warn("caches_removed", "the machine crashed while the last node was running");
-    if (rename(cache, trash) == 0)
-        store_remove_tmp(self->store, trash);
-    else if (errno != ENOENT)
-        return err_set(err, ERR_IO, "remove %s: %m", cache);
-    return 0;
-}
-
 /* Without a sandbox, the servers of all jobs would share the ports of the machine. */
 static int find_services(const struct node *self, uint32_t *out, struct err *err)
 {
@@ -241,8 +228,7 @@ static int open_prepare(struct node *self, struct err *err)
 {
     owned_mem char *cache = mem_printf("%s/cache", self->options.data);
     uint32_t services;
-    if (find_services(self, &services, err) ||
-        (self->is_cache_suspect && remove_suspect_trees(self, cache, err)))
+    if (find_services(self, &services, err))
         return err->code;
     self->prepare =
         prepare_host_new(&(struct prepare_config){.base = self->base,
@@ -532,12 +518,10 @@ int node_assemble(struct node *self, struct err *err)
         return err->code;
     self->runtime_dir = mem_printf("%s/runtime", self->options.data);
     if (check_exposure(self, err) || read_proxies(self, err) || git_policy_check(&self->options, err) ||
-        open_store(self, err) || session_begin(self->options.data, &self->is_cache_suspect, err) ||
-        jail_write_runtime(self->runtime_dir, err) || check_isolation(self, err) ||
-        open_envs(self, err) || open_engine(self, err) || open_host(self, err) ||
-        session_trust(self->options.data, err))
+        open_store(self, err) || jail_write_runtime(self->runtime_dir, err) ||
+        check_isolation(self, err) || open_envs(self, err) || open_engine(self, err) ||
+        open_host(self, err))
         return err->code;
-    self->is_in_session = true;
     owned_mem char *operator_file = mem_printf("%s/operator.token", self->options.data);
     self->auth = auth_new(self->options.token_file, operator_file, err);
     if (!self->auth)
@@ -577,8 +561,6 @@ void node_dismantle(struct node *self)
     prepare_host_free(self->prepare);
     if (self->envs)
         env_store_free(self->envs);
-    if (self->is_in_session && !self->options.worker)
-        session_end(self->options.data); /* while nobody else can have the folder */
     unsandboxed_fini(&self->unsandboxed);
     way_out_close(&self->way_out);
     store_close(self->store);

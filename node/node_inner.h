@@ -40,8 +40,6 @@ struct node {
     struct early early;
     uint64_t began_ms; /* to open the store */
     struct repair repair;
-    bool is_in_session;
-    bool is_cache_suspect; /* see session.h */
     struct way_out way_out;
     struct env_store *envs;
     struct engine *engine;

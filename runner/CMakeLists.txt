@@ -1,4 +1,4 @@
-foreach(part child jail intake egress git env job languages services)
+foreach(part cache child jail intake egress git env job languages services)
     if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${part}/CMakeLists.txt)
         add_subdirectory(${part})
     endif()

@@ -166,11 +166,14 @@ static bool is_of(const struct project *project, const struct hash *tree)
     return memcmp(&project->tree, tree, sizeof *tree) == 0;
 }
 
-/* Says whether it was prepared as its plan says. Another leader's plan may have replaced ours. */
+/* Says whether it was prepared as its plan says, from sound files. Another leader's plan may have
+ * replaced ours. */
 static bool is_as_planned(const struct project *project)
 {
     const struct doc_plan *plan = doc_plan(executor_doc(project->owner, project->eval), project->p);
-    return project->has_modules && (!plan || prepare_fits_plan(project->prepared, plan));
+    return project->has_modules && !prepare_is_damaged(project->prepared) &&
+           !(project->own && prepare_is_damaged(project->own)) &&
+           (!plan || prepare_fits_plan(project->prepared, plan));
 }
 
 void executor_prepare(struct executor *self, const struct work *work)

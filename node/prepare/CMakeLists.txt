@@ -1,8 +1,8 @@
 # From a bundle to a project that can run.
 file(GLOB stages CONFIGURE_DEPENDS stage_*.c)
 testmesh_room(prepare
-    SOURCES prepare.c prepare_host.c stage.c operation.c codes.c ${stages}
-    USES loadbalance store wire_core env job intake languages services search_core prepare_core)
+    SOURCES prepare.c prepare_host.c stage.c operation.c codes.c units.c ${stages}
+    USES loadbalance store wire_core pool cache env job intake languages services search_core prepare_core)
 
 # Pure: the order of the stages, and the recipe.
 testmesh_room(prepare_core

@@ -1,6 +1,7 @@
 #include "node/prepare/codes.h"
 
 #include "proto/base/mem.h"
+#include "runner/cache/cache.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -23,8 +24,8 @@ static bool link_pack(const struct codes *self, const char *layer, size_t len, c
     for (size_t i = 0; i < CODES_RECENT && self->recent[i][0] != '\0'; i++) {
         if (strncmp(strchr(self->recent[i], '/'), strrchr(layer, '/'), len) != 0)
             continue;
-        owned_mem char *pack =
-            mem_printf("%.*s%s.codes", (int)(name_of(layer) - layer), layer, self->recent[i]);
+        owned_mem char *pack = mem_printf("%.*s%s" CACHE_CODES_EXT, (int)(name_of(layer) - layer),
+                                          layer, self->recent[i]);
         if (link(pack, target) == 0)
             return true;
     }
@@ -46,7 +47,7 @@ void codes_offer(const struct codes *self, const char *layer, const char *fresh)
 bool codes_keep(const char *layer, const char *fresh)
 {
     owned_mem char *made = mem_printf("%s/" IN_JOB, fresh);
-    owned_mem char *pack = mem_printf("%s.codes", layer);
+    owned_mem char *pack = mem_printf("%s" CACHE_CODES_EXT, layer);
     return rename(made, pack) == 0 || errno == ENOENT;
 }
 

@@ -3,7 +3,8 @@
  *
  * Beside each layer of byte code lies its pack, "<layer>.codes". It is evicted and deleted with its
  * tree. Only compile jobs see a pack, and they run no code of a project. Packages of the
- * environment do run in them, so a pack never serves another environment. */
+ * environment do run in them, so a pack never serves another environment. A pack begins
+ * with its checksum, and a job ignores a damaged one. */
 #ifndef NODE_PREPARE_CODES_H
 #define NODE_PREPARE_CODES_H
 

@@ -6,12 +6,15 @@
  *    │          v                                                 v
  *    └─────── IDLE <──────────────────────────────────────── CANCELLING
  *  prepare_modules()
+ *
+ * CHECKING is DUE while units.c verifies the folder of the item.
  */
 #include "node/prepare/prepare.h"
 
 #include "node/doc/arena.h"
 #include "node/doc/doc_copy.h"
 #include "node/prepare/stage.h"
+#include "node/prepare/units.h"
 #include "proto/base/file.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
@@ -68,13 +71,25 @@ static bool take_slot(struct prepare_work *work)
     return false;
 }
 
-static enum stage_result start_item(struct prepare_work *work)
+/* Sets the path of the item's output. Returns false if the work has to wait for a check. */
+static bool find_output(struct prepare_work *work)
 {
     const struct stage *stage = stages[work->order.row];
     struct prepare_output *output = &work->output;
     assert(work->order.item < stage->count(work));
     assert(!output->path && !output->fresh);
     output->path = stage->key ? stage->key(work) : NULL;
+    if (!output->path || units_admit(work, output->path))
+        return true;
+    mem_free_at(&output->path);
+    work->state = PREPARE_CHECKING;
+    return false;
+}
+
+static enum stage_result start_item(struct prepare_work *work)
+{
+    const struct stage *stage = stages[work->order.row];
+    struct prepare_output *output = &work->output;
     output->is_kept =
         output->path && file_exists(output->path) && (!stage->load || stage->load(work));
     return output->is_kept ? STAGE_DONE : stage->start(work);
@@ -104,11 +119,14 @@ static void close_item(struct prepare_work *work)
 
 /* ---- how a half ends ------------------------------------------------------------------------- */
 
-/* The caller's `done` may free `work`. */
+/* The caller's `done` may free `work`. A plan or a failure that was derived from damaged files says
+ * nothing about the project; the leader repeats a cancelled preparation. */
 static void end_half(struct prepare_work *work)
 {
     assert(work->state == PREPARE_RUNNING || work->state == PREPARE_CANCELLING);
     assert(!operation_is_pending(&work->operation) && !work->is_waiting);
+    if (prepare_is_damaged(&work->self))
+        work->self.setup = (struct doc_setup){.outcome = OUTCOME_CANCELLED};
     work->state = PREPARE_IDLE;
     prepare_give_slot_back(work);
     work->done(work->arg, &work->self);
@@ -205,7 +223,7 @@ static bool take_result(struct prepare_work *work, enum stage_result result)
 
 static void run_items(struct prepare_work *work)
 {
-    while (take_slot(work))
+    while (take_slot(work) && find_output(work))
         if (!take_result(work, start_item(work)))
             return;
 }
@@ -242,11 +260,10 @@ static void on_operation(void *arg, const struct operation_end *end)
 
 /* ---- the start ------------------------------------------------------------------------------- */
 
-static char *unit_name(const struct prepare_work *work, const struct prepare_spec *spec)
+static struct hash unit_name(const struct prepare_work *work, const struct prepare_spec *spec)
 {
     struct hash_state state;
     struct hash unit;
-    char hex[HASH_HEX];
     hash_init(&state);
     hash_update(&state, INI_FILES_FORMAT, strlen(INI_FILES_FORMAT));
     hash_update(&state, spec->tree.bytes, HASH_BYTES);
@@ -259,7 +276,7 @@ static char *unit_name(const struct prepare_work *work, const struct prepare_spe
     if (work->placement)
         hash_update(&state, work->placement, strlen(work->placement));
     hash_final(&state, &unit);
-    return mem_strdup(hash_hex(&unit, hex));
+    return unit;
 }
 
 static void keep_request(struct prepare_work *work, const struct prepare_spec *spec)
@@ -302,7 +319,6 @@ struct prepared *prepare_start(struct prepare_host *host, const struct prepare_s
     work->describe_slot = -1;
     work->group = spec->group;
     keep_request(work, spec);
-    owned_mem char *unit = unit_name(work, spec);
     work->is_search = spec->search != NULL;
     if (spec->search)
         work->search = *spec->search;
@@ -314,7 +330,7 @@ struct prepared *prepare_start(struct prepare_host *host, const struct prepare_s
     work->given = mem_new_array(spec->given_count + 1, sizeof *work->given);
     for (size_t i = 0; i < spec->given_count; i++)
         work->given[work->given_count++] = mem_strdup(spec->given[i]);
-    work->unit = mem_printf("%s/%s", host->dir, unit);
+    work->unit = units_hold(work, unit_name(work, spec));
     work->src = mem_printf("%s/src", work->unit);
     work->settings = mem_printf("%s/settings", work->unit);
     work->done = done;
@@ -350,6 +366,11 @@ bool prepare_fits_plan(const struct prepared *self, const struct doc_plan *plan)
             strcmp(plan->left_out ? plan->left_out : "", self->env->missing) == 0);
 }
 
+bool prepare_is_damaged(const struct prepared *self)
+{
+    return units_are_damaged(self->work) || (self->env && self->env->is_damaged);
+}
+
 void prepare_cancel(struct prepared *self)
 {
     struct prepare_work *work = self->work;
@@ -376,6 +397,7 @@ void prepare_free(struct prepared *self_owned)
     event_free(work->wake);
     prepare_give_slot_back(work);
     forget_results(work);
+    units_release(work);
     free(work->project);
     free(work->bundle_path);
     free(work->overlay_path);

@@ -15,6 +15,7 @@
  *   DIR/<unit>/installed-…/     what `install = editable` left (stage_install.c)
  *   DIR/<unit>/collected-…      what pytest collected from, by environment and arguments
  *   DIR/<program>/built/        a compiled program of a search (stage_search.c)
+ *   DIR/<unit>/….manifest       of each of these; checked at the first use after a start (units.c)
  *
  * One tree is worked on by one at a time in the first half: a hundred copies of a hand-in are
  * unpacked once. What fails by the cluster's fault is tried once more after a while, when the
@@ -54,7 +55,7 @@ struct prepare_config {
 
 struct prepare_host;
 
-/* Copies `config`. Returns owned, NULL on error. Errors: ERR_IO. */
+/* Copies `config`. Returns owned, NULL on error. Errors: ERR_IO, ERR_UNAVAILABLE. */
 struct prepare_host *prepare_host_new(const struct prepare_config *config, struct err *err);
 
 /* All that were started must have been freed. NULL is fine. */
@@ -65,6 +66,12 @@ bool prepare_host_needs(const struct prepare_host *self, const struct hash *tree
 
 /* Removes that folder, unless it is needed: the next project that is like it makes it again. */
 void prepare_host_forget(struct prepare_host *self, const struct hash *tree);
+
+/* Compares that folder with its manifests, off the loop. A damaged one serves no new preparation,
+ * and is removed when it is not needed. `done` is called once, from the loop, unless the host is
+ * freed first. Returns false, without `done`, if the folder is being checked or removed already. */
+bool prepare_host_check(struct prepare_host *self, const struct hash *tree, cache_checked_fn *done,
+                        void *arg);
 
 /* As env_store_pythons(). */
 const struct python *prepare_host_pythons(const struct prepare_host *self, size_t *count);
@@ -129,6 +136,10 @@ void prepare_modules(struct prepared *self, unsigned slot, prepare_done_fn *done
 
 /* Says whether it has the plan's Python and services, and lacks the same packages. */
 bool prepare_fits_plan(const struct prepared *self, const struct doc_plan *plan);
+
+/* Says whether damage has been found in its folders or its environment. It must not run tests then;
+ * a half that is under way ends as cancelled, and a new preparation gets sound files. */
+bool prepare_is_damaged(const struct prepared *self);
 
 /* Fills what a job of this project needs in `spec`: environment, layers, project. Borrows from
  * `self`. */

@@ -1,6 +1,7 @@
 /* prepare_host: what all preparations share, and the queue before the first half. */
 #include "node/prepare/prepare_work.h"
 
+#include "node/pool.h"
 #include "proto/base/file.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
@@ -54,44 +55,6 @@ void prepare_remove(struct prepare_host *self, const char *path)
         log_warn("tree_not_removed", "%s: %s", path, strerror(errno));
 }
 
-/* A search has its compiled programs in units of their own. */
-static bool is_of(const struct prepare_work *work, const char *path)
-{
-    if (strcmp(work->unit, path) == 0)
-        return true;
-    for (size_t i = 0; i < work->above.count; i++)
-        if (strncmp(work->above.items[i], path, strlen(path)) == 0)
-            return true;
-    return work->output.path && strncmp(work->output.path, path, strlen(path)) == 0;
-}
-
-static bool is_in_use(const struct prepare_host *self, const char *path)
-{
-    for (const struct prepare_work *work = self->works; work; work = work->next)
-        if (is_of(work, path))
-            return true;
-    return false;
-}
-
-static char *unit_of(const struct prepare_host *self, const struct hash *tree)
-{
-    char hex[HASH_HEX];
-    return mem_printf("%s/%s", self->dir, hash_hex(tree, hex));
-}
-
-bool prepare_host_needs(const struct prepare_host *self, const struct hash *tree)
-{
-    owned_mem char *unit = unit_of(self, tree);
-    return is_in_use(self, unit);
-}
-
-void prepare_host_forget(struct prepare_host *self, const struct hash *tree)
-{
-    owned_mem char *unit = unit_of(self, tree);
-    if (!is_in_use(self, unit))
-        prepare_remove(self, unit);
-}
-
 /* "src.<16 hex digits>" and its like, also with ".tmp" behind: half done when the last process
  * died. */
 static bool is_leftover(const char *name)
@@ -130,7 +93,11 @@ struct prepare_host *prepare_host_new(const struct prepare_config *config, struc
 {
     if (file_make_dirs(config->dir, 0755, err))
         return NULL;
+    struct pool *pool = pool_start(config->base, &(struct pool_spec){.queues = 1}, err);
+    if (!pool)
+        return NULL;
     struct prepare_host *self = mem_new(sizeof *self);
+    self->pool = pool;
     self->config = *config;
     uint64_t *wall_ms = &self->config.limits.wall_ms;
     self->module_ms = *wall_ms;
@@ -155,6 +122,10 @@ void prepare_host_free(struct prepare_host *self)
 {
     if (!self)
         return;
+    pool_stop(steal_ptr(&self->pool));
+    for (size_t i = 0; i < self->unit_count; i++)
+        free(self->units[i]);
+    free(self->units);
     free(self->dir);
     free(self->program);
     free(self->trash);

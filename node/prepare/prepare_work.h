@@ -29,11 +29,15 @@ struct prepare_host {
     struct job_bind bare_binds[PYTHON_BINDS_MAX];
     char *bare_key;
     struct codes codes;
+    struct pool *pool;   /* for manifests; NULL while the host is being freed */
+    struct unit **units; /* the folders that were used since the start, for byid.h */
+    size_t unit_count, unit_capacity;
 };
 
 enum prepare_state {
     PREPARE_DUE,        /* `wake` starts the current item: at once, after a pause or with a slot */
     PREPARE_RUNNING,    /* inside a stage or the driver */
+    PREPARE_CHECKING,   /* the item waits for the check of its folder (units.h) */
     PREPARE_PENDING,    /* the stage waits for its operation */
     PREPARE_CANCELLING, /* `wake`, or the end of the job, reports the cancellation */
     PREPARE_IDLE,       /* a half has ended */
@@ -85,6 +89,9 @@ struct prepare_work {
     struct prepare_work *next_waiting;
     bool is_waiting;
     int describe_slot; /* -1: none held */
+
+    /* Written by units.c. */
+    struct opt_list units; /* the folders that it holds */
 
     /* Written by the driver. */
     enum prepare_state state;

@@ -1,8 +1,10 @@
 #include "node/prepare/stage.h"
 
+#include "node/prepare/units.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
 #include "proto/base/rand.h"
+#include "runner/cache/cache_manifest.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -125,12 +127,22 @@ int stage_keep_output(struct prepare_work *work, struct err *err)
 {
     struct prepare_output *output = &work->output;
     assert(output->fresh && !output->is_kept);
-    if (rename(output->fresh, output->path) == 0)
+    if (rename(output->fresh, output->path) == 0) {
         mem_free_at(&output->fresh);
-    else if (errno != EEXIST && errno != ENOTEMPTY)
+        units_record(work->host, output->path);
+    } else if (errno != EEXIST && errno != ENOTEMPTY) {
         return err_set(err, ERR_IO, "keep %s: %m", output->path);
+    }
     output->is_kept = true;
     return 0;
+}
+
+int stage_keep_file(const struct prepare_work *work, const struct buf *content, struct err *err)
+{
+    int rc = cache_write_file(work->output.path, buf_str(content), content->len, 0644, err);
+    if (rc == 0)
+        units_record(work->host, work->output.path);
+    return rc;
 }
 
 /* ---- jobs ------------------------------------------------------------------------------------ */

@@ -23,7 +23,7 @@ struct stage {
     /* The condition: the number of items, 0 to skip the stage. Pure; called at any time. */
     size_t (*count)(const struct prepare_work *work);
     /* Optional. Returns the path of the item's cached output, owned; NULL if it is not cached. The
-     * other functions find it in `work->output.path`. */
+     * other functions find it in `work->output.path`. Its folder is from units_hold(). */
     char *(*key)(struct prepare_work *work);
     /* Optional. Takes the output that exists at that path. Returns false if it is unusable. */
     bool (*load)(struct prepare_work *work);
@@ -79,9 +79,13 @@ void stage_name_output(struct prepare_work *work);
 /* The same, and creates the folder. Errors: ERR_IO. */
 int stage_open_output(struct prepare_work *work, struct err *err) ERR_CHECKED;
 
-/* Renames the folder to the key. Equal projects may be prepared side by side; the first folder
- * stays. Errors: ERR_IO. */
+/* Renames the folder to the key, and gives it a manifest. Equal projects may be prepared side by
+ * side; the first folder stays. Errors: ERR_IO. */
 int stage_keep_output(struct prepare_work *work, struct err *err) ERR_CHECKED;
+
+/* The same for an output that is one file; the last one stays. Errors: ERR_IO. */
+int stage_keep_file(const struct prepare_work *work, const struct buf *content,
+                    struct err *err) ERR_CHECKED;
 
 /* ---- jobs ------------------------------------------------------------------------------------ */
 

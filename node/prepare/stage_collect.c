@@ -99,11 +99,10 @@ static bool read_modules(struct prepare_work *work)
 
 static void keep_modules(const struct prepare_work *work)
 {
-    const char *path = work->output.path;
     owned_buf text = BUF_INIT;
     struct json_out out;
     struct err err = ERR_INIT;
-    if (!path)
+    if (!work->output.path)
         return;
     json_out_init(&out, &text);
     json_out_open_object(&out);
@@ -118,7 +117,7 @@ static void keep_modules(const struct prepare_work *work)
     }
     json_out_close_array(&out);
     json_out_close_object(&out);
-    if (file_replace(path, text.data, text.len, 0644, &err))
+    if (stage_keep_file(work, &text, &err))
         log_warn("modules_not_kept", "%s", err.text);
 }
 

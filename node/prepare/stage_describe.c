@@ -113,7 +113,7 @@ static enum stage_result finish(struct prepare_work *work, const struct operatio
     struct err err = ERR_INIT;
     if (result->verdict.outcome != OUTCOME_PASSED)
         return stage_fail(work, result->verdict.blame, "%s", result->verdict.message);
-    if (file_replace(work->output.path, buf_str(&result->blob), result->blob.len, 0644, &err))
+    if (stage_keep_file(work, &result->blob, &err))
         log_warn("describe_not_kept", "%s", err.text);
     if (!decode(work, &result->blob))
         return stage_fail(work, BLAME_CLUSTER, "the description of the project cannot be read");

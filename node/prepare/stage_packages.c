@@ -8,6 +8,7 @@
 #include "proto/base/file.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
+#include "runner/cache/cache_manifest.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -34,12 +35,14 @@ static void keep_for_jobs(struct prepare_work *work, const char *name, const cha
 {
     if (!text || *text == '\0')
         return;
-    owned_mem char *layer = mem_printf("%s/run-%016" PRIx64 "%s", work->unit, work->description_key,
-                                       work->self.recipe.packages.is_strict ? "-strict" : "");
+    owned_mem char *layer =
+        mem_printf("%s/" CACHE_RUN_PREFIX "%016" PRIx64 "%s", work->unit, work->description_key,
+                   work->self.recipe.packages.is_strict ? "-strict" : "");
     owned_mem char *folder = mem_printf("%s/.testmesh", layer);
     owned_mem char *path = mem_printf("%s/%s", folder, name);
     struct err err = ERR_INIT;
-    if (file_make_dirs(folder, 0755, &err) || file_replace(path, text, strlen(text), 0644, &err)) {
+    if (file_make_dirs(folder, 0755, &err) ||
+        cache_write_file(path, text, strlen(text), 0644, &err)) {
         log_warn("run_not_kept", "%s", err.text);
         return;
     }

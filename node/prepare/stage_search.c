@@ -9,6 +9,7 @@
 #include "node/prepare/stage.h"
 
 #include "node/prepare/search_report.h"
+#include "node/prepare/units.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
 #include "runner/languages/languages.h"
@@ -67,20 +68,19 @@ static int add_compiler(struct hash_state *state, const struct language *languag
     return 0;
 }
 
-static char *unit_of(const struct prepare_work *work, const struct source *source, struct err *err)
+static char *unit_of(struct prepare_work *work, const struct source *source, struct err *err)
 {
     owned_mem char *path = mem_printf("%s/%s", work->src, source->file);
     owned_buf text = BUF_INIT;
     struct hash_state state;
     struct hash unit;
-    char hex[HASH_HEX];
     hash_init(&state);
     if (file_read(path, SOURCE_MAX, &text, err) || add_compiler(&state, source->language, err))
         return NULL;
     hash_update(&state, source->file, strlen(source->file) + 1);
     hash_update(&state, text.data, text.len);
     hash_final(&state, &unit);
-    return mem_printf("%s/%s", work->host->dir, hash_hex(&unit, hex));
+    return units_hold(work, unit);
 }
 
 static size_t count_programs(const struct prepare_work *work)

@@ -1,6 +1,7 @@
 /* stage_unpack: unpacks the bundle to DIR/<unit>/src, with the instructor's tests laid over it. */
 #include "node/prepare/stage.h"
 
+#include "node/prepare/units.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
 
@@ -86,6 +87,11 @@ static enum stage_result finish(struct prepare_work *work, const struct operatio
         return stage_fail(work, BLAME_CLUSTER, "%s", end->unpack_error->text);
     if (stage_keep_output(work, &err))
         return stage_fail(work, BLAME_CLUSTER, "the tree of %s: %s", work->project, err.text);
+    owned_mem char *clashes = clashes_path(work);
+    if (clashes && file_exists(clashes))
+        units_record(work->host, clashes);
+    if (file_exists(work->settings))
+        units_record(work->host, work->settings);
     read_clashes(work);
     return STAGE_DONE;
 }

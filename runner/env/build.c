@@ -483,6 +483,8 @@ static void on_step(void *arg, struct child_result *result)
         take_installed(self, self->step);
         break;
     case BUILD_TAKE:
+        if (result->err.len > 0)
+            log_warn("env_damaged", "%s", buf_str(&result->err));
         if (strcmp(buf_str(&result->out), BUILD_TAKEN) == 0)
             take_installed(self, BUILD_WHEELS);
         else

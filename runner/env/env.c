@@ -24,7 +24,7 @@ void env_kick(struct env_store *self)
     event_add(self->kick, &now);
 }
 
-static struct entry *find_entry(const struct env_store *self, const char *key)
+struct entry *env_entry_find(const struct env_store *self, const char *key)
 {
     for (size_t i = 0; i < self->entry_count; i++) {
         if (strcmp(self->entries[i]->key, key) == 0)
@@ -36,7 +36,7 @@ static struct entry *find_entry(const struct env_store *self, const char *key)
 bool env_is_waited_for(const struct env_store *self, const struct entry *entry)
 {
     for (const struct env_ticket *at = self->tickets; at != NULL; at = at->next) {
-        if (at->entry == entry || (at->entry != NULL && at->entry->home == entry))
+        if (env_ticket_is_for(at, entry))
             return true;
     }
     return false;
@@ -68,6 +68,7 @@ static void on_built(void *arg, const struct build_result *result)
     } else if (result->is_done) {
         entry->bytes = result->bytes;
         entry->is_portable = result->is_portable;
+        entry->is_checked = true;
         snprintf(entry->pytest, sizeof entry->pytest, "%s", result->pytest_version);
         env_entry_fill(self, entry, entry->python);
         env_entry_touch(entry);
@@ -118,6 +119,7 @@ static void start_build(struct env_store *self, struct entry *entry)
         .leave_out = entry->wish.leave_out,
         .chosen = env_same_chosen,
     };
+    env_disk_expire_cache(self);
     entry->state = ENTRY_BUILDING;
     self->building++;
     if (self->uv != NULL && spec.leave_out == NULL && requirements_are_exact(spec.requirements) &&
@@ -158,10 +160,11 @@ static void answer(struct env_store *self, struct env_ticket *ticket)
     void *arg = ticket->arg;
     bool waited = ticket->waited;
     struct err refusal = ticket->refusal;
+    enum blame blame = ticket->blame;
     env_wish_fini(&ticket->wish);
     free(ticket);
     if (entry == NULL) {
-        const struct env_failure failure = {.blame = BLAME_PROJECT,
+        const struct env_failure failure = {.blame = blame,
                                             .reason = err_name(&refusal),
                                             .message = refusal.text,
                                             .log = ""};
@@ -202,6 +205,12 @@ static bool needs_own_build(const struct env_ticket *ticket)
     return entry->state == ENTRY_READY && !lacks_exactly(entry, lines);
 }
 
+static bool needs_check(const struct env_ticket *ticket)
+{
+    return ticket->entry != NULL && ticket->entry->state == ENTRY_READY &&
+           !env_entry_home(ticket->entry)->is_checked;
+}
+
 /* Takes the first ticket that has its answer, from the list. */
 static struct env_ticket *take_answered(struct env_store *self)
 {
@@ -211,6 +220,11 @@ static struct env_ticket *take_answered(struct env_store *self)
             ticket->entry = own_entry(self, ticket);
             ticket->waited |= ticket->entry->state != ENTRY_READY;
             env_kick(self);
+        }
+        if (needs_check(ticket)) {
+            env_check_start(self, env_entry_home(ticket->entry));
+            if (ticket->entry != NULL)
+                continue;
         }
         if (ticket->entry == NULL || ticket->entry->state == ENTRY_READY ||
             ticket->entry->state == ENTRY_FAILED) {
@@ -295,13 +309,14 @@ static void forget_failures(struct env_store *self)
 }
 
 /* Returns the entry under `key` that may serve, or NULL with `key` free for a build. An expired
- * entry serves only a request to leave out the same lines. While an expired entry must stay, its
- * successor has the hash of its key as a key. */
+ * entry serves only a request to leave out the same lines. While an expired or damaged entry must
+ * stay, its successor has the hash of its key as a key. */
 static struct entry *find_current(struct env_store *self, char key[HASH_HEX], const char *leave_out)
 {
-    for (struct entry *entry; (entry = find_entry(self, key)) != NULL;) {
-        if (entry->state != ENTRY_READY || lacks_exactly(entry, leave_out) ||
-            !omitted_is_expired(&entry->omitted, clock_wall_ms()))
+    for (struct entry *entry; (entry = env_entry_find(self, key)) != NULL;) {
+        bool is_current = entry->state != ENTRY_READY || lacks_exactly(entry, leave_out) ||
+                          !omitted_is_expired(&entry->omitted, clock_wall_ms());
+        if (is_current && !entry->env.is_damaged)
             return entry;
         if (env_disk_retire(self, entry))
             break;
@@ -349,18 +364,32 @@ static struct entry *first_entry(struct env_store *self, const struct env_ticket
     forget_failures(self);
     if (shared.leave_out != NULL) {
         make_key(self, &ticket->wish, ticket->python, key);
-        if (find_entry(self, key) != NULL)
+        if (env_entry_find(self, key) != NULL)
             return own_entry(self, ticket);
     }
     shared.leave_out = NULL;
     return entry_of(self, &shared, ticket->python, ticket->wish.leave_out);
 }
 
+void env_ask_again(struct env_store *self, struct entry *home)
+{
+    for (struct env_ticket *ticket = self->tickets; ticket != NULL; ticket = ticket->next)
+        if (env_ticket_is_for(ticket, home))
+            ticket->entry = NULL;
+    env_disk_evict(self); /* frees the key, unless the folder is in use */
+    for (struct env_ticket *ticket = self->tickets; ticket != NULL; ticket = ticket->next) {
+        if (ticket->entry != NULL || ticket->refusal.code != 0)
+            continue;
+        ticket->entry = first_entry(self, ticket);
+        ticket->waited = true;
+    }
+}
+
 struct env_ticket *env_acquire(struct env_store *self, const struct env_request *request,
                                env_done_fn *done, void *arg)
 {
     struct env_ticket *ticket = mem_new(sizeof *ticket);
-    *ticket = (struct env_ticket){.store = self, .done = done, .arg = arg};
+    *ticket = (struct env_ticket){.store = self, .done = done, .arg = arg, .blame = BLAME_PROJECT};
     struct env_ticket **end = &self->tickets;
     while (*end != NULL)
         end = &(*end)->next;
@@ -424,7 +453,7 @@ void env_cancel(struct env_ticket *ticket_owned)
 
 void env_release(struct env_store *self, const struct env *env)
 {
-    struct entry *entry = find_entry(self, env->key);
+    struct entry *entry = env_entry_find(self, env->key);
     if (entry == NULL || entry->used == 0)
         return;
     entry->used--;

@@ -6,13 +6,15 @@
  * key sees read-only at ENV_ROOT. With uv, lists that come to the same packages share one folder:
  * that is known before anything is installed.
  *
- *   data/envs/<key>/   bin/python, lib/…, pyvenv.cfg and, written last, when all that is on disk,
- *                      the marker .testmesh.json: without it the folder is half built, and removed
- *                      at start
+ *   data/envs/<key>/   bin/python, lib/…, pyvenv.cfg and, written last, the marker
+ *                      .testmesh.json: without it the folder is half built, and removed at start
+ *   data/envs/<key>.manifest  the first request after a start waits until the folder has been
+ *                      compared with it; a damaged one is built again (env_check.c)
  *   data/envs/<key>.same  a list that another key's folder serves (env_same.c)
  *   data/envs/tmp/     what goes away: private caches, folders on their way out
  *   data/envs/cache/   the installer's cache of wheels; thrown away when it is over a quarter of
- *                      what environments may take
+ *                      what environments may take. Nothing can verify it, so it is also thrown away
+ *                      after a start, after damage to an environment, and after a day
  *   data/envs/pyc/     byte code that environments share (pyc.h); no jail sees it
  *
  * A build is a run of children, never on the loop. With uv:
@@ -38,7 +40,7 @@
  *             no other build waits for it. If it fails, the environment does without
  *   compile   what is not known, by a bare `python -I -S` that sees the environment read-only,
  *             without network and cache: a package's .pth file would run there, and does not
- *   seal      owner and modes, size, pytest's version; then the marker
+ *   seal      owner and modes, size, pytest's version; then the marker and the manifest
  *
  * What a build writes is measured while it installs, and again when it is sealed: too much is the
  * project's fault ("package-too-large").
@@ -60,6 +62,7 @@
 #include "proto/base/hash.h"
 #include "proto/base/histogram.h"
 #include "proto/base/outcome.h"
+#include "runner/cache/cache.h"
 #include "runner/env/describe.h"
 #include "runner/env/python.h"
 
@@ -71,7 +74,7 @@
 /* Where an environment is seen in every jail, at build time and later: first lines of scripts and
  * byte code carry this path. */
 #define ENV_ROOT   "/env"
-#define ENV_MARKER ".testmesh.json"
+#define ENV_MARKER CACHE_ENV_MARKER
 
 #define ENV_BINDS_MAX 12
 /* Kept of a build's output, at its head and again at its tail. */
@@ -135,8 +138,6 @@ struct env_config {
     const char *const *index_hosts; /* HOST or HOST:PORT, of which an index serves files */
     size_t index_host_count;
     const struct opt_list *allowed_indexes; /* borrowed, see indexes.h; NULL: none */
-    bool is_cache_suspect; /* the power may have gone: caches hold what never reached the disk.
-                              They are made anew; environments were synced before their marker */
     /* An environment went to make room; its key may be built anew, into another folder. From the
      * loop or from within env_release(). May be NULL. */
     void (*evicted)(void *arg, const char *key);
@@ -171,6 +172,7 @@ struct env {
     bool has_missing_from_index; /* the index lacks one of them: no failed build, no conflict */
     uint64_t bytes;
     bool hit; /* existed when it was asked for */
+    bool is_damaged; /* becomes true when a check finds damage; ask for the environment again */
 };
 
 /* Why there is none; the outcome is setup_failed. Borrowed, for the time of the callback. */
@@ -238,6 +240,11 @@ void env_store_each_idle(const struct env_store *self, env_idle_fn *fn, void *ar
 
 /* Deletes such an environment; harmless where it is in use or gone. Not from within `fn`. */
 void env_store_evict(struct env_store *self, const char *key);
+
+/* Compares the folder `key` with its manifest, off the loop. A damaged one serves no new request,
+ * and is removed when nobody uses it. `done` is called once, from the loop, unless the store is
+ * freed first. Returns false, without `done`, if the folder is unfinished, gone or being checked. */
+bool env_store_check(struct env_store *self, const char *key, cache_checked_fn *done, void *arg);
 
 /* From now on builds ask these; NULL: nobody. Borrows. */
 void env_store_set_peers(struct env_store *self, const struct env_peers *peers);

@@ -3,6 +3,7 @@
 #include "proto/base/json.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
+#include "runner/cache/cache_manifest.h"
 #include "runner/env/env_inner.h"
 
 #include <dirent.h>
@@ -19,6 +20,7 @@
 /* Of the cap: the installer's wheels. They only save downloads, and the installer alone knows which
  * of them belong together: all of them go. */
 #define CACHE_SHARE 4
+#define CACHE_LIFE_MS ((uint64_t)24 * 60 * 60 * 1000)
 
 struct entry *env_entry_new(struct env_store *self, const char *key)
 {
@@ -128,10 +130,25 @@ static void trim_when_due(struct env_store *self)
                                             bytes, self->config.shared, NULL});
 }
 
+static void renew_cache(struct env_store *self)
+{
+    struct err err = ERR_INIT;
+    self->cache_until_ms = clock_mono_ms() + CACHE_LIFE_MS;
+    if (rmdir(self->cache) != 0)
+        env_disk_remove(self, self->cache);
+    if (env_cache_make(self, &err) != 0)
+        log_warn("env_cache", "%s", err.text);
+}
+
+void env_disk_expire_cache(struct env_store *self)
+{
+    if (self->building == 0 && clock_mono_ms() >= self->cache_until_ms)
+        renew_cache(self);
+}
+
 /* An installer that runs may need what lies there. */
 static void bound_cache(struct env_store *self, uint64_t bytes)
 {
-    struct err err = ERR_INIT;
     if (bytes <= self->config.cap_bytes / CACHE_SHARE)
         return;
     if (self->building > 0) {
@@ -140,9 +157,7 @@ static void bound_cache(struct env_store *self, uint64_t bytes)
     }
     log_info("env_cache_removed", "more than %llu bytes of wheels",
              (unsigned long long)self->config.cap_bytes / CACHE_SHARE);
-    env_disk_remove(self, self->cache);
-    if (env_cache_make(self, &err) != 0)
-        log_warn("env_cache", "%s", err.text);
+    renew_cache(self);
 }
 
 void env_disk_bound_cache(struct env_store *self)
@@ -210,6 +225,8 @@ void env_disk_remove(struct env_store *self, const char *path)
         remove_by_child(self, gone);
     else if (errno != ENOENT)
         log_warn("env_remove", "rename %s: %m", path);
+    owned_mem char *manifest = cache_manifest_path(path);
+    (void)unlink(manifest);
 }
 
 static bool is_idle(const struct env_store *self, const struct entry *entry)
@@ -241,8 +258,18 @@ bool env_disk_retire(struct env_store *self, struct entry *entry)
     return true;
 }
 
+static struct entry *find_idle_damaged(const struct env_store *self)
+{
+    for (size_t i = 0; i < self->entry_count; i++)
+        if (self->entries[i]->env.is_damaged && is_idle(self, self->entries[i]))
+            return self->entries[i];
+    return NULL;
+}
+
 void env_disk_evict(struct env_store *self)
 {
+    for (struct entry *damaged; (damaged = find_idle_damaged(self)) != NULL;)
+        evict(self, damaged);
     for (;;) {
         uint64_t total = 0;
         struct entry *oldest = NULL;
@@ -296,6 +323,9 @@ static void take_name(struct env_store *self, const char *name)
         struct entry *entry = env_entry_new(self, name);
         entry->state = ENTRY_READY;
         if (!read_marker(entry)) {
+            owned_mem char *manifest = cache_manifest_path(path);
+            if (file_exists(manifest))
+                log_warn("env_damaged", "%s/" ENV_MARKER " cannot be read", path);
             env_entry_free(self, entry);
             env_disk_remove(self, path);
         }

@@ -36,6 +36,12 @@ static inline void env_wish_fini(struct wish *self)
     free(self->leave_out);
 }
 
+struct env_check {
+    struct child *child;    /* NULL: none is running */
+    cache_checked_fn *done; /* or NULL */
+    void *arg;
+};
+
 struct entry {
     char key[HASH_HEX];
     enum entry_state state;
@@ -46,6 +52,8 @@ struct entry {
     char pytest[64];
     struct omitted omitted; /* READY */
     bool is_portable; /* READY: its own folder may go to other machines */
+    bool is_checked;  /* READY: its own folder was built or verified since the start */
+    struct env_check check;
     uint64_t bytes;
     unsigned used;         /* by how many */
     unsigned held;         /* how many have `env`; `used` counts for the whole folder */
@@ -74,6 +82,7 @@ struct env_ticket {
     env_done_fn *done;
     void *arg;
     struct err refusal;
+    enum blame blame; /* of the refusal */
     struct wish wish;
     const struct python *python;
     bool waited; /* it was no hit */
@@ -90,6 +99,7 @@ struct env_store {
     struct event_base *base;
     struct env_config config; /* texts owned */
     char *cache;
+    uint64_t cache_until_ms; /* monotonic; after it the cache is thrown away before a build */
     char *pyc; /* byte code that environments share */
     struct build_turn turn;
     char *tmp;
@@ -124,6 +134,18 @@ static inline struct entry *env_entry_home(struct entry *entry)
     return entry->home != NULL ? entry->home : entry;
 }
 
+static inline bool env_ticket_is_for(const struct env_ticket *ticket, const struct entry *entry)
+{
+    return ticket->entry == entry || (ticket->entry != NULL && ticket->entry->home == entry);
+}
+
+/* Starts to check the folder of a READY entry. Returns false if that is needless or impossible. In
+ * the latter case the requests that wait for the check are refused. */
+bool env_check_start(struct env_store *self, struct entry *home);
+
+/* Moves the requests that wait for a damaged folder to new entries. May free `home`. */
+void env_ask_again(struct env_store *self, struct entry *home);
+
 /* env_same.c: different lists that come to the same packages share one folder. */
 
 /* What a build calls when its packages are known: build.h. Sets `content` and `home`. */
@@ -157,6 +179,9 @@ void env_kick(struct env_store *self);
 /* Reads what lies in the folder: finished environments become entries, all else goes away. */
 int env_disk_scan(struct env_store *self, struct err *err) ERR_CHECKED;
 
+/* Returns borrowed, or NULL. */
+struct entry *env_entry_find(const struct env_store *self, const char *key);
+
 /* Returns a new entry, borrowed. */
 struct entry *env_entry_new(struct env_store *self, const char *key);
 void env_entry_free(struct env_store *self, struct entry *entry);
@@ -179,6 +204,9 @@ void env_probe_installers(const struct env_store *self);
 /* Throws the installer's cache away if it is too large: when no build runs, or after the last. */
 void env_disk_bound_cache(struct env_store *self);
 
+/* Before a build: throws the installer's cache away if it has expired and no build uses it. */
+void env_disk_expire_cache(struct env_store *self);
+
 /* Whether an answer with this entry is on its way to somebody. */
 bool env_is_waited_for(const struct env_store *self, const struct entry *entry);
 
@@ -186,7 +214,7 @@ bool env_is_waited_for(const struct env_store *self, const struct entry *entry);
  * it is in use, or if its folder can serve the next build. */
 bool env_disk_retire(struct env_store *self, struct entry *entry);
 
-/* Removes the least recently used environments while all of them are larger than the cap; none
+/* Removes damaged environments, and the least recently used while all are larger than the cap; none
  * that somebody has, or is about to be given. */
 void env_disk_evict(struct env_store *self);
 

@@ -22,7 +22,7 @@ void env_store_set_peers(struct env_store *self, const struct env_peers *peers)
 
 static enum env_presence presence_of(const struct entry *entry)
 {
-    if (entry->state == ENTRY_READY && entry->is_portable)
+    if (entry->state == ENTRY_READY && entry->is_portable && !entry->env.is_damaged)
         return omitted_is_expired(&entry->omitted, clock_wall_ms()) ? ENV_ABSENT : ENV_PRESENT;
     return entry->build && build_is_portable(entry->build) ? ENV_COMING : ENV_ABSENT;
 }
@@ -53,8 +53,10 @@ static void on_packed(void *arg, struct child_result *result)
     struct hash hash;
     struct err err = ERR_INIT;
     bool is_whole = hash_from_hex(&hash, buf_str(&result->out)) == 0;
-    if (!is_whole)
+    if (!is_whole) {
         err_set(&err, ERR_IO, "%s %s", result->text, buf_str(&result->err));
+        env_check_start(self->entry->store, self->entry);
+    }
     self->entry->used--;
     self->done(self->arg, is_whole ? &hash : NULL, &err);
 }

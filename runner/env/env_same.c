@@ -4,14 +4,14 @@
  *
  *   data/envs/<key>.same
  *
- * It is not synced: without it the list is resolved anew. */
+ * It is not synced: without it, or if it differs from its manifest, the list is resolved anew. */
 #include "proto/base/file.h"
 #include "proto/base/json.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
+#include "runner/cache/cache_manifest.h"
 #include "runner/env/env_inner.h"
 
-#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -34,15 +34,17 @@ static void write_note(const struct env_store *self, const struct entry *entry)
     json_out_key_str(&out, "content", entry->content);
     omitted_put(&entry->omitted, &out);
     json_out_close_object(&out);
-    owned_fd int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0644);
-    if (fd < 0 || file_write_all(fd, text.data, text.len, &err) != 0)
+    if (cache_write_file(path, text.data, text.len, 0644, &err) != 0 ||
+        cache_manifest_write(path, NOTE_MAX, &err) != 0)
         log_warn("env_note", "%s is not kept", path);
 }
 
 void env_same_drop(struct env_store *self, struct entry *entry)
 {
     owned_mem char *path = note_path(self, entry->key);
+    owned_mem char *manifest = cache_manifest_path(path);
     (void)unlink(path);
+    (void)unlink(manifest);
     env_entry_free(self, entry);
 }
 
@@ -60,7 +62,8 @@ static void name_content(const struct env_store *self, struct entry *entry, cons
 /* Whoever met its failure does not wait for the same again: many that fail do so side by side. */
 static bool is_home_for(const struct entry *home, const struct entry *entry)
 {
-    if (home == entry || home->home != NULL || strcmp(home->content, entry->content) != 0)
+    if (home == entry || home->home != NULL || home->env.is_damaged ||
+        strcmp(home->content, entry->content) != 0)
         return false;
     return home->state == ENTRY_READY ||
            (home->state == ENTRY_BUILDING && strcmp(entry->in_vain, entry->content) != 0);
@@ -137,7 +140,10 @@ void env_same_read(struct env_store *self, const char *key)
     owned_mem char *path = note_path(self, key);
     owned_buf text = BUF_INIT;
     struct err err = ERR_INIT;
-    owned_json *note = file_read(path, NOTE_MAX, &text, &err) == 0
+    bool is_damaged = cache_manifest_check(path, &(uint64_t){0}, &err) == ERR_CORRUPT;
+    if (is_damaged)
+        log_warn("env_damaged", "%s", err.text);
+    owned_json *note = !is_damaged && file_read(path, NOTE_MAX, &text, &err) == 0
                            ? json_in_parse(buf_str(&text), text.len, &err)
                            : NULL;
     struct entry *entry = env_entry_new(self, key);

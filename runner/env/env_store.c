@@ -95,17 +95,10 @@ static int find_installer(struct env_store *self, const struct env_config *confi
                    self->pythons[0].executable);
 }
 
-/* The installer's cache belongs to the uid that installs. One of another uid (the operator has
- * changed
- * --uid-base, or who runs the node) is of no use to it. */
+/* The installer's cache belongs to the uid that installs. */
 int env_cache_make(struct env_store *self, struct err *err)
 {
     bool has_owner = env_has_own_user(&self->config);
-    uid_t owner = has_owner ? self->config.uid : 0;
-    struct stat st;
-    if (geteuid() == 0 && stat(self->cache, &st) == 0 && st.st_uid != owner &&
-        file_remove_tree(self->cache, err))
-        return (int)err->code;
     if (file_make_dirs(self->cache, 0755, err))
         return (int)err->code;
     if (has_owner && chown(self->cache, self->config.uid, self->config.uid) != 0)
@@ -205,10 +198,6 @@ static int open_store(struct env_store *self, const struct env_config *config, s
         rc = reach_allowed(self, err);
     if (rc != 0)
         return rc;
-    if (config->is_cache_suspect) {
-        env_disk_remove(self, self->cache);
-        env_disk_remove(self, self->config.shared != NULL ? self->config.shared : self->pyc);
-    }
     rc = file_make_dirs(self->config.dir, 0755, err);
     if (rc == 0 && config->restrictions != NULL)
         env_probe_installers(self);
@@ -257,6 +246,8 @@ void env_store_free(struct env_store *self_owned)
         struct entry *entry = self->entries[self->entry_count - 1];
         if (entry->build != NULL)
             build_drop(entry->build);
+        if (entry->check.child != NULL)
+            child_drop(entry->check.child);
         env_entry_free(self, entry);
     }
     free(self->entries);

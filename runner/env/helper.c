@@ -3,6 +3,7 @@
 #include "proto/base/json.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
+#include "runner/cache/cache_manifest.h"
 #include "runner/env/build_inner.h"
 #include "runner/env/env.h"
 #include "runner/env/parcel.h"
@@ -100,15 +101,6 @@ static int seal(const char *dir, struct sealed *out, struct err *err)
     return rc;
 }
 
-/* All that the installer wrote, before the marker says that it is whole; and with it what of this
- * file system the caches have. One call is as much cheaper than a sync of each file as there are
- * files. */
-static int sync_all(const char *dir, struct err *err)
-{
-    owned_fd int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    return fd >= 0 && syncfs(fd) == 0 ? 0 : err_set(err, ERR_IO, "sync %s: %m", dir);
-}
-
 /* What a build is known by: where it may go, and its name there. */
 static void give(const struct lend_place *place, const char *dir)
 {
@@ -136,8 +128,6 @@ static int seal_and_say(const char *dir, const char *work, const struct lend_pla
         return (int)err->code;
     struct sealed sealed = {.bytes = 0};
     int rc = seal(dir, &sealed, err);
-    if (rc == 0)
-        rc = sync_all(dir, err);
     if (rc != 0)
         return rc;
     owned_buf text = BUF_INIT;
@@ -152,7 +142,9 @@ static int seal_and_say(const char *dir, const char *work, const struct lend_pla
     json_out_key_bool(&out, "portable", is_portable);
     json_out_close_object(&out);
     owned_mem char *marker = mem_printf("%s/" ENV_MARKER, dir);
-    rc = file_replace(marker, text.data, text.len, 0644, err);
+    rc = cache_write_file(marker, text.data, text.len, CACHE_ENV_MARKER_MODE, err);
+    if (rc == 0)
+        rc = cache_manifest_write(dir, UINT64_MAX, err);
     if (rc == 0 && is_portable)
         give(place, dir);
     if (rc == 0)
@@ -217,12 +209,61 @@ static int look_and_say(const struct pyc_place *place, struct err *err)
     return file_write_all(STDOUT_FILENO, text.data, text.len, err);
 }
 
+/* An environment of an earlier release is taken as it is, since the node may be unable to install
+ * it again. For the same reason its manifest is synced before the marker promises one. */
+static int adopt(const char *dir, struct err *err)
+{
+    owned_mem char *marker = mem_printf("%s/" ENV_MARKER, dir);
+    if (!file_exists(marker))
+        return err_set(err, ERR_CORRUPT, "%s is missing", marker);
+    int rc = cache_manifest_write(dir, UINT64_MAX, err);
+    if (rc != 0)
+        return rc;
+    owned_fd int fd = open(marker, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+    if (fd < 0 || syncfs(fd) != 0 || fchmod(fd, CACHE_ENV_MARKER_MODE) != 0)
+        return err_set(err, ERR_IO, "mark %s: %m", marker);
+    return 0;
+}
+
+/* Damage is a result. The helper fails only if it cannot tell. */
+static int check_and_say(const char *dir, struct err *err)
+{
+    uint64_t bytes = 0;
+    int found = cache_verify_env(dir, &bytes, err);
+    int rc = found == ERR_NOT_FOUND ? adopt(dir, err) : found;
+    if (rc != 0 && rc != ERR_CORRUPT)
+        return rc;
+    owned_buf text = BUF_INIT;
+    struct json_out out;
+    json_out_init(&out, &text);
+    json_out_open_object(&out);
+    json_out_key_uint(&out, "bytes", bytes);
+    if (rc == ERR_CORRUPT)
+        json_out_key_str(&out, "damage", err->text);
+    else
+        json_out_key_bool(&out, "adopted", found == ERR_NOT_FOUND);
+    json_out_close_object(&out);
+    return file_write_all(STDOUT_FILENO, text.data, text.len, err);
+}
+
+/* The receiver writes its own manifest, which would hide any damage that it got from here. */
 static int pack_and_say(const char *dir, const char *path, struct err *err)
 {
     struct hash hash;
     char hex[HASH_HEX];
-    int rc = parcel_pack(dir, path, &hash, err);
+    int rc = cache_verify_env(dir, &(uint64_t){0}, err);
+    if (rc == 0 || rc == ERR_NOT_FOUND)
+        rc = parcel_pack(dir, path, &hash, err);
     return rc == 0 ? file_write_all(STDOUT_FILENO, hash_hex(&hash, hex), HASH_HEX - 1, err) : rc;
+}
+
+/* Only damage is worth a message: the build installs the packages in any case. */
+static int take_and_say(const struct lend_place *place, const char *dir, struct err *err)
+{
+    int rc = lend_take(place, dir, err);
+    if (rc == 0)
+        return file_write_all(STDOUT_FILENO, BUILD_TAKEN, strlen(BUILD_TAKEN), err);
+    return rc == ERR_CORRUPT ? rc : 0;
 }
 
 static int say_size(uint64_t bytes, struct err *err)
@@ -266,6 +307,8 @@ static int run(int argc, char **argv, struct err *err)
                                       strcmp(rest[6], BUILD_PORTABLE) == 0, err)
                        : rc;
     }
+    if (strcmp(verb, "check") == 0 && count == 1)
+        return check_and_say(rest[0], err);
     if (strcmp(verb, "pack") == 0 && count == 2)
         return pack_and_say(rest[0], rest[1], err);
     struct hash hash;
@@ -276,9 +319,7 @@ static int run(int argc, char **argv, struct err *err)
         return rc == 0 && count > 2 ? lend_trim(rest[2], err) : rc;
     }
     if (strcmp(verb, "take") == 0 && count == 3)
-        return lend_take(&(struct lend_place){rest[0], rest[1]}, rest[2])
-                   ? file_write_all(STDOUT_FILENO, BUILD_TAKEN, strlen(BUILD_TAKEN), err)
-                   : 0;
+        return take_and_say(&(struct lend_place){rest[0], rest[1]}, rest[2], err);
     if ((strcmp(verb, "size") == 0 || strcmp(verb, "watch") == 0) && count > 1)
         return run_size(verb, rest[0], rest + 1, (size_t)count - 1, err);
     if (strcmp(verb, "remove") != 0)
@@ -286,7 +327,7 @@ static int run(int argc, char **argv, struct err *err)
             err, ERR_INVALID,
             "usage: env look DIR ROOT WORK CACHE TAG SALT "
             "| env seal DIR WORK CACHE TAG CONTENT SHARED PORTABLE | env take SHARED CONTENT DIR "
-            "| env pack DIR FILE | env unpack FILE HASH DIR LIMIT "
+            "| env check DIR | env pack DIR FILE | env unpack FILE HASH DIR LIMIT "
             "| env trim CACHE BYTES [SHARED] | env remove PATH... | env size|watch LIMIT PATH...");
     for (int i = 0; i < count && rc == 0; i++)
         rc = file_remove_tree(rest[i], err);

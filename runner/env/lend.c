@@ -3,6 +3,7 @@
 #include "proto/base/file.h"
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
+#include "runner/cache/cache_manifest.h"
 #include "runner/env/env.h"
 
 #include <dirent.h>
@@ -88,23 +89,42 @@ static int link_tree(const char *from, const char *to, struct err *err)
     return rc;
 }
 
-bool lend_take(const struct lend_place *place, const char *dir)
+static char *temporary_of(const struct lend_place *place)
 {
-    struct err err = ERR_INIT;
+    return mem_printf("%s/%s" NEW "%d", place->shared, place->content, getpid());
+}
+
+/* The nodes that have taken the tree keep their own links. lend_trim() removes any remains. */
+static void discard(const struct lend_place *place, const char *tree)
+{
+    owned_mem char *gone = temporary_of(place);
+    owned_mem char *manifest = cache_manifest_path(tree);
+    (void)unlink(manifest);
+    if (rename(tree, gone) == 0)
+        (void)!file_remove_tree(gone, NULL);
+}
+
+int lend_take(const struct lend_place *place, const char *dir, struct err *err)
+{
     owned_mem char *tree = path_of(place, "");
     owned_fd int fd = lock(place, LOCK_SH);
-    return fd >= 0 && file_exists(tree) && link_tree(tree, dir, &err) == 0;
+    if (fd < 0 || !file_exists(tree))
+        return err_set(err, ERR_NOT_FOUND, "%s is absent", tree);
+    int rc = cache_manifest_check(tree, &(uint64_t){0}, err);
+    if (rc == ERR_CORRUPT || rc == ERR_NOT_FOUND)
+        discard(place, tree);
+    return rc == 0 ? link_tree(tree, dir, err) : rc;
 }
 
 int lend_give(const struct lend_place *place, const char *dir, struct err *err)
 {
     owned_mem char *tree = path_of(place, "");
-    owned_mem char *fresh = mem_printf("%s/%s" NEW "%d", place->shared, place->content, getpid());
+    owned_mem char *fresh = temporary_of(place);
     if (file_exists(tree))
         return 0;
     int rc = link_tree(dir, fresh, err);
     if (rc == 0 && rename(fresh, tree) == 0)
-        return 0;
+        return cache_manifest_write(tree, UINT64_MAX, err);
     if (rc == 0 && errno != EEXIST && errno != ENOTEMPTY) /* another one was faster */
         rc = err_set(err, ERR_IO, "rename %s: %m", fresh);
     struct err left = ERR_INIT;
@@ -130,7 +150,8 @@ static int trim_one(const char *shared, const char *name, struct err *err)
         return 0;
     const char *ext = name + HASH_HEX - 1;
     owned_mem char *tree = path_of(&place, "");
-    bool is_needed = *ext == '\0' ? is_used(path) : strcmp(ext, LOCK) == 0 && file_exists(tree);
+    bool is_of_tree = strcmp(ext, LOCK) == 0 || strcmp(ext, CACHE_MANIFEST_EXT) == 0;
+    bool is_needed = *ext == '\0' ? is_used(path) : is_of_tree && file_exists(tree);
     owned_fd int fd = is_needed ? -1 : lock(&place, LOCK_EX | LOCK_NB);
     return fd >= 0 ? file_remove_tree(path, err) : 0;
 }

@@ -5,6 +5,7 @@
  * own, removes it when it likes, and the bytes are on the disk once.
  *
  *   SHARED/<content>/       packages and byte code, named by what was resolved; never changed
+ *   SHARED/<content>.manifest  compared with the tree whenever it is taken
  *   SHARED/<content>.lock   held by the node that installs it, or that reads it; who dies, lets go
  *   SHARED/pyc/             byte code that all of them share (pyc.h)
  *
@@ -15,8 +16,6 @@
 #define ENV_LEND_H
 
 #include "proto/base/err.h"
-
-#include <stdbool.h>
 
 struct lend_place {
     const char *shared;  /* the folder */
@@ -31,9 +30,10 @@ int lend_open(const char *shared, struct err *err) ERR_CHECKED;
  * when somebody else installs it, or on any error. Does not block. */
 int lend_begin(const struct lend_place *place);
 
-/* Waits for the one who installs it, and links the tree to `dir`, which must be absent. Returns
- * whether all of it is there; a part may be. */
-bool lend_take(const struct lend_place *place, const char *dir);
+/* Waits for the one who installs it, and links the tree to `dir`, which must be absent. After an
+ * error a part may be there. A tree that is damaged or has no manifest is removed, so that
+ * lend_give() can replace it. Errors: ERR_NOT_FOUND, ERR_CORRUPT, ERR_UNAVAILABLE, ERR_IO. */
+int lend_take(const struct lend_place *place, const char *dir, struct err *err) ERR_CHECKED;
 
 /* Links a finished tree into the shared folder. One that is there stays. Errors: ERR_IO, also where
  * both are on different file systems. */

@@ -46,7 +46,7 @@ static bool name_of(const struct pyc_place *place, const char *source, char hex[
     struct err ignored = ERR_INIT;
     if (file_read(path, PYC_SOURCE_MAX, &text, &ignored) != 0)
         return false;
-    owned_mem char *head = mem_printf("pyc 1\n%s\n%s/%s\n", place->salt, place->root, source);
+    owned_mem char *head = mem_printf("pyc 2\n%s\n%s/%s\n", place->salt, place->root, source);
     struct hash_state state;
     struct hash hash;
     hash_init(&state);
@@ -55,6 +55,27 @@ static bool name_of(const struct pyc_place *place, const char *source, char hex[
     hash_final(&state, &hash);
     hash_hex(&hash, hex);
     return true;
+}
+
+static bool append_checksum(const char *path)
+{
+    owned_buf code = BUF_INIT;
+    if (file_read(path, PYC_MAX, &code, NULL) != 0)
+        return false;
+    uint32_t crc = hash_crc32c(0, code.data, code.len);
+    owned_fd int fd = open(path, O_WRONLY | O_APPEND | O_NOFOLLOW | O_CLOEXEC);
+    return fd >= 0 && file_write_all(fd, &crc, sizeof crc, NULL) == 0;
+}
+
+static bool is_sound(const char *path)
+{
+    owned_buf code = BUF_INIT;
+    uint32_t crc;
+    if (file_read(path, PYC_MAX + sizeof crc, &code, NULL) != 0 || code.len <= HEADER_SIZE)
+        return false;
+    size_t len = code.len - sizeof crc;
+    memcpy(&crc, code.data + len, sizeof crc);
+    return crc == hash_crc32c(0, code.data, len);
 }
 
 /* ---- looking ---- */
@@ -66,6 +87,10 @@ static bool link_known(const struct pyc_place *place, const char *source, const 
     owned_mem char *known = cache_path(place->cache, hex);
     if (!file_exists(known))
         return false;
+    if (!is_sound(known)) {
+        (void)unlink(known);
+        return false;
+    }
     owned_mem char *target = place_for(place, source);
     if (target == NULL)
         return false;
@@ -176,7 +201,7 @@ static int take_one(const struct pyc_place *place, const char *hex, const char *
                     struct err *err)
 {
     owned_mem char *made = mem_printf("%s/" PYC_OUT "/%s.pyc", place->work, hex);
-    if (!adopt(made))
+    if (!adopt(made) || !append_checksum(made))
         return 0;
     owned_mem char *target = place_for(place, source);
     if (target == NULL)

@@ -11,6 +11,9 @@
  * says in its RECORD. What is not there is compiled in a jail (pyc.py) and, after installations in
  * which no stranger's code ran, kept. The folder is the node's own; no jail ever sees it. All of
  * this blocks: for helpers.
+ *
+ * Files come and go one by one, so the folder has no manifest. Instead each file ends with its
+ * CRC-32C, which Python ignores. A file is verified whenever it is linked, and removed if it differs.
  */
 #ifndef ENV_PYC_H
 #define ENV_PYC_H

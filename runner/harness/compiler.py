@@ -43,7 +43,9 @@ class _Pack:
             with open(os.open(PACK, os.O_RDONLY | os.O_NOFOLLOW, dir_fd=output_fd), "rb") as file:
                 self.is_wanted = True
                 os.unlink(PACK, dir_fd=output_fd)
-                self.known = dict(marshal.loads(file.read()))
+                checksum, data = file.read(blake2b.MAX_DIGEST_SIZE), file.read()
+            if blake2b(data).digest() == checksum:
+                self.known = dict(marshal.loads(data))
         except (OSError, EOFError, ValueError, TypeError):
             pass
 
@@ -67,7 +69,8 @@ class _Pack:
         if self.is_wanted:
             flags = os.O_WRONLY | os.O_CREAT | os.O_EXCL
             with open(os.open(PACK, flags, 0o644, dir_fd=self.output_fd), "wb") as file:
-                file.write(marshal.dumps(self.used))
+                data = marshal.dumps(self.used)
+                file.writelines((blake2b(data).digest(), data))
 
 
 def _moved(code: types.CodeType, path: str) -> types.CodeType:

@@ -2,7 +2,6 @@
 
 import concurrent.futures
 import contextlib
-import glob
 import json
 import os
 import re
@@ -380,13 +379,7 @@ def test_an_environment_that_is_gone_after_a_restart(tmp_path):
         node.wait_until(lambda: node.evaluation(id)["executing"] > 0, "it to run")
         node.kill()
         shutil.rmtree(os.path.join(node.data, "envs"))
-        unit, = os.listdir(os.path.join(node.data, "cache"))
-        described, = glob.glob(os.path.join(node.data, "cache", unit, "describe-*.json"))
-        with open(described, encoding="utf-8") as file:
-            said = json.load(file)
-        said["requirements"]["text"] = "no-such-package-at-all-7f3a==1\n"
-        with open(described, "w", encoding="utf-8") as file:
-            json.dump(said, file)
+        node.env = {"PIP_NO_INDEX": "1", "PIP_FIND_LINKS": None}
         node.start()
         document = node.wait_done(id)
         row, = document["module_results"]["p000"].values()

@@ -46,19 +46,20 @@ def test_only_new_content_is_compiled(own_node):
     assert passed(own_node, "first", {"lib.py": library(7001), "test_lib.py": TEST % 7001}) == 3
     (path,) = packs(own_node)
     with open(path, "rb") as file:
-        pack = marshal.load(file)
+        checksum, pack = file.read(64), marshal.load(file)
     (key,) = (key for key, (name, _) in pack.items() if name.endswith("/lib.py"))
     name, code = pack[key]
     pack[key] = (name, code.replace(b"\x59\x1b\0\0", b"\x5a\x1b\0\0"))  # 7001 becomes 7002
     with open(path, "wb") as file:
-        marshal.dump(pack, file)
+        data = marshal.dumps(pack)
+        file.write(blake2b(data).digest() + data)
     assert passed(own_node, "first", {"lib.py": library(7001), "test_lib.py": TEST % 7002}) == 3
     assert passed(own_node, "second", {"lib.py": library(7001), "test_lib.py": TEST % 7002, "new.py": ""}) == 3
     assert passed(own_node, "second", {"lib.py": library(7003), "test_lib.py": TEST % 7003}) == 3
 
     for path in packs(own_node):
-        with open(path, "r+b") as file:
-            file.truncate(100)
+        with open(path, "wb") as file:
+            file.write(checksum + data)  # the same change, now as damage
     assert passed(own_node, "first", {"lib.py": library(7001), "test_lib.py": TEST % 7001, "new.py": ""}) == 3
 
 
@@ -66,5 +67,6 @@ def test_a_project_cannot_bring_a_pack(node):
     source = library(7004)
     false = marshal.dumps(compile(library(0), "lib.py", "exec"))
     pack = marshal.dumps({("plain", blake2b(source.encode(), digest_size=32).digest()): ("lib.py", false)})
+    pack = blake2b(pack).digest() + pack
     test = "import lib\n\n\ndef test_value():\n    assert lib.value() == 7004\n"
     assert passed(node, "brings", {"lib.py": source, "test_lib.py": test, ".testmesh-codes": pack}) == 1

@@ -151,11 +151,6 @@ def code_of_environments(node):
     return set(glob.glob(os.path.join(node.data, "envs", "pyc", "*", "*")))
 
 
-def pretend_other_boot(node):
-    with open(os.path.join(node.data, "RUNNING"), "w") as file:
-        file.write("00000000-0000-0000-0000-000000000000\n")
-
-
 def lose_bytes(path):
     """What may be left of a file that was never synced: its size."""
     size = os.path.getsize(path)
@@ -165,10 +160,9 @@ def lose_bytes(path):
 
 def test_caches_do_not_outlive_a_power_cut_and_outlive_a_kill(tmp_path):
     node = Node(tmp_path)
-    marker = os.path.join(node.data, "RUNNING")
     with node:
         check_done(node, node.submit(COMPILED))
-        assert os.path.exists(marker)
+        node.wait_until(lambda: glob.glob(os.path.join(node.data, "cache", "*", "pyc-*.manifest")), "the manifest")
         node.kill()
         trees, shared = code_of_trees(node), code_of_environments(node)
         assert shared or not IS_ROOT
@@ -180,15 +174,10 @@ def test_caches_do_not_outlive_a_power_cut_and_outlive_a_kill(tmp_path):
             lose_bytes(path)
         (source,) = glob.glob(os.path.join(node.data, "cache", "*", "src", "tests", "test_one.py"))
         lose_bytes(source)
-        pretend_other_boot(node)
         node.start()
-        assert "caches_removed" in node.tail()
-        assert not code_of_environments(node)
         check_done(node, node.submit(COMPILED))
         assert all(open(path, "rb").read().strip(b"\0") for path in code_of_trees(node))
-    assert not os.path.exists(marker)
-    with node.start():
-        assert node.tail().count("caches_removed") == 1
+        assert node.tail().count("tree_damaged") == 1
 
 
 # ---- disks -------------------------------------------------------------------------------------

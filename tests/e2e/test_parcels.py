@@ -123,7 +123,7 @@ def test_a_parcel_that_cannot_be_unpacked_costs_a_download(mesh: Mesh, index: Sl
         node.stop()
     check_passes(mesh.wait_agree()[0], submit(mesh[0], "xparcelodd"))
     (module,) = pathlib.Path(mesh[0].data).glob("envs/*/lib/*/site-packages/xparcelodd.py")
-    (module.parent / "no\\bundle has this name").touch()
+    (module.parent / "__pycache__" / "no\\bundle has this name").touch()  # elsewhere it would count as damage
     spread(mesh.start(), "xparcelodd")
     assert index.downloads("xparcelodd") > 1 and any(logged(node, "env_not_unpacked") for node in mesh.nodes)
 

@@ -43,6 +43,10 @@ def remove_languages(envs: pathlib.Path) -> None:
     for source in envs.glob("*/lib/python*/site-packages/pygments/lexers/*.py"):
         if not list(source.parent.glob(f"__pycache__/{source.stem}.*.pyc")):
             source.unlink()
+    for manifest in envs.glob("?" * 64 + ".manifest"):
+        *lines, end = manifest.read_text().splitlines(keepends=True)
+        kept = [line for line in lines if os.path.lexists(manifest.with_suffix("") / line.rstrip().split(" ", 3)[3])]
+        manifest.write_text("".join([*kept, end]))
 
 
 def copy(envs: str, data: str) -> None:

@@ -423,27 +423,75 @@ static void byte_code_is_shared_and_builds_cannot_touch_it(void **unused)
     assert_says(after.env, "import fresh; print(fresh.VERSION)", "1.0");
 }
 
-static void caches_that_are_suspect_are_made_anew(void **unused)
+/* Changes the version in each file `name` below a store, in place: links to it change, too. */
+static void damage(const char *dir, const char *name)
+{
+    owned_mem char *command = mem_printf(
+        "cd '%s' && find '%s' -name '%s' | while read -r file; do"
+        " LC_ALL=C sed 's/1[.]0/6.6/' \"$file\" >changed && cat changed >\"$file\"; done",
+        top, dir, name);
+    assert_int_equal(system(command), 0);
+}
+
+static void a_rebuild_takes_no_damaged_wheel_or_byte_code(void **unused)
 {
     (void)unused;
-    if (uv == NULL || runtime == NULL)
-        skip();
-    struct env_config config = config_for("power", ENV_INSTALLER_UV);
-    open_store_with(&config);
-    get_good("plain==1.0\n");
-    assert_true(count_code("power") > 0);
-    owned_mem char *wheels = mem_printf("%s/power/cache/CACHEDIR.TAG", top);
-    assert_true(file_exists(wheels));
+    open_store("power", ENV_INSTALLER_AUTO);
+    struct answer first = get_good("plain==1.0\n");
+    damage("power", "plain.*py*");
+    assert_says(first.env, "import plain; print(plain.VERSION)", "6.6");
     close_store(NULL);
 
-    config.is_cache_suspect = true;
-    open_store_with(&config);
-    assert_int_equal(count_code("power"), 0);
-    assert_false(file_exists(wheels));
+    open_store("power", ENV_INSTALLER_AUTO);
     struct answer again = get_good("plain==1.0\n");
-    assert_true(again.env->hit); /* it was on disk before its marker was */
-    assert_true(get_good("other\nplain\n").env->bytes > 0);
-    assert_true(count_code("power") > 0);
+    assert_false(again.env->hit);
+    assert_says(again.env, "import plain; print(plain.VERSION)", "1.0");
+    assert_int_equal(count_folders("power"), 1);
+}
+
+static void on_checked(void *arg, uint64_t bytes_read)
+{
+    assert_true(bytes_read > 0);
+    on_answer(arg, NULL, NULL);
+}
+
+static bool is_found_damaged(const struct env *env)
+{
+    struct answer checked = {.is_there = false};
+    assert_true(env_store_check(store, env->key, on_checked, &checked));
+    wait_for(&checked);
+    return env->is_damaged;
+}
+
+static void a_damaged_environment_stays_while_it_is_in_use(void **unused)
+{
+    (void)unused;
+    open_store("held", ENV_INSTALLER_AUTO);
+    env_release(store, get_good("plain>=1\n").env);
+    struct answer held = get_good("plain\n"); /* with uv, in the folder of the first list */
+    owned_mem char *dir = mem_strdup(held.env->dir);
+    assert_false(is_found_damaged(held.env));
+    damage("held", "plain.*py*");
+    assert_true(is_found_damaged(held.env));
+    assert_says(get_good("plain\n").env, "import plain; print(plain.VERSION)", "1.0");
+    assert_says(held.env, "import plain; print(plain.VERSION)", "6.6");
+    env_release(store, held.env);
+    assert_false(file_exists(dir));
+}
+
+static void a_check_that_cannot_run_removes_nothing(void **unused)
+{
+    (void)unused;
+    struct env_config config = config_for("unchecked", ENV_INSTALLER_AUTO);
+    open_store_with(&config);
+    get_good("plain\n");
+    close_store(NULL);
+    config.self = "/bin/false";
+    open_store_with(&config);
+    assert_int_equal(get("plain\n").blame, BLAME_CLUSTER);
+    close_store(NULL);
+    open_store("unchecked", ENV_INSTALLER_AUTO);
+    assert_true(get_good("plain\n").env->hit);
 }
 
 /* They queue up for the compiler; one leaves the queue. */
@@ -602,12 +650,14 @@ static void a_request_says_which_packages_to_leave_out(void **unused)
     assert_false(get_without("broken\n", NULL).env->has_missing_from_index);
 }
 
-/* Edits the marker or the note of each list in the closed store. */
+/* Edits the marker or the note of each list in the closed store. Afterwards the store has no
+ * manifests, like one of an earlier release. */
 static void edit_stored(const char *dir, const char *script)
 {
-    owned_mem char *command = mem_printf("find '%s/%s' -maxdepth 2 -name '*.same' -o -name " ENV_MARKER
-                                         " | xargs sed -i -E '%s'",
-                                         top, dir, script);
+    owned_mem char *command =
+        mem_printf("cd '%s/%s' && rm *.manifest && chmod 644 */" ENV_MARKER " && find . -maxdepth 2"
+                   " -name '*.same' -o -name " ENV_MARKER " | xargs sed -i -E '%s'",
+                   top, dir, script);
     assert_int_equal(system(command), 0);
 }
 
@@ -993,6 +1043,22 @@ static void what_one_node_installs_serves_its_neighbour(void **unused)
     assert_int_equal(count_folders("left-shared"), 1);
 }
 
+static void a_damaged_shared_tree_is_replaced(void **unused)
+{
+    (void)unused;
+    if (uv == NULL || runtime == NULL)
+        skip();
+    open_neighbours("giver", "taker");
+    struct answer here = get_good("plain\n");
+    struct answer there;
+    damage("giver-shared", "plain.*py*");
+    ask_neighbour("plain\n", &there);
+    wait_for(&there);
+    assert_says(there.env, "import plain; print(plain.VERSION)", "1.0");
+    assert_true(is_found_damaged(here.env));
+    assert_int_equal(source_of(get_good("plain\n").env, "plain"), source_of(there.env, "plain"));
+}
+
 static void a_neighbour_that_dies_is_not_waited_for(void **unused)
 {
     (void)unused;
@@ -1135,7 +1201,10 @@ int main(int argc, char **argv)
         cmocka_unit_test_teardown(who_waits_for_a_build_does_not_depend_on_it, close_store),
         cmocka_unit_test_teardown(the_newest_version_is_built_where_it_has_no_wheel, close_store),
         cmocka_unit_test_teardown(byte_code_is_shared_and_builds_cannot_touch_it, close_store),
-        cmocka_unit_test_teardown(caches_that_are_suspect_are_made_anew, close_store),
+        cmocka_unit_test_teardown(a_rebuild_takes_no_damaged_wheel_or_byte_code, close_store),
+        cmocka_unit_test_teardown(a_damaged_environment_stays_while_it_is_in_use, close_store),
+        cmocka_unit_test_teardown(a_check_that_cannot_run_removes_nothing, close_store),
+        cmocka_unit_test_teardown(a_damaged_shared_tree_is_replaced, close_both),
         cmocka_unit_test_teardown(many_builds_at_once_all_end, close_store),
         cmocka_unit_test_teardown(a_build_that_writes_too_much_is_stopped, close_store),
         cmocka_unit_test_teardown(a_file_that_is_too_large_is_stopped_with_uv, close_store),

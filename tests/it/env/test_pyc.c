@@ -100,7 +100,8 @@ static void assert_code(const char *env, const char *file, const char *wanted)
     owned_mem char *path = mem_printf("%s/%s/lib/%s", top, env, file);
     if (file_read(path, 4096, &text, &err) != 0)
         fail_msg("%s", err.text);
-    assert_string_equal(buf_str(&text), wanted);
+    assert_int_equal(text.len, strlen(wanted) + sizeof(uint32_t)); /* its checksum follows */
+    assert_memory_equal(text.data, wanted, strlen(wanted));
 }
 
 /* Compiles one file by way of the cache. */

@@ -1,8 +1,9 @@
-/* The engine, the environments' store and the unpacker, as the linker finds them before the real
- * ones. Each records its call in `fake`, and the test ends it. */
+/* The engine, the environments' store, the unpacker and the pool, as the linker finds them before
+ * the real ones. Each records its call in `fake`, and the test ends it. */
 #ifndef TESTS_UNIT_PREPARE_FAKES_H
 #define TESTS_UNIT_PREPARE_FAKES_H
 
+#include "node/pool.h"
 #include "node/prepare/prepare.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
@@ -145,6 +146,29 @@ static inline void fake_end_tree(enum blame blame)
     static const struct err err = {.code = ERR_IO, .text = "injected"};
     steal_ptr (&fake.tree_done)(fake.arg, blame ? &err : NULL);
 }
+
+/* A job runs at once, and ends in the next turn of the loop. */
+struct pool *pool_start(struct event_base *base, const struct pool_spec *spec, struct err *err)
+{
+    (void)spec, (void)err;
+    return (struct pool *)base;
+}
+
+static void fake_end_pool_job(evutil_socket_t fd, short what, void *arg)
+{
+    (void)fd, (void)what;
+    struct pool_job *job = arg;
+    job->done(job);
+}
+
+void pool_submit(struct pool *self, unsigned queue, struct pool_job *job)
+{
+    (void)queue;
+    job->step(job);
+    event_base_once((struct event_base *)self, -1, EV_TIMEOUT, fake_end_pool_job, job, NULL);
+}
+
+void pool_stop(struct pool *self_owned) { (void)self_owned; }
 
 /* Only the metadata of these two programs is read. */
 char *service_find_program(const struct service *self)

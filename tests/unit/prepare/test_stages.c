@@ -326,6 +326,116 @@ static void test_no_job_runs_twice(void **state)
     close_world();
 }
 
+static void restart_node(void)
+{
+    struct prepare_config config = world.host->config;
+    prepare_free(world.prepared);
+    prepare_host_free(world.host);
+    world.host = prepare_host_new(&config, NULL);
+    world.jobs = 0;
+    start();
+}
+
+/* Empties a file of the unit, or adds one to a folder. */
+static void damage(const char *name)
+{
+    owned_mem char *pattern = mem_printf("%s/%s", world.prepared->work->unit, name);
+    glob_t found;
+    assert_int_equal(glob(pattern, GLOB_MARK, NULL, &found), 0);
+    const char *first = found.gl_pathv[0];
+    owned_mem char *path = mem_printf("%s%s", first, strrchr(first, '/')[1] ? "" : "added");
+    assert_int_equal(file_replace(path, "", 0, 0644, NULL), 0);
+    globfree(&found);
+}
+
+static void test_a_restart_rebuilds_only_a_damaged_unit(void **state)
+{
+    (void)state;
+    static const char *const names[] = {"src/tested.c", "src.manifest", "describe-*.json",
+                                        "installed-*/", "static-*/",    "pyc-*/",
+                                        "collected-*"};
+    open_world(PROJECT(""), false);
+    expect_all_layers();
+    for (size_t i = 0; i < countof(names); i++) {
+        damage(names[i]);
+        restart_node();
+        expect_all_layers();
+    }
+    restart_node();
+    expect_end(BLAME_NONE, "");
+    assert_int_equal(world.jobs, 1); /* the data of the service */
+    close_world();
+}
+
+static void test_a_damaged_program_is_compiled_again(void **state)
+{
+    (void)state;
+    open_world(PROJECT(""), true);
+    expect_end(BLAME_NONE, "");
+    for (unsigned is_damaged = 0; is_damaged < 2; is_damaged++) {
+        if (is_damaged)
+            damage("../*/built/");
+        restart_node();
+        expect_end(BLAME_NONE, "");
+        assert_int_equal(world.jobs, is_damaged);
+    }
+    close_world();
+}
+
+static void cancel_checking(evutil_socket_t fd, short what, void *arg)
+{
+    (void)fd, (void)what, (void)arg;
+    assert_int_equal(world.prepared->work->state, PREPARE_CHECKING);
+    prepare_cancel(world.prepared);
+}
+
+static void test_cancelled_during_the_check(void **state)
+{
+    (void)state;
+    open_world(PROJECT(""), false);
+    expect_all_layers();
+    restart_node();
+    event_base_once(world.base, -1, EV_TIMEOUT, cancel_checking, NULL, NULL);
+    event_base_dispatch(world.base);
+    assert_int_equal(world.prepared->setup.outcome, OUTCOME_CANCELLED);
+    close_world();
+}
+
+static void on_checked(void *arg, uint64_t bytes_read) { *(uint64_t *)arg = bytes_read; }
+
+static void sweep(const char *unit)
+{
+    struct hash tree;
+    uint64_t bytes = 0;
+    assert_int_equal(hash_from_hex(&tree, strrchr(unit, '/') + 1), 0);
+    assert_true(prepare_host_check(world.host, &tree, on_checked, &bytes));
+    event_base_dispatch(world.base);
+    assert_true(bytes > 0);
+}
+
+static void test_a_damaged_unit_stays_while_it_is_in_use(void **state)
+{
+    (void)state;
+    open_world(PROJECT(""), false);
+    assert_true(run_to(ORDER_ROW_compile));
+    struct prepared *first = world.prepared;
+    owned_mem char *unit = mem_strdup(first->work->unit);
+    sweep(unit); /* its unfinished layer is no damage */
+    assert_false(prepare_is_damaged(first));
+    damage("src/tested.c");
+    sweep(unit);
+    assert_false(run_to(ORDER_ROWS));
+    assert_int_equal(first->setup.outcome, OUTCOME_CANCELLED);
+
+    start();
+    assert_true(run_to(ORDER_ROW_unpack));
+    expect_end(BLAME_NONE, "");
+    assert_true(file_exists(first->work->src));
+    prepare_free(first);
+    assert_false(file_exists(unit));
+    close_world();
+}
+
 static void end_packages(const char *requirements, const char *python, enum blame blame,
                          const char *left_out)
 {
@@ -389,6 +499,10 @@ int main(void)
         cmocka_unit_test(test_cancelled_in_the_queue),
         cmocka_unit_test(test_a_slot_arrives_after_the_cancellation),
         cmocka_unit_test(test_no_job_runs_twice),
+        cmocka_unit_test(test_a_restart_rebuilds_only_a_damaged_unit),
+        cmocka_unit_test(test_a_damaged_program_is_compiled_again),
+        cmocka_unit_test(test_cancelled_during_the_check),
+        cmocka_unit_test(test_a_damaged_unit_stays_while_it_is_in_use),
         cmocka_unit_test(test_another_python_comes_before_another_list),
         cmocka_unit_test(test_the_python_with_more_packages_wins),
         cmocka_unit_test(test_a_build_gets_more_packages_once),

@@ -1,0 +1,267 @@
+/* units: decides which folders DIR/<unit> may be used, and removes them when nobody does.
+ *
+ *   unknown ── first use or sweep ──> CHECKING ──> TRUSTED ── sweep finds damage ──> CONDEMNED
+ *
+ * A folder that fails its first check is removed at once: its users are still waiting. It goes as
+ * a whole, because its outputs are made from each other. A condemned folder stays until its last
+ * user has left, and new preparations get another name meanwhile.
+ *
+ * One thread writes and checks all manifests, in order, and no preparation waits for the writing.
+ */
+#include "node/prepare/units.h"
+
+#include "node/pool.h"
+#include "proto/base/byid.h"
+#include "proto/base/file.h"
+#include "proto/base/log.h"
+#include "proto/base/mem.h"
+#include "runner/cache/cache_manifest.h"
+
+#include <assert.h>
+#include <event2/event.h>
+#include <string.h>
+
+/* A job could fill its layer with sparse files. A larger output is rebuilt after each start. */
+#define OUTPUT_MAX_BYTES ((uint64_t)4 << 30)
+
+enum unit_state { UNIT_CHECKING, UNIT_TRUSTED, UNIT_CONDEMNED };
+
+struct unit {
+    uint64_t id; /* the hash of its path */
+    enum unit_state state;
+    unsigned tasks; /* in the thread */
+};
+
+struct task {
+    struct pool_job job;
+    struct prepare_host *host;
+    struct unit *unit;
+    char *dir;
+    char *output; /* gets a manifest; NULL in a check of `dir` */
+    cache_checked_fn *done;
+    void *arg;
+    uint64_t bytes;
+    int rc;
+    struct err err;
+};
+
+/* ---- the table ------------------------------------------------------------------------------- */
+
+static struct unit *find(const struct prepare_host *self, const char *dir)
+{
+    return byid_find(self->units, self->unit_count, hash_u64(dir, strlen(dir)));
+}
+
+static struct unit *add(struct prepare_host *self, const char *dir, enum unit_state state)
+{
+    struct unit *unit = mem_new(sizeof *unit);
+    *unit = (struct unit){.id = hash_u64(dir, strlen(dir)), .state = state};
+    self->units = byid_add(self->units, &self->unit_count, &self->unit_capacity, unit);
+    return unit;
+}
+
+static void drop(struct prepare_host *self, struct unit *unit_owned)
+{
+    assert(unit_owned->tasks == 0);
+    byid_remove(self->units, &self->unit_count, unit_owned->id);
+    free(unit_owned);
+}
+
+static char *dir_of(const struct prepare_host *self, const struct hash *name)
+{
+    char hex[HASH_HEX];
+    return mem_printf("%s/%s", self->dir, hash_hex(name, hex));
+}
+
+/* Returns the unit's folder that contains `output`, owned; NULL for the data of a service. */
+static char *dir_around(const struct prepare_host *self, const char *output)
+{
+    if (strncmp(output, self->services_dir, strlen(self->services_dir)) == 0)
+        return NULL;
+    return mem_strndup(output, strlen(self->dir) + HASH_HEX);
+}
+
+static bool is_condemned(const struct prepare_host *self, const char *dir)
+{
+    const struct unit *unit = find(self, dir);
+    return unit && unit->state == UNIT_CONDEMNED;
+}
+
+/* ---- users ----------------------------------------------------------------------------------- */
+
+static bool is_held_by(const struct prepare_work *work, const char *dir)
+{
+    for (size_t i = 0; i < work->units.count; i++)
+        if (strcmp(work->units.items[i], dir) == 0)
+            return true;
+    return false;
+}
+
+static bool is_in_use(const struct prepare_host *self, const char *dir)
+{
+    for (const struct prepare_work *work = self->works; work; work = work->next)
+        if (is_held_by(work, dir))
+            return true;
+    return false;
+}
+
+static void remove_if_due(struct prepare_host *self, const char *dir)
+{
+    struct unit *unit = find(self, dir);
+    if (!unit || unit->state != UNIT_CONDEMNED || unit->tasks > 0 || is_in_use(self, dir))
+        return;
+    prepare_remove(self, dir);
+    if (!file_exists(dir))
+        drop(self, unit);
+}
+
+char *units_hold(struct prepare_work *work, struct hash name)
+{
+    char *dir = dir_of(work->host, &name);
+    while (!is_held_by(work, dir) && is_condemned(work->host, dir)) {
+        name = hash_of(name.bytes, HASH_BYTES);
+        free(dir);
+        dir = dir_of(work->host, &name);
+    }
+    if (!is_held_by(work, dir))
+        opt_list_add(&work->units, dir);
+    return dir;
+}
+
+void units_release(struct prepare_work *work)
+{
+    struct opt_list held = work->units;
+    work->units = (struct opt_list){0};
+    for (size_t i = 0; i < held.count; i++)
+        remove_if_due(work->host, held.items[i]);
+    opt_list_fini(&held);
+}
+
+bool units_are_damaged(const struct prepare_work *work)
+{
+    for (size_t i = 0; i < work->units.count; i++)
+        if (is_condemned(work->host, work->units.items[i]))
+            return true;
+    return false;
+}
+
+bool prepare_host_needs(const struct prepare_host *self, const struct hash *tree)
+{
+    owned_mem char *dir = dir_of(self, tree);
+    return is_in_use(self, dir);
+}
+
+void prepare_host_forget(struct prepare_host *self, const struct hash *tree)
+{
+    owned_mem char *dir = dir_of(self, tree);
+    if (is_in_use(self, dir))
+        return;
+    struct unit *unit = find(self, dir);
+    if (unit)
+        unit->state = UNIT_CONDEMNED;
+    else
+        prepare_remove(self, dir);
+    remove_if_due(self, dir);
+}
+
+/* ---- manifests ------------------------------------------------------------------------------- */
+
+/* Runs in the thread. */
+static bool run_task(struct pool_job *job)
+{
+    struct task *task = (struct task *)job;
+    task->rc = task->output ? cache_manifest_write(task->output, OUTPUT_MAX_BYTES, &task->err)
+                            : cache_verify_tree(task->dir, &task->bytes, &task->err);
+    return false;
+}
+
+/* Unpacking is cheap, so a folder that is not known to be sound is not worth a second check. */
+static void end_first_check(struct prepare_host *self, const struct task *task)
+{
+    if (task->rc)
+        prepare_remove(self, task->dir);
+    task->unit->state = task->rc && file_exists(task->dir) ? UNIT_CONDEMNED : UNIT_TRUSTED;
+    for (struct prepare_work *work = self->works; work; work = work->next) {
+        if (work->state != PREPARE_CHECKING || !is_held_by(work, task->dir))
+            continue;
+        work->state = PREPARE_DUE;
+        event_active(work->wake, EV_TIMEOUT, 0);
+    }
+    if (!is_in_use(self, task->dir))
+        drop(self, task->unit);
+}
+
+static void end_check(struct prepare_host *self, const struct task *task)
+{
+    if (task->rc == ERR_CORRUPT)
+        log_warn("tree_damaged", "%s", task->err.text);
+    if (task->unit->state == UNIT_CHECKING)
+        end_first_check(self, task);
+    else if (task->rc == ERR_CORRUPT)
+        task->unit->state = UNIT_CONDEMNED;
+}
+
+static void on_task(struct pool_job *job)
+{
+    owned_mem struct task *task = (struct task *)job;
+    struct prepare_host *self = task->host;
+    task->unit->tasks--;
+    if (!task->output)
+        end_check(self, task);
+    else if (task->rc)
+        log_warn("manifest_not_kept", "%s", task->err.text);
+    remove_if_due(self, task->dir);
+    if (task->done && self->pool)
+        task->done(task->arg, task->bytes);
+    free(task->dir);
+    free(task->output);
+}
+
+static void submit(struct prepare_host *self, const char *dir, const struct task *spec)
+{
+    struct task *task = mem_dup(spec, sizeof *spec);
+    task->job.step = run_task;
+    task->job.done = on_task;
+    task->host = self;
+    task->dir = mem_strdup(dir);
+    task->unit->tasks++;
+    pool_submit(self->pool, 0, &task->job);
+}
+
+bool units_admit(struct prepare_work *work, const char *output)
+{
+    struct prepare_host *self = work->host;
+    owned_mem char *dir = dir_around(self, output);
+    if (!dir)
+        return true;
+    assert(is_held_by(work, dir));
+    struct unit *unit = find(self, dir);
+    if (!unit) {
+        unit = add(self, dir, file_exists(dir) ? UNIT_CHECKING : UNIT_TRUSTED);
+        if (unit->state == UNIT_CHECKING)
+            submit(self, dir, &(struct task){.unit = unit});
+    }
+    return unit->state != UNIT_CHECKING;
+}
+
+void units_record(struct prepare_host *self, const char *output)
+{
+    owned_mem char *dir = dir_around(self, output);
+    if (!dir)
+        return;
+    struct unit *unit = find(self, dir);
+    assert(unit && unit->state != UNIT_CHECKING);
+    submit(self, dir, &(struct task){.unit = unit, .output = mem_strdup(output)});
+}
+
+bool prepare_host_check(struct prepare_host *self, const struct hash *tree, cache_checked_fn *done,
+                        void *arg)
+{
+    owned_mem char *dir = dir_of(self, tree);
+    struct unit *unit = find(self, dir);
+    if (unit && unit->state != UNIT_TRUSTED)
+        return false;
+    unit = unit ? unit : add(self, dir, UNIT_CHECKING);
+    submit(self, dir, &(struct task){.unit = unit, .done = done, .arg = arg});
+    return true;
+}

@@ -1,0 +1,1 @@
+testmesh_room(cache SOURCES cache.c cache_manifest.c USES base)

@@ -1,0 +1,58 @@
+#include "runner/cache/cache.h"
+
+#include "proto/base/file.h"
+#include "proto/base/mem.h"
+#include "runner/cache/cache_manifest.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <string.h>
+#include <sys/stat.h>
+
+static bool has_ext(const char *name, const char *ext)
+{
+    const char *dot = strrchr(name, '.');
+    return dot && strcmp(dot, ext) == 0;
+}
+
+static int is_covered(const struct dirent *entry)
+{
+    const char *name = entry->d_name;
+    return name[0] != '.' && !has_ext(name, CACHE_CODES_EXT) &&
+           strncmp(name, CACHE_RUN_PREFIX, strlen(CACHE_RUN_PREFIX)) != 0;
+}
+
+static int verify_entry(const char *dir, const char *name, uint64_t *bytes, struct err *err)
+{
+    owned_mem char *path = mem_printf("%s/%s", dir, name);
+    if (!has_ext(name, CACHE_MANIFEST_EXT))
+        return cache_manifest_check(path, bytes, err);
+    path[strlen(path) - strlen(CACHE_MANIFEST_EXT)] = '\0';
+    return file_exists(path) ? 0 : err_set(err, ERR_CORRUPT, "%s is missing", path);
+}
+
+int cache_verify_tree(const char *dir, uint64_t *bytes, struct err *err)
+{
+    owned_mem struct dirent **entries = NULL;
+    int count = scandir(dir, &entries, is_covered, NULL);
+    if (count < 0)
+        return err_set(err, errno == ENOENT ? ERR_NOT_FOUND : ERR_UNAVAILABLE, "read %s: %m", dir);
+    int rc = 0;
+    for (int i = 0; i < count; i++) {
+        /* An unfinished entry must not hide damage in a later one. */
+        int found = rc == ERR_CORRUPT ? 0 : verify_entry(dir, entries[i]->d_name, bytes, err);
+        rc = found ? found : rc;
+        free(entries[i]);
+    }
+    return rc;
+}
+
+int cache_verify_env(const char *dir, uint64_t *bytes, struct err *err)
+{
+    owned_mem char *marker = mem_printf("%s/" CACHE_ENV_MARKER, dir);
+    struct stat info;
+    int rc = cache_manifest_check(dir, bytes, err);
+    if (rc == ERR_NOT_FOUND && lstat(marker, &info) == 0 && !(info.st_mode & S_IWUSR))
+        return err_set(err, ERR_CORRUPT, "%s" CACHE_MANIFEST_EXT " is missing", dir);
+    return rc;
+}

@@ -1,0 +1,193 @@
+#include "runner/cache/cache_manifest.h"
+
+#include "proto/base/file.h"
+#include "proto/base/hash.h"
+#include "proto/base/mem.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <fts.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define MANIFEST_MAX ((size_t)256 << 20)
+#define PIECE_BYTES  ((size_t)64 << 10)
+#define PATH_COLUMN  24 /* the offset of the path in a line */
+#define LAST_LINE    "end\n"
+
+struct walk {
+    const char *root;
+    int (*take)(struct walk *self, const struct buf *line, struct err *err);
+    struct buf *manifest;
+    size_t matched; /* bytes of the manifest, in a check */
+    uint64_t bytes; /* of all content so far */
+    uint64_t max_bytes;
+};
+
+struct sum {
+    uint32_t crc;
+    uint64_t bytes;
+};
+
+char *cache_manifest_path(const char *path) { return mem_printf("%s" CACHE_MANIFEST_EXT, path); }
+
+/* ---- generating the lines -------------------------------------------------------------------- */
+
+static int fail_to_read(const char *path, int code, struct err *err)
+{
+    bool is_shortage = code == EMFILE || code == ENFILE || code == ENOMEM;
+    errno = code;
+    return err_set(err, is_shortage ? ERR_UNAVAILABLE : ERR_CORRUPT, "read %s: %m", path);
+}
+
+/* Sums the content of a file or the target of a link. Returns 0 or an errno. */
+static int sum_content(const FTSENT *entry, struct sum *out)
+{
+    char piece[PIECE_BYTES];
+    bool is_link = entry->fts_info == FTS_SL;
+    owned_fd int fd =
+        is_link ? -1 : open(entry->fts_path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    if (!is_link && fd < 0)
+        return errno;
+    ssize_t got;
+    do {
+        got = is_link ? readlink(entry->fts_path, piece, sizeof piece)
+                      : read(fd, piece, sizeof piece);
+        if (got < 0)
+            return errno;
+        out->crc = hash_crc32c(out->crc, piece, (size_t)got);
+        out->bytes += (uint64_t)got;
+    } while (!is_link && got > 0 && out->bytes < (uint64_t)entry->fts_statp->st_size);
+    return 0;
+}
+
+static char kind_of(mode_t mode)
+{
+    if (S_ISREG(mode))
+        return mode & S_IXUSR ? 'x' : 'f';
+    if (S_ISLNK(mode))
+        return 'l';
+    return S_ISDIR(mode) ? 'd' : 'o';
+}
+
+static int visit(struct walk *self, const FTSENT *entry, struct err *err)
+{
+    int info = entry->fts_info;
+    struct sum sum = {0};
+    if (info == FTS_DP)
+        return 0;
+    if (info == FTS_DNR || info == FTS_ERR || info == FTS_NS)
+        return fail_to_read(entry->fts_path, entry->fts_errno, err);
+    if (info == FTS_F && self->bytes + (uint64_t)entry->fts_statp->st_size > self->max_bytes)
+        return err_set(err, ERR_TOO_LARGE, "%s is too large for a manifest", self->root);
+    int code = info == FTS_F || info == FTS_SL ? sum_content(entry, &sum) : 0;
+    if (code)
+        return fail_to_read(entry->fts_path, code, err);
+    self->bytes += sum.bytes;
+    owned_buf line = BUF_INIT;
+    buf_printf(&line, "%c %08" PRIx32 " %012" PRIu64 " .%s\n", kind_of(entry->fts_statp->st_mode),
+               sum.crc, sum.bytes, entry->fts_path + strlen(self->root));
+    return self->take(self, &line, err);
+}
+
+static int by_name(const FTSENT **a, const FTSENT **b)
+{
+    return strcmp((*a)->fts_name, (*b)->fts_name);
+}
+
+static int walk_all(struct walk *self, struct err *err)
+{
+    owned_mem char *root = mem_strdup(self->root);
+    FTS *tree = fts_open((char *[]){root, NULL}, FTS_PHYSICAL | FTS_NOCHDIR, by_name);
+    if (!tree)
+        return fail_to_read(root, errno, err);
+    int rc = 0;
+    for (const FTSENT *entry; rc == 0 && (entry = fts_read(tree)) != NULL;)
+        rc = visit(self, entry, err);
+    if (rc == 0 && errno != 0) /* fts_read() clears it at the end */
+        rc = fail_to_read(root, errno, err);
+    fts_close(tree);
+    return rc;
+}
+
+/* ---- writing --------------------------------------------------------------------------------- */
+
+int cache_write_file(const char *path, const void *bytes, size_t len, mode_t mode, struct err *err)
+{
+    owned_mem char *fresh = mem_printf("%s.new", path);
+    (void)unlink(fresh); /* a killed process or a package may have left anything there */
+    owned_fd int fd = open(fresh, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
+    if (fd < 0)
+        return err_set(err, ERR_IO, "create %s: %m", fresh);
+    int rc = fchmod(fd, mode) == 0 ? file_write_all(fd, bytes, len, err)
+                                   : err_set(err, ERR_IO, "chmod %s: %m", fresh);
+    if (rc == 0 && rename(fresh, path) != 0)
+        rc = err_set(err, ERR_IO, "rename %s: %m", fresh);
+    if (rc)
+        (void)unlink(fresh);
+    return rc;
+}
+
+static int append_line(struct walk *self, const struct buf *line, struct err *err)
+{
+    if (self->manifest->len + line->len + strlen(LAST_LINE) > MANIFEST_MAX)
+        return err_set(err, ERR_TOO_LARGE, "%s has too many files for a manifest", self->root);
+    buf_append(self->manifest, line->data, line->len);
+    return 0;
+}
+
+int cache_manifest_write(const char *path, uint64_t max_bytes, struct err *err)
+{
+    owned_mem char *name = cache_manifest_path(path);
+    owned_buf text = BUF_INIT;
+    struct walk walk = {
+        .root = path, .take = append_line, .manifest = &text, .max_bytes = max_bytes};
+    int rc = walk_all(&walk, err);
+    buf_puts(&text, LAST_LINE);
+    return rc ? rc : cache_write_file(name, text.data, text.len, 0644, err);
+}
+
+/* ---- checking -------------------------------------------------------------------------------- */
+
+/* Names the first entry of the manifest that the disk did not have in its place. */
+static int fail_to_match(const struct walk *self, struct err *err)
+{
+    const char *line = buf_str(self->manifest) + self->matched;
+    int len = (int)strcspn(line, "\n") - PATH_COLUMN;
+    if (len <= 0)
+        return err_set(err, ERR_CORRUPT, "%s differs from its manifest", self->root);
+    return err_set(err, ERR_CORRUPT, "%s differs from its manifest at %.*s", self->root, len,
+                   line + PATH_COLUMN);
+}
+
+/* A changed file in __pycache__ is passed over too, but then its line is never matched. */
+static int match_line(struct walk *self, const struct buf *line, struct err *err)
+{
+    const char *text = buf_str(line);
+    if (strncmp(buf_str(self->manifest) + self->matched, text, line->len) == 0)
+        self->matched += line->len;
+    else if (!strstr(text, "/__pycache__/") && !strstr(text, "/__pycache__\n"))
+        return fail_to_match(self, err);
+    return 0;
+}
+
+int cache_manifest_check(const char *path, uint64_t *bytes, struct err *err)
+{
+    owned_mem char *name = cache_manifest_path(path);
+    owned_buf text = BUF_INIT;
+    int rc = file_read(name, MANIFEST_MAX, &text, NULL);
+    if (rc == ERR_NOT_FOUND)
+        return err_set(err, ERR_NOT_FOUND, "%s has no manifest", path);
+    if (rc)
+        return fail_to_read(name, rc == ERR_IO ? errno : EFBIG, err);
+    struct walk walk = {
+        .root = path, .take = match_line, .manifest = &text, .max_bytes = UINT64_MAX};
+    rc = walk_all(&walk, err);
+    *bytes += text.len + walk.bytes;
+    if (rc == 0 && strcmp(buf_str(&text) + walk.matched, LAST_LINE) != 0)
+        return fail_to_match(&walk, err);
+    return rc;
+}

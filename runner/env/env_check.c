@@ -1,0 +1,87 @@
+/* Checks environments against their manifests, in a helper process, and retires damaged ones. */
+#include "proto/base/json.h"
+#include "proto/base/log.h"
+#include "proto/base/mem.h"
+#include "runner/env/env_inner.h"
+
+#include <assert.h>
+
+#define CHECK_NICE 5
+#define REPORT_MAX ((size_t)8 * ERR_TEXT_MAX) /* an error's text, escaped */
+
+/* Projects that hold the folder keep it; env_disk_evict() removes it after the last one. */
+static void condemn(struct env_store *self, struct entry *home, const char *damage)
+{
+    log_warn("env_damaged", "%s", damage);
+    for (size_t i = 0; i < self->entry_count; i++)
+        if (env_entry_home(self->entries[i]) == home)
+            self->entries[i]->env.is_damaged = true;
+    self->cache_until_ms = 0;
+    env_ask_again(self, home);
+}
+
+/* A check without a result says nothing about the folder, so the next request repeats it. */
+static void give_up(struct env_store *self, struct entry *home, const char *why)
+{
+    log_warn("env_not_checked", "key=%.12s %s", home->key, why);
+    for (struct env_ticket *ticket = self->tickets; ticket; ticket = ticket->next) {
+        if (home->is_checked || !env_ticket_is_for(ticket, home))
+            continue;
+        ticket->entry = NULL;
+        ticket->blame = BLAME_CLUSTER;
+        err_set(&ticket->refusal, ERR_UNAVAILABLE, "checking the environment: %s", why);
+    }
+}
+
+static void on_checked(void *arg, struct child_result *result)
+{
+    struct entry *home = arg;
+    struct env_store *self = home->store;
+    struct env_check check = home->check;
+    owned_json *report = json_in_parse(buf_str(&result->out), result->out.len, NULL);
+    const char *damage = json_in_str(report, "damage", NULL);
+    home->check = (struct env_check){0};
+    home->used--;
+    if (json_in_bool(report, "adopted", false))
+        log_info("env_adopted", "key=%.12s", home->key);
+    if (!report)
+        give_up(self, home, result->err.len > 0 ? buf_str(&result->err) : result->text);
+    else if (damage)
+        condemn(self, home, damage);
+    else
+        home->is_checked = true;
+    env_kick(self);
+    if (check.done)
+        check.done(check.arg, (uint64_t)json_in_int(report, "bytes", 0));
+}
+
+bool env_check_start(struct env_store *self, struct entry *home)
+{
+    assert(home->state == ENTRY_READY && !home->home);
+    if (home->check.child || home->env.is_damaged)
+        return false;
+    struct err err = ERR_INIT;
+    const char *const argv[] = {self->config.self, "--helper", "env", "check", home->dir, NULL};
+    const struct child_spec spec = {.argv = argv,
+                                    .out = {.kind = CHILD_COLLECT, .head_bytes = REPORT_MAX},
+                                    .err = {.kind = CHILD_COLLECT, .head_bytes = ERR_TEXT_MAX},
+                                    .limits = {.wall_ms = self->config.build_wall_ms},
+                                    .nice = CHECK_NICE};
+    home->check.child = child_start(self->base, &spec, on_checked, home, &err);
+    if (!home->check.child) {
+        give_up(self, home, err.text);
+        return false;
+    }
+    home->used++;
+    return true;
+}
+
+bool env_store_check(struct env_store *self, const char *key, cache_checked_fn *done, void *arg)
+{
+    struct entry *entry = env_entry_find(self, key);
+    if (!entry || entry->state != ENTRY_READY || entry->home || !env_check_start(self, entry))
+        return false;
+    entry->check.done = done;
+    entry->check.arg = arg;
+    return true;
+}
