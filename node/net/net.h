@@ -71,6 +71,8 @@ enum net_probed { NET_PROBE_CONNECTED, NET_PROBE_REFUSED, NET_PROBE_TIMEOUT };
 struct net_events {
     /* An authentic datagram that was not seen before. */
     void (*datagram)(void *arg, const struct net_from *from, const uint8_t *body, size_t len);
+    /* A datagram of this very process came back. It may be a replay. */
+    void (*echo)(void *arg, const struct net_from *from, const uint8_t *body, size_t len);
     /* The kernel says that nothing listens at `addr` in UDP (ICMP port unreachable). */
     void (*unreachable)(void *arg, const struct wire_addr *addr);
     void (*frame)(void *arg, uint64_t nid, const uint8_t *frame, size_t len);

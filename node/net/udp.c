@@ -43,13 +43,15 @@ static void take(struct net *self, const struct sockaddr *from, const uint8_t *p
     }
     struct seal_opened opened;
     enum seal_verdict verdict = seal_open(self->seal, packet, len, &opened);
-    if (verdict != SEAL_OK) {
+    if (verdict != SEAL_OK)
         count_verdict(&self->stats, verdict);
+    if (verdict != SEAL_OK && verdict != SEAL_OWN)
         return;
-    }
     who.nid = opened.node;
     who.boot = opened.boot;
-    if (self->config.events->datagram)
+    if (verdict == SEAL_OWN && self->config.events->echo)
+        self->config.events->echo(self->config.arg, &who, opened.body, opened.len);
+    if (verdict == SEAL_OK && self->config.events->datagram)
         self->config.events->datagram(self->config.arg, &who, opened.body, opened.len);
 }
 

@@ -369,6 +369,7 @@ void exchange_frame(struct swim *self, uint64_t from, const struct wire_msg *msg
 /* ---- join.c ---------------------------------------------------------------------------------- */
 
 void join_address(struct swim *self, const struct wire_addr *addr);
+void join_contact(struct swim *self);
 void join_is_self(struct swim *self, const struct wire_addr *addr);
 void join_answered(struct swim *self, const struct wire_addr *addr, uint64_t node);
 void join_tick(struct swim *self);

@@ -47,18 +47,38 @@ void join_answered(struct swim *self, const struct wire_addr *addr, uint64_t nod
             self->ghosts[i--] = self->ghosts[--self->ghost_count];
 }
 
-static bool is_missing(const struct swim *self, const struct bootstrap *bootstrap)
+static uint64_t node_at(const struct swim *self, const struct bootstrap *bootstrap)
 {
     if (bootstrap->is_self)
-        return false;
+        return self->me->node;
     const struct member *member = bootstrap->node ? table_find(self, bootstrap->node) : NULL;
     if (member && member_is_up(member))
-        return false;
+        return member->node;
     for (size_t i = 0; i < self->member_count; i++)
         if (member_is_up(self->members[i]) &&
             wire_addr_compare(&self->members[i]->record.addr, &bootstrap->addr) == 0)
-            return false;
-    return true;
+            return self->members[i]->node;
+    return 0;
+}
+
+static bool is_missing(const struct swim *self, const struct bootstrap *bootstrap)
+{
+    return node_at(self, bootstrap) == 0;
+}
+
+uint64_t swim_node_at(const struct swim *self, const struct wire_addr *addr)
+{
+    for (size_t i = 0; i < self->bootstrap_count; i++)
+        if (wire_addr_compare(&self->bootstraps[i].addr, addr) == 0)
+            return node_at(self, &self->bootstraps[i]);
+    return node_at(self, &(struct bootstrap){.addr = *addr});
+}
+
+void join_contact(struct swim *self)
+{
+    for (size_t i = 0; i < self->bootstrap_count; i++)
+        if (is_missing(self, &self->bootstraps[i]))
+            probe_contact(self, 0, &self->bootstraps[i].addr);
 }
 
 /* ---- joining --------------------------------------------------------------------------------- */

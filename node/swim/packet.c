@@ -159,18 +159,31 @@ static void note_sender(struct swim *self, struct member *member, const struct h
         compare_store(self, member, head->shash);
 }
 
+/* The number of our own ping says where it was sent. Its source address does not: a machine has
+ * several, and address translation changes them. */
+static void hear_echo(struct swim *self, struct wire_packet_reader *reader)
+{
+    struct wire_msg msg;
+    while (wire_packet_next(reader, &msg, NULL) > 0) {
+        const struct probe *probe = msg.kind == WIRE_PING ? probe_find(self, msg.ping.seq) : NULL;
+        if (probe && probe->kind == PROBE_CONTACT)
+            join_is_self(self, &probe->addr);
+        wire_msg_fini(&msg);
+    }
+}
+
 void packet_hear(struct swim *self, const struct swim_event *event)
 {
     struct heard heard = {.event = event};
     struct wire_packet_reader reader;
     self->stats.packets_in++;
-    if (event->node == self->me->node && event->boot == self->boot) {
-        join_is_self(self, &event->addr);
-        return;
-    }
     if (wire_packet_open(&reader, event->bytes.data, event->bytes.len, &heard.head, NULL) ||
         heard.head.gen > SWIM_GEN_MAX) {
         self->stats.malformed++;
+        return;
+    }
+    if (event->node == self->me->node && event->boot == self->boot) {
+        hear_echo(self, &reader);
         return;
     }
     if (event->node == self->me->node) {

@@ -237,6 +237,9 @@ static void take(struct swim *self, const struct swim_event *event)
     case SWIM_JOIN_ADDRESS:
         join_address(self, &event->addr);
         break;
+    case SWIM_CONTACT:
+        join_contact(self);
+        break;
     case SWIM_LEAVE:
         join_leave(self);
         break;

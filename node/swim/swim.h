@@ -119,8 +119,8 @@ struct swim_config {
 enum swim_event_kind {
     SWIM_TICK,        /* swim_deadline() was reached */
     SWIM_PACKET,      /* an authentic datagram of `node`, `boot` from `addr`; `bytes`: its body.
-                         One of our own that came back (SEAL_OWN) needs no bytes: it says that
-                         `addr` is one of ours */
+                         One of our own that came back (SEAL_OWN) says that the address
+                         to which it went is one of ours */
     SWIM_FRAME,       /* `msg` (MSYNC or MFULL) on the stream of `node` */
     SWIM_CONNECTED,   /* SWIM_CONNECT `seq`: a stream is up and its HELLO names the right node */
     SWIM_REFUSED,     /* SWIM_CONNECT `seq`: connection refused (RST). Other failures: say nothing
@@ -129,6 +129,7 @@ enum swim_event_kind {
     SWIM_SEND_FAILED, /* a datagram to `addr` could not be sent: counted, it is an unanswered one */
     SWIM_LINK_LOST,   /* the stream of `node` ended without a BYE */
     SWIM_JOIN_ADDRESS,  /* `addr` is one of those to join through; may come again */
+    SWIM_CONTACT,       /* ping now each of those addresses that has no live member */
     SWIM_LEAVE,         /* begin to leave; SWIM_LEFT_DONE when told */
     SWIM_GEN_PERSISTED, /* `gen` of SWIM_PERSIST_GEN is on disk */
     SWIM_SELF,          /* own attributes are now those of `member` (node, gen, ver, st ignored) */
@@ -245,6 +246,9 @@ void swim_at(const struct swim *self, size_t index, struct swim_view *out);
 
 /* False for nobody that is known. */
 bool swim_member(const struct swim *self, uint64_t node, struct swim_view *out);
+
+/* Returns the live member, perhaps this node, that has an address or has answered there; or 0. */
+uint64_t swim_node_at(const struct swim *self, const struct wire_addr *addr);
 
 /* ALIVE and SUSPECT ones in the order of their ids, self included until it leaves. Borrowed until
  * the next step. A suspect is still a member: what it has is taken away when it is DEAD. */

@@ -179,11 +179,11 @@ enum seal_verdict seal_open(struct seal *self, const void *bytes, size_t len,
     if (crypto_aead_chacha20poly1305_ietf_decrypt(out->body, &opened, NULL, packet + SEAL_HEAD,
                                                   len - SEAL_HEAD, aad, sizeof aad, nonce, key))
         return SEAL_FORGED;
-    if (head.node == self->node && head.boot == self->boot)
-        return SEAL_OWN;
     out->node = head.node;
     out->boot = head.boot;
     out->len = (size_t)opened;
+    if (head.node == self->node && head.boot == self->boot)
+        return SEAL_OWN;
     return admit(self, &head, key);
 }
 

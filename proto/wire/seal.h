@@ -35,7 +35,7 @@ enum seal_verdict {
     SEAL_VERSION_UNKNOWN,
     SEAL_KEY_UNKNOWN, /* no key of that kid */
     SEAL_FORGED,      /* does not authenticate: changed, another key, another cluster */
-    SEAL_OWN,         /* our own packet came back */
+    SEAL_OWN,         /* our own packet came back; it is opened as for SEAL_OK */
     SEAL_OLD,         /* behind the window */
     SEAL_REPLAYED,    /* seen before */
 };

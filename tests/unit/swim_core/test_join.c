@@ -108,8 +108,18 @@ static void own_addresses_are_recognised(void **unused)
     assert_int_equal(said_count, 0);
     join_through(44); /* another name of ourselves: our own packet comes back */
     assert_int_equal(pings_to(44), 1);
-    step((struct swim_event){
-        .kind = SWIM_PACKET, .node = id_of(0), .boot = BOOT, .addr = addr_of(44)});
+    struct wire_addr other_name = addr_of(44);
+    struct wire_packet echo = packet_of(0, 1, 0);
+    struct wire_msg ping = {.kind = WIRE_PING, .ping = {.seq = find_said(WIRE_PING, 44)->seq}};
+    wire_packet_add(&echo, &ping);
+    assert_int_equal(swim_node_at(swim, &other_name), 0);
+    step((struct swim_event){.kind = SWIM_PACKET,
+                             .node = id_of(0),
+                             .boot = BOOT,
+                             .addr = addr_of(45), /* its source address was translated */
+                             .bytes = {(const uint8_t *)echo.body.data, echo.body.len}});
+    wire_packet_fini(&echo);
+    assert_int_equal(swim_node_at(swim, &other_name), id_of(0));
     forget();
     wait_ms(60000);
     assert_int_equal(said_count, 0);
