@@ -301,7 +301,9 @@ static void on_deadline(evutil_socket_t fd, short what, void *arg)
     (void)what;
     struct conn *self = arg;
     struct err err;
-    if (self->phase == CONN_HEAD || self->phase == CONN_BODY) {
+    if (self->phase == CONN_GATED) {
+        intake_retry(self);
+    } else if (self->phase == CONN_HEAD || self->phase == CONN_BODY) {
         err_refuse(&err, ERR_TIMEOUT, "http-slow", "the %s did not arrive in time",
                    self->phase == CONN_HEAD ? "head of the request" : "body");
         intake_refuse(self, &err);

@@ -5,6 +5,7 @@
  *                              | refused  | refused                        | to be closed
  *                              +----------+--------------------------------+--> linger -> dead
  *
+ * Between head and body, a request may be gated: it waits, and the connection is not read.
  * A stream is held until its end: streaming, then sending.
  *
  * A connection is never freed from inside a callback of its own: conn_close() marks it dead, and
@@ -32,6 +33,7 @@
 enum conn_phase {
     CONN_IDLE,
     CONN_HEAD,
+    CONN_GATED,
     CONN_BODY,
     CONN_HELD,
     CONN_STREAMING,
@@ -47,6 +49,8 @@ struct http_exchange {
     struct query query;
     bool has_head; /* method and path may be looked at */
     uint64_t started_us;
+    uint64_t head_ms; /* monotonic: when the head was complete */
+    uint64_t gated_ms;
     uint64_t bytes_in;
     uint64_t bytes_out;
 
@@ -133,6 +137,7 @@ void conn_hand_over(struct conn *self);
 
 /* intake.c: what happens to a request on its way in. Each may answer or end it. */
 void intake_head(struct conn *conn);
+void intake_retry(struct conn *conn); /* the timer of a gated request has expired */
 void intake_data(struct conn *conn, const char *data, size_t len);
 void intake_end(struct conn *conn);
 /* Answers with a problem, and closes where the rest of the request cannot be skipped. */

@@ -135,6 +135,8 @@ const char *http_bearer(const struct http_exchange *x)
 
 const char *http_peer(const struct http_exchange *x) { return x->conn->peer_text; }
 
+uint64_t http_gated_ms(const struct http_exchange *x) { return x->gated_ms; }
+
 const struct buf *http_body(const struct http_exchange *x) { return &x->body; }
 
 const void *http_route_data(const struct http_exchange *x) { return x->match.route->data; }

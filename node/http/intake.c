@@ -3,10 +3,13 @@
 #include "node/http/conn.h"
 
 #include "node/http/guard.h"
+#include "proto/base/clock.h"
 #include "proto/base/mem.h"
 
 #include <event2/buffer.h>
 #include <string.h>
+
+#define GATE_RETRY_MS 25
 
 void intake_refuse(struct conn *conn, const struct err *err)
 {
@@ -89,6 +92,12 @@ static int check_door(struct http_exchange *x, struct err *err)
         return err_refuse(err, ERR_FORBIDDEN, "origin-not-allowed",
                           "a page of %.128s may not send this request",
                           origin ? origin : "another site");
+    return 0;
+}
+
+static int authorize(struct http_exchange *x, struct err *err)
+{
+    const struct http_config *config = &x->server->config;
     if (x->match.route->scope == HTTP_PUBLIC)
         return 0;
     if (!config->authorize)
@@ -137,16 +146,11 @@ static int open_body(struct http_exchange *x, struct err *err)
     return 0;
 }
 
-void intake_head(struct conn *conn)
+static void admit(struct conn *conn)
 {
     struct http_exchange *x = conn->x;
     struct err err = ERR_INIT;
-    x->has_head = true;
-    x->is_bodyless = strcmp(http_method(x), "HEAD") == 0;
-    x->ends_connection = !conn->parser.head.keep_alive;
-    int rc = query_parse(&x->query, http_query_string(x), &err);
-    if (rc == 0)
-        rc = check_door(x, &err);
+    int rc = authorize(x, &err);
     if (rc == 0)
         rc = check_length(x, &err);
     if (rc == 0)
@@ -160,6 +164,47 @@ void intake_head(struct conn *conn)
         conn_set_deadline(conn, x->server->config.limits.body_ms);
     if (conn->parser.head.expects_continue)
         evbuffer_add_printf(bufferevent_get_output(conn->bev), "HTTP/1.1 100 Continue\r\n\r\n");
+}
+
+static void try_gate(struct conn *conn)
+{
+    struct http_exchange *x = conn->x;
+    const struct http_config *config = &x->server->config;
+    struct err err = ERR_INIT;
+    if (!config->gate || x->match.route == &options_route ||
+        config->gate(x, config->arg, &err) == 0) {
+        admit(conn);
+    } else if (x->gated_ms >= config->gate_ms) {
+        intake_refuse(conn, &err);
+    } else {
+        conn->phase = CONN_GATED;
+        bufferevent_disable(conn->bev, EV_READ);
+        conn_set_deadline(conn, GATE_RETRY_MS);
+    }
+}
+
+void intake_head(struct conn *conn)
+{
+    struct http_exchange *x = conn->x;
+    struct err err = ERR_INIT;
+    x->has_head = true;
+    x->head_ms = clock_mono_ms();
+    x->is_bodyless = strcmp(http_method(x), "HEAD") == 0;
+    x->ends_connection = !conn->parser.head.keep_alive;
+    if (query_parse(&x->query, http_query_string(x), &err) || check_door(x, &err))
+        intake_refuse(conn, &err);
+    else
+        try_gate(conn);
+}
+
+void intake_retry(struct conn *conn)
+{
+    conn->x->gated_ms = clock_mono_ms() - conn->x->head_ms;
+    try_gate(conn);
+    if (conn->phase == CONN_GATED || conn->phase == CONN_DEAD)
+        return;
+    bufferevent_enable(conn->bev, EV_READ);
+    conn_kick(conn);
 }
 
 /* ---- the body ----------------------------------------------------------------------------- */

@@ -154,6 +154,9 @@ const char *http_bearer(const struct http_exchange *x);
 /* The client's numeric "address:port" ("[::1]:4711"). */
 const char *http_peer(const struct http_exchange *x);
 
+/* How long the request has waited at http_config.gate. */
+uint64_t http_gated_ms(const struct http_exchange *x);
+
 /* The body of an HTTP_BODY_BUFFER route; empty elsewhere. */
 const struct buf *http_body(const struct http_exchange *x);
 
@@ -264,6 +267,10 @@ struct http_limits http_limits_default(void);
  * ERR_FORBIDDEN. */
 typedef int http_authorize_fn(const struct http_exchange *x, void *arg, struct err *err);
 
+/* Decides whether `x` may go on now, before it is authorized and its body is read. It may set
+ * headers. After an error it is asked again and again; the error is sent after `gate_ms`. */
+typedef int http_gate_fn(struct http_exchange *x, void *arg, struct err *err);
+
 /* Takes over a connection whose first four bytes are "MSH1": the descriptor (non-blocking, owned
  * by the callee) and the bytes read so far (borrowed; at least those four). */
 typedef void http_adopt_fn(int fd_owned, const void *first, size_t len, void *arg);
@@ -288,6 +295,8 @@ struct http_config {
     const struct http_route *routes; /* borrowed for ever; the first row that fits wins */
     size_t route_count;
     void *arg;                    /* for every callback below, for handlers and for open */
+    http_gate_fn *gate;           /* NULL: no request waits */
+    uint32_t gate_ms;
     http_authorize_fn *authorize; /* NULL: only HTTP_PUBLIC rows answer */
     http_adopt_fn *adopt;         /* NULL: such a connection is a bad request */
     void *adopt_arg;
