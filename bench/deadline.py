@@ -100,8 +100,10 @@ def copy_attempts(mesh: Mesh, evaluation: str, each: int) -> None:
             shutil.copytree(first / name, Path(node.data, name))
     for node in mesh.nodes:
         began = time.monotonic()
-        node.restart()
+        node.start_waiting()
         print(f"{node} started in {time.monotonic() - began:.1f} s", flush=True)
+    for node in mesh.nodes:
+        node.wait_ready(0)
     mesh.wait_agree()
 
 

@@ -27,6 +27,7 @@ struct http_client {
     size_t url_count;
     size_t at;
     const char *url; /* that is asked now */
+    bool has_noted_stale;
     bool loopback;   /* the one that is asked now */
     http_tick_fn *tick;
     void *tick_arg;
@@ -193,6 +194,8 @@ static size_t take_header(char *bytes, size_t size, size_t count, void *arg)
         snprintf(self->answer->etag, HTTP_ETAG_MAX, "%s", etag);
     if (missing != NULL)
         self->answer->missing_details = strtol(missing, NULL, 10);
+    if (header_value(line, strlen(line), "may-be-stale") != NULL)
+        self->answer->may_be_stale = true;
     if (retry != NULL)
         self->answer->retry_after_s = strtol(retry, NULL, 10);
     return len;
@@ -422,10 +425,39 @@ static int refuse(const struct http_client *self, const struct http_request *req
     return err_set(err, code_of(answer->status), "%s", buf_str(&words));
 }
 
+static bool is_catching_up(const struct http_answer *answer)
+{
+    if (answer->status != 503)
+        return false;
+    owned_json *problem = json_in_parse(buf_str(&answer->body), answer->body.len, NULL);
+    return strcmp(json_in_str(problem, "code", ""), "catching-up") == 0;
+}
+
+/* A node that is catching up has done nothing, so any request may be repeated. It holds each one
+ * for some seconds, so the pause can be short. */
+static int send_until_caught_up(struct http_client *self, const struct http_request *request,
+                                struct http_answer *out, struct err *err)
+{
+    uint64_t end_ms = clock_mono_ms() + AWAY_PATIENCE_MS;
+    int rc;
+    while ((rc = http_send(self, request, out, err)) == 0 && is_catching_up(out) &&
+           clock_mono_ms() < end_ms) {
+        fputs("testmesh: the node is catching up with its mesh; trying again\n", stderr);
+        nanosleep(&(struct timespec){.tv_sec = 1}, NULL);
+        http_turn(self);
+    }
+    if (out->may_be_stale && !self->has_noted_stale)
+        fputs("note: the node has not caught up with its mesh: results may be missing or out of "
+              "date\n",
+              stderr);
+    self->has_noted_stale |= out->may_be_stale;
+    return rc;
+}
+
 int http_expect(struct http_client *self, const struct http_request *request,
                 struct http_answer *out, struct err *err)
 {
-    int rc = http_send(self, request, out, err);
+    int rc = send_until_caught_up(self, request, out, err);
     if (rc != 0)
         return rc;
     const char *target = NULL;

@@ -45,6 +45,7 @@ struct http_answer {
     char etag[HTTP_ETAG_MAX]; /* "" where there was none */
     long retry_after_s;
     long missing_details; /* modules whose tests the body lacks */
+    bool may_be_stale;    /* the node has not caught up with its mesh */
 };
 
 struct http_client;
@@ -77,7 +78,8 @@ int http_send(struct http_client *self, const struct http_request *request, stru
               struct err *err) ERR_CHECKED;
 
 /* As http_send(), and a status of 400 or more becomes an error with the words of its problem
- * document. */
+ * document. While the node is catching up, the request is repeated for up to a minute, at the next
+ * URL if there are several. That, and a response that may be stale, is noted on stderr. */
 int http_expect(struct http_client *self, const struct http_request *request,
                 struct http_answer *out, struct err *err) ERR_CHECKED;
 

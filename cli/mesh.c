@@ -77,6 +77,14 @@ static void warn_of_node(json_t *warnings, const json_t *node)
     if (strcmp(state, "repairing") == 0)
         warn(warnings, name_of(node),
              " is repairing its store: it copies lost records from other nodes");
+    if (strcmp(state, "catching-up") == 0)
+        warn(warnings, name_of(node),
+             " serves no results until it has caught up with the other nodes: if that lasts, check "
+             "--join, or start it with --allow-single");
+    if (strcmp(state, "stale") == 0)
+        warn(warnings, name_of(node),
+             " could not compare its data with all other nodes: its results may be missing or out "
+             "of date");
     if (strcmp(state, "full") == 0)
         warn(warnings, name_of(node), " has a full disk: it accepts no work until space is freed");
     if (is_there && json_is_false(json_object_get(node, "reachable")))

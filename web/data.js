@@ -21,6 +21,23 @@ export const useToken = token => {
   bearer = { Authorization: 'Bearer ' + token };
 };
 
+let mayBeStale = false; // as the last response said
+
+/** A node that is catching up has done nothing, so any request may be repeated. */
+async function afterCatchingUp(again) {
+  live('the node is catching up', 'error');
+  await new Promise(resolve => {
+    setTimeout(resolve, 1000);
+  });
+  return again().finally(() => live(''));
+}
+
+function noteStale(answer) {
+  if (mayBeStale === answer.headers.has('May-Be-Stale')) return;
+  mayBeStale = !mayBeStale;
+  live('');
+}
+
 // Returns the response as JSON or text, or with `asFile` as a Blob. Throws a Refusal. After a 401 it offers to log in,
 // unless `once`.
 export async function ask(path, { method = 'GET', json, body, headers = {}, asFile, once } = {}) {
@@ -28,11 +45,13 @@ export async function ask(path, { method = 'GET', json, body, headers = {}, asFi
   if (json !== undefined) [body, headers] = [JSON.stringify(json), { 'Content-Type': 'application/json', ...headers }];
   if (last) headers = { 'If-None-Match': last.tag, ...headers };
   const answer = await fetch(path, { method, body, headers: { ...bearer, ...headers }, cache: 'no-store' });
+  noteStale(answer);
   if (answer.status === 304) return last.value;
   if (answer.status === 401 && !once && !bearer && (await logIn())) return ask(path, { method, body, headers, asFile });
   if (answer.ok && asFile) return answer.blob();
   const isJson = /json/.test(answer.headers.get('Content-Type') ?? '');
   const value = isJson ? await answer.json() : await answer.text();
+  if (value?.code === 'catching-up') return afterCatchingUp(() => ask(path, { method, body, headers, asFile, once }));
   if (!answer.ok) throw new Refusal(answer.status, isJson ? value : {});
   const tag = answer.headers.get('ETag');
   if (tag && method === 'GET') known.set(path, { tag, value });
@@ -59,6 +78,8 @@ export const upload = (path, body, { progress, key, signal }) =>
       if (request.status < 300) resolve(request.response);
       else if (request.status === 401 && !bearer && (await logIn()))
         resolve(upload(path, body, { progress, key, signal }));
+      else if (request.response?.code === 'catching-up')
+        resolve(afterCatchingUp(() => upload(path, body, { progress, key, signal })));
       else reject(new Refusal(request.status, request.response ?? {}));
     };
     request.onerror = () =>
@@ -88,7 +109,10 @@ export const earlier = async ({ name, submitted_at }) =>
     .filter(item => item.submitted_at < submitted_at)
     .slice(0, 5);
 
-export const live = (word, look = 'running') => byId('live').replaceChildren(word && state(look, word));
+export const live = (word, look = 'running') =>
+  byId('live').replaceChildren(
+    mayBeStale && look !== 'error' ? state('error', 'results may be out of date') : word && state(look, word),
+  );
 
 // Calls `show` with the response of `path` whenever it has changed, while the page is visible and `goesOn` holds for
 // it.

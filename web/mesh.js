@@ -21,7 +21,12 @@ const RUNS_MAX = 5; // whose work is shown
 const isUp = node => !['dead', 'left'].includes(node.state);
 const trouble = node =>
   node.state === 'alive' ? node.reachable === false && 'unreachable' : node.state !== 'left' && node.state;
-const troubles = { full: 'out of disk space', suspect: 'not responding' };
+const troubles = {
+  full: 'out of disk space',
+  suspect: 'not responding',
+  'catching-up': 'catching up',
+  stale: 'possibly out of date',
+};
 const busy = ({ load: { slots = 0, running, free = slots } = {} }) =>
   Math.max(0, Math.min(slots, running ?? slots - free));
 const waiting = ({ load }) => (load?.waiting ?? 0) + (load?.preparing ?? 0);
@@ -129,7 +134,8 @@ export async function mesh(main) {
     join,
   );
   return repeat('/nodes', async ({ nodes }) => {
-    const { items } = await ask(`/evaluation?status=running&all=1&limit=${RUNS_MAX}`);
+    const isWaiting = nodes.some(node => node.state === 'catching-up');
+    const { items } = isWaiting ? { items: [] } : await ask(`/evaluation?status=running&all=1&limit=${RUNS_MAX}`);
     const runs = (await Promise.all(items.map(({ id }) => ask(address('evaluation', id)).catch(() => null)))).filter(
       Boolean,
     );

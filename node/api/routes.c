@@ -24,13 +24,17 @@
 #define FILES(fn, fields) CALL(fn), FORM(fields, 0) /* the limit is --upload-max */
 #define UPLOAD(fields)    FILES(upload_handle, fields)
 
+/* A route waits until the node has caught up unless it has one of these. */
+#define EARLY  .gate = GATE_ACCOUNTS
+#define ALWAYS .gate = GATE_NONE
+
 #define SMALL  (16 << 10)
 #define SCRIPT (2 << 20)
 
 const struct route api_routes[] = {
-    ROUTE("POST",   "/evaluation",                            ACCESS_SUBMIT,  UPLOAD(upload_form)),
-    ROUTE("POST",   "/preview",                               ACCESS_SUBMIT,  UPLOAD(preview_form)),
-    ROUTE("POST",   "/check",                                 ACCESS_SUBMIT,  UPLOAD(check_form)),
+    ROUTE("POST",   "/evaluation",                            ACCESS_SUBMIT,  EARLY, UPLOAD(upload_form)),
+    ROUTE("POST",   "/preview",                               ACCESS_SUBMIT,  EARLY, UPLOAD(preview_form)),
+    ROUTE("POST",   "/check",                                 ACCESS_SUBMIT,  EARLY, UPLOAD(check_form)),
     ROUTE("POST",   "/evaluation/:id/rerun",                  ACCESS_CHANGE,  UPLOAD(rerun_form)),
     ROUTE("DELETE", "/evaluation/:id",                        ACCESS_CHANGE,  CANCEL),
     ROUTE("PUT",    "/evaluation/:id/name",                   ACCESS_CHANGE,  EVALUATION(review_put_name), BODY(SMALL)),
@@ -78,14 +82,14 @@ const struct route api_routes[] = {
     ROUTE("GET",    "/attempts",                          ACCESS_HAND_IN, CALL(student_page_show)),
     ROUTE("POST",   "/attempts",                          ACCESS_HAND_IN, FILES(student_page_hand_in, student_page_form)),
 
-    ROUTE("POST",   "/stress",                ACCESS_RUN,         CALL(upload_search), BODY(STRESS_BODY_MAX)),
+    ROUTE("POST",   "/stress",                ACCESS_RUN,         EARLY, CALL(upload_search), BODY(STRESS_BODY_MAX)),
     ROUTE("GET",    "/stress/:search",        ACCESS_READ_SEARCH, SEARCH(evaluation_show)),
     ROUTE("GET",    "/stress/:search/events", ACCESS_READ_SEARCH, SEARCH(events_show)),
     ROUTE("DELETE", "/stress/:search",        ACCESS_RUN,         CANCEL),
     ROUTE("POST",   "/test/run_room",         ACCESS_RUN,         CALL(rooms_run)),
-    ROUTE("POST",   "/execute",               ACCESS_RUN,         CALL(execute_handle), FORM(execute_form, SCRIPT),
+    ROUTE("POST",   "/execute",               ACCESS_RUN,         EARLY, CALL(execute_handle), FORM(execute_form, SCRIPT),
           .http.refuse = execute_refuse),
-    ROUTE("POST",   "/eval",                  ACCESS_RUN,         CALL(eval_handle), BODY(SCRIPT),
+    ROUTE("POST",   "/eval",                  ACCESS_RUN,         EARLY, CALL(eval_handle), BODY(SCRIPT),
           .http.refuse = eval_refuse),
 
     ROUTE("POST",   "/users/create",      ACCESS_SIGN_UP, CALL(users_create), BODY(SMALL)),
@@ -98,34 +102,34 @@ const struct route api_routes[] = {
     ROUTE("GET",    "/users",             ACCESS_OPERATE, CALL(users_list)),
     ROUTE("PUT",    "/users/:name",       ACCESS_OPERATE, CALL(users_change), BODY(SMALL)),
     ROUTE("DELETE", "/users/:name",       ACCESS_OPERATE, CALL(users_delete)),
-    ROUTE("POST",   "/session",           ACCESS_PUBLIC,  CALL(sign_in), BODY(4096)),
-    ROUTE("GET",    "/session",           ACCESS_PUBLIC,  CALL(sign_in_show)),
-    ROUTE("DELETE", "/session",           ACCESS_PUBLIC,  CALL(sign_out)),
+    ROUTE("POST",   "/session",           ACCESS_PUBLIC,  ALWAYS, CALL(sign_in), BODY(4096)),
+    ROUTE("GET",    "/session",           ACCESS_PUBLIC,  EARLY, CALL(sign_in_show)),
+    ROUTE("DELETE", "/session",           ACCESS_PUBLIC,  ALWAYS, CALL(sign_out)),
 
     ROUTE("GET",    "/stats",          ACCESS_MESH,    CALL(network_stats)),
-    ROUTE("GET",    "/network",        ACCESS_MESH,    CALL(network_network)),
-    ROUTE("GET",    "/peers",          ACCESS_MESH,    CALL(network_peers)),
-    ROUTE("GET",    "/nodes",          ACCESS_MESH,    CALL(network_nodes)),
-    ROUTE("GET",    "/load",           ACCESS_MESH,    CALL(network_load)),
-    ROUTE("GET",    "/metrics",        ACCESS_METRICS, CALL(metrics_show)),
-    ROUTE("POST",   "/join",           ACCESS_OPERATE, CALL(operator_join), BODY(4096)),
-    ROUTE("POST",   "/drain",          ACCESS_OPERATE, CALL(operator_drain)),
-    ROUTE("POST",   "/kill",           ACCESS_OPERATE, CALL(operator_kill)),
-    ROUTE("GET",    "/ping",           ACCESS_PUBLIC,  CALL(network_ping)),
-    ROUTE("GET",    "/healthz",        ACCESS_PUBLIC,  CALL(network_healthz)),
-    ROUTE("GET",    "/readyz",         ACCESS_PUBLIC,  CALL(network_readyz)),
-    ROUTE("GET",    "/openapi.json",   ACCESS_PUBLIC,  CALL(network_openapi)),
-    ROUTE("GET",    "/problems/:code", ACCESS_PUBLIC,  CALL(network_problem)),
-    ROUTE("GET",    "/",               ACCESS_PUBLIC,  CALL(network_home)),
+    ROUTE("GET",    "/network",        ACCESS_MESH,    EARLY, CALL(network_network)),
+    ROUTE("GET",    "/peers",          ACCESS_MESH,    EARLY, CALL(network_peers)),
+    ROUTE("GET",    "/nodes",          ACCESS_MESH,    EARLY, CALL(network_nodes)),
+    ROUTE("GET",    "/load",           ACCESS_MESH,    EARLY, CALL(network_load)),
+    ROUTE("GET",    "/metrics",        ACCESS_METRICS, EARLY, CALL(metrics_show)),
+    ROUTE("POST",   "/join",           ACCESS_OPERATE, EARLY, CALL(operator_join), BODY(4096)),
+    ROUTE("POST",   "/drain",          ACCESS_OPERATE, EARLY, CALL(operator_drain)),
+    ROUTE("POST",   "/kill",           ACCESS_OPERATE, EARLY, CALL(operator_kill)),
+    ROUTE("GET",    "/ping",           ACCESS_PUBLIC,  ALWAYS, CALL(network_ping)),
+    ROUTE("GET",    "/healthz",        ACCESS_PUBLIC,  ALWAYS, CALL(network_healthz)),
+    ROUTE("GET",    "/readyz",         ACCESS_PUBLIC,  ALWAYS, CALL(network_readyz)),
+    ROUTE("GET",    "/openapi.json",   ACCESS_PUBLIC,  ALWAYS, CALL(network_openapi)),
+    ROUTE("GET",    "/problems/:code", ACCESS_PUBLIC,  ALWAYS, CALL(network_problem)),
+    ROUTE("GET",    "/",               ACCESS_PUBLIC,  ALWAYS, CALL(network_home)),
 
-    ROUTE("GET",    "/run/*rest",             ACCESS_PUBLIC, CALL(page_show)),
-    ROUTE("GET",    "/assignment",            ACCESS_PUBLIC, CALL(page_show)),
-    ROUTE("GET",    "/assignment/*rest",      ACCESS_PUBLIC, CALL(page_show)),
-    ROUTE("GET",    "/hand-in",               ACCESS_PUBLIC, CALL(page_show)),
-    ROUTE("GET",    "/mesh",                  ACCESS_PUBLIC, CALL(page_show)),
-    ROUTE("GET",    "/scripts",               ACCESS_PUBLIC, CALL(page_show)),
-    ROUTE("GET",    "/stress-test",           ACCESS_PUBLIC, CALL(page_show)),
-    ROUTE("GET",    "/assets/:version/*name", ACCESS_PUBLIC, CALL(page_asset)),
+    ROUTE("GET",    "/run/*rest",             ACCESS_PUBLIC, ALWAYS, CALL(page_show)),
+    ROUTE("GET",    "/assignment",            ACCESS_PUBLIC, ALWAYS, CALL(page_show)),
+    ROUTE("GET",    "/assignment/*rest",      ACCESS_PUBLIC, ALWAYS, CALL(page_show)),
+    ROUTE("GET",    "/hand-in",               ACCESS_PUBLIC, ALWAYS, CALL(page_show)),
+    ROUTE("GET",    "/mesh",                  ACCESS_PUBLIC, ALWAYS, CALL(page_show)),
+    ROUTE("GET",    "/scripts",               ACCESS_PUBLIC, ALWAYS, CALL(page_show)),
+    ROUTE("GET",    "/stress-test",           ACCESS_PUBLIC, ALWAYS, CALL(page_show)),
+    ROUTE("GET",    "/assets/:version/*name", ACCESS_PUBLIC, ALWAYS, CALL(page_asset)),
 };
 // clang-format on
 

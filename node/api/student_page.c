@@ -169,7 +169,7 @@ void student_page_hand_in(struct http_exchange *x, void *arg)
 {
     struct assignment_request *self = http_state(x);
     struct submit_input *input = submit_job_input(self->job);
-    uint64_t now_ms = clock_wall_ms();
+    uint64_t now_ms = clock_wall_ms() - http_gated_ms(x); /* our delay makes no student late */
     struct err err = ERR_INIT;
     const struct ledger *ledger = NULL;
     const struct ledger_row *row =

@@ -238,6 +238,9 @@ void host_do(struct host *self, const struct mesh_effect *effect)
         if (store_repairing(self->config.store))
             store_repaired(self->config.store);
         break;
+    case MESH_CATCH_UP:
+        host_note_catch_up(self);
+        break;
     case MESH_MEMBER:
         on_member(self, effect);
         break;

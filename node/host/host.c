@@ -137,6 +137,7 @@ static void on_probed(void *arg, uint32_t seq, enum net_probed how)
 }
 
 static const struct net_events net_events = {.datagram = on_datagram,
+                                             .echo = on_datagram,
                                              .unreachable = on_unreachable,
                                              .frame = on_frame,
                                              .link_down = on_link_down,
@@ -239,6 +240,8 @@ static void on_watch(evutil_socket_t fd, short what, void *arg)
     (void)what;
     struct host *self = arg;
     host_tell_refusals(self);
+    if (host_catch_up(self) == CATCH_UP_WAITING) /* the name of a new container appears late */
+        host_resolve_joins(self);
     if (++self->watched < SWEEP_EVERY_S)
         return;
     self->watched = 0;
@@ -325,7 +328,7 @@ static void on_document(void *arg, const struct doc *doc, unsigned changed)
 }
 
 static struct mesh *make_mesh(struct host *self, const struct wire_addr *addr, uint16_t http_port,
-                              bool had_peers)
+                              bool had_peers, const struct catch_up_config *catch_up)
 {
     const struct store_identity *me = store_identity(self->config.store);
     bool is_worker = self->config.is_worker; /* takes no scripts: they would die with it */
@@ -356,6 +359,8 @@ static struct mesh *make_mesh(struct host *self, const struct wire_addr *addr, u
                               .module_timeout_ms = (uint32_t)self->config.executor.limits.wall_ms,
                               .prepare_timeout_ms = self->config.prepare_timeout_ms,
                               .allow_single = self->config.allow_single,
+                              .join_count = is_worker ? 0 : self->config.join_count,
+                              .catch_up = *catch_up,
                               .had_peers = had_peers});
 }
 
@@ -363,16 +368,19 @@ int host_start(struct host *self, const char *address, const struct wire_addr *m
                uint16_t http_port, struct err *err)
 {
     owned_buf peers = BUF_INIT;
+    struct catch_up_config catch_up;
     self->address = mem_strdup(address);
     for (size_t i = 0; i < self->config.join_count; i++)
         if (host_join(self, self->config.join[i], err))
             return err_wrap(err, "--join %s", self->config.join[i]);
     host_read_peers(self, &peers);
-    self->mesh = make_mesh(self, mesh, http_port, peers.len > 0 || self->config.join_count > 0);
+    if (host_plan_catch_up(self, peers.len > 0, &catch_up, err))
+        return err->code;
+    self->mesh =
+        make_mesh(self, mesh, http_port, peers.len > 0 || self->config.join_count > 0, &catch_up);
     host_join_peers(self, &peers);
     store_watch(self->config.store, on_document, self);
     host_sweep_secrets(self, true);
-    host_resolve_joins(self);
     event_add(self->resolve, &(struct timeval){.tv_sec = RESOLVE_S});
     event_add(self->watch, &(struct timeval){.tv_sec = WATCH_S});
     event_add(self->measure, &(struct timeval){.tv_sec = MEASURE_S});
@@ -424,8 +432,6 @@ enum mesh_standing host_standing(const struct host *self, uint64_t id, unsigned 
 const struct swim *host_members(const struct host *self) { return mesh_members(self->mesh); }
 
 bool host_has_key(const struct host *self) { return self->config.key_file != NULL; }
-
-bool host_has_caught_up(const struct host *self) { return self->mesh != NULL; }
 
 bool host_is_cut(const struct host *self, uint64_t peer) { return mesh_is_cut(self->mesh, peer); }
 

@@ -210,8 +210,10 @@ bool host_is_cut(const struct host *self, uint64_t peer); /* mesh_is_cut() */
 bool host_has_key(const struct host *self);
 
 /* Says whether this node has had all documents of its peers since its start, or needs none. It then
- * stays true. */
+ * stays true. A node that serves as CATCH_UP_STALE has not caught up. */
 bool host_has_caught_up(const struct host *self);
+enum catch_up_state host_catch_up(const struct host *self);
+
 uint64_t host_self(const struct host *self); /* id_node_short() */
 
 /* What ran on this node: executor_stats(). */

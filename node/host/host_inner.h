@@ -85,6 +85,9 @@ struct refusals {
 struct join {
     struct host *host;
     char *text;
+    size_t number; /* from 0; the values of --join come first */
+    bool is_resolving;
+    bool is_unknown; /* the name had no address the last time */
     struct join *next;
 };
 
@@ -236,6 +239,13 @@ void host_last_statuses(struct host *self, uint64_t eval);
 /* Leaves the mesh when what waits has been told, or after a few seconds. */
 void host_leave_after_statuses(struct host *self);
 void host_free_statuses(struct host *self);
+
+/* ---- first_copy.c ---------------------------------------------------------------------------- */
+
+/* Must be called before the first document arrives. Errors: those of file_replace(). */
+int host_plan_catch_up(const struct host *self, bool remembers_peers, struct catch_up_config *out,
+                       struct err *err) ERR_CHECKED;
+void host_note_catch_up(const struct host *self); /* MESH_CATCH_UP */
 
 /* ---- peers.c --------------------------------------------------------------------------------- */
 

@@ -54,16 +54,25 @@ void host_write_peers(struct host *self)
 
 static void on_resolved(void *arg, const struct wire_addr *addrs, size_t count)
 {
-    const struct join *join = arg;
-    if (count == 0)
+    struct join *join = arg;
+    if (count == 0 && !join->is_unknown)
         log_warn("name_not_found", "name=%s", join->text);
-    for (size_t i = 0; i < count; i++)
-        host_feed(join->host, (struct mesh_event){.kind = MESH_JOIN, .addr = addrs[i]});
+    join->is_resolving = false;
+    join->is_unknown = count == 0;
+    if (count > 0)
+        host_feed(join->host, (struct mesh_event){.kind = MESH_RESOLVED,
+                                                  .token = join->number,
+                                                  .addrs = addrs,
+                                                  .addr_count = count});
 }
 
 static int resolve(struct join *join, struct err *err)
 {
-    return net_resolve(join->host->net, join->text, DEFAULT_PORT, on_resolved, join, err);
+    if (join->is_resolving)
+        return 0;
+    int rc = net_resolve(join->host->net, join->text, DEFAULT_PORT, on_resolved, join, err);
+    join->is_resolving = rc == 0;
+    return rc;
 }
 
 void host_resolve_joins(struct host *self)
@@ -78,6 +87,7 @@ int host_join(struct host *self, const char *address, struct err *err)
 {
     struct join *join = mem_new(sizeof *join);
     *join = (struct join){.host = self, .text = mem_strdup(address)};
+    join->number = self->joins ? self->joins->number + 1 : 0;
     if (resolve(join, err)) {
         free(join->text);
         free(join);

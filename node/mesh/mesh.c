@@ -4,6 +4,7 @@
 #include "node/mesh/excerpt.h"
 #include "node/mesh/failure.h"
 #include "node/mesh/frames.h"
+#include "node/mesh/joining.h"
 #include "node/mesh/leader.h"
 #include "node/mesh/led.h"
 #include "node/mesh/members.h"
@@ -85,6 +86,7 @@ struct mesh *mesh_new(const struct mesh_config *config)
                                                 .mutation = config->mutation,
                                                 .now_ms = config->now_ms});
     copies_init(self);
+    joining_init(self);
     refetch_init(self);
     set_slots(self, config->slots, false);
     config->docs->each_open(config->docs->arg, tell_owner, self);
@@ -119,6 +121,7 @@ void mesh_free(struct mesh *self)
     tree_forget(self, 0);
     clone_free(self);
     copies_free(self);
+    joining_free(self);
     refetch_free(self);
     share_forget(self, 0);
     submission_free(self);
@@ -224,6 +227,9 @@ static void take(struct mesh *self, const struct mesh_event *event)
         break;
     case MESH_JOIN:
         step_swim(self, (struct swim_event){.kind = SWIM_JOIN_ADDRESS, .addr = event->addr});
+        break;
+    case MESH_RESOLVED:
+        joining_resolved(self, event);
         break;
     case MESH_APPENDED:
         changes_appended(self, event);
@@ -384,6 +390,7 @@ void mesh_step(struct mesh *self, const struct mesh_event *event, struct mesh_ou
     tick(self);
     tell_store_digest(self);
     settle(self);
+    joining_tick(self);
     members_tell_own_load(self);
     settle(self);
     tell_drained(self);
@@ -399,6 +406,7 @@ uint64_t mesh_deadline(const struct mesh *self)
     at = earlier(at, agent_deadline(self->agent));
     at = earlier(at, members_deadline(self));
     at = earlier(at, sync_deadline(self->sync));
+    at = earlier(at, catch_up_deadline(self->catch_up));
     at = earlier(at, submit_deadline(self));
     at = earlier(at, clone_deadline(self));
     at = earlier(at, excerpt_deadline(self));
@@ -412,6 +420,11 @@ uint64_t mesh_deadline(const struct mesh *self)
 /* ---- questions ------------------------------------------------------------------------------- */
 
 const struct swim *mesh_members(const struct mesh *self) { return self->swim; }
+
+enum catch_up_state mesh_catch_up(const struct mesh *self)
+{
+    return catch_up_state(self->catch_up);
+}
 
 bool mesh_is_cut(const struct mesh *self, uint64_t peer) { return own_is_cut(self->own, peer); }
 

@@ -33,6 +33,7 @@
 #include "node/own/own.h"
 #include "node/doc/docs.h"
 #include "node/swim/swim.h"
+#include "node/sync/catch_up.h"
 #include "proto/wire/wire.h"
 #include "proto/wire/work.h"
 
@@ -60,6 +61,8 @@ struct mesh_config {
     uint32_t prepare_timeout_ms; /* a chore's; 0: 30 minutes */
     bool allow_single;           /* acknowledge with one copy although others were known */
     bool had_peers;              /* an earlier life of this node knew another one */
+    size_t join_count;           /* the values of --join that catching up waits for */
+    struct catch_up_config catch_up; /* zero for a worker, as is `join_count` */
     enum own_mutation mutation;  /* the simulator's: a rule to break on purpose, as is the next */
     uint32_t faults;             /* enum swim_fault */
     enum balance_fault balance_fault; /* likewise */
@@ -87,7 +90,9 @@ enum mesh_event_kind {
                          another node answers: say nothing. (Who only sees that something listens
                          would keep a member alive whose address a stranger has now) */
     MESH_UNREACHABLE, /* addr: the kernel says that nothing listens there */
-    MESH_JOIN,        /* addr: where others may be; from --join, DNS or the operator */
+    MESH_JOIN,        /* addr: where others may be */
+    MESH_RESOLVED,    /* addrs: MESH_JOIN for all addresses of the name number `token`; at least
+                         one. The numbers below `join_count` are the values of --join */
 
     MESH_APPENDED, /* token, is_ok, changed */
     MESH_FETCHED,  /* token, is_ok */
@@ -152,6 +157,8 @@ struct mesh_event {
     struct hash blob;
     const void *bytes; /* borrowed during the step, as all below */
     size_t len;
+    const struct wire_addr *addrs;
+    size_t addr_count;
     const struct delta *delta;
     bool is_ok;
     enum err_code code; /* of an append that failed */
@@ -202,6 +209,7 @@ enum mesh_effect_kind {
     MESH_RUNNING, /* eval: what runs of it has changed (mesh_running()); for who watches */
     MESH_FINAL,   /* eval: its result stands */
     MESH_WHOLE,   /* this store has all that any member has */
+    MESH_CATCH_UP, /* mesh_catch_up() has changed */
     MESH_MEMBER,  /* peer, what: for logs and for remembering addresses */
     MESH_DRAINED, /* nothing runs here, and other nodes have its roles and files */
     MESH_GONE,    /* the leave has been told: the process may end */
@@ -263,6 +271,8 @@ uint64_t mesh_deadline(const struct mesh *self);
 
 /* Borrowed until the next step: who is there, for /network and /nodes. */
 const struct swim *mesh_members(const struct mesh *self);
+
+enum catch_up_state mesh_catch_up(const struct mesh *self);
 
 /* See own_is_cut(). */
 bool mesh_is_cut(const struct mesh *self, uint64_t peer);

@@ -2,6 +2,7 @@
 
 #include "node/mesh/frames.h"
 #include "node/mesh/home.h"
+#include "node/mesh/joining.h"
 #include "node/mesh/led.h"
 #include "node/mesh/pending.h"
 #include "node/mesh/step.h"
@@ -132,6 +133,13 @@ void owning_step(struct mesh *self, const struct own_event *event)
 
 /* ---- sync ------------------------------------------------------------------------------------ */
 
+static void send_sync(struct mesh *self, uint64_t peer, struct wire_msg msg)
+{
+    if (msg.kind == WIRE_DIFF)
+        msg.diff.store = (uint8_t)catch_up_store(self->catch_up);
+    step_send(self, peer, &msg);
+}
+
 static void act_sync(struct mesh *self, const struct sync_effect *effect)
 {
     switch (effect->kind) {
@@ -139,10 +147,16 @@ static void act_sync(struct mesh *self, const struct sync_effect *effect)
         pending_append(self, PENDING_SYNC, effect->delta)->inner = effect->token;
         break;
     case SYNC_SEND:
-        step_send(self, effect->peer, &effect->msg);
+        send_sync(self, effect->peer, effect->msg);
+        break;
+    case SYNC_COPIED:
+        joining_tell(self, (struct catch_up_event){.kind = CATCH_UP_COPIED, .peer = effect->peer});
         break;
     case SYNC_SYNCED:
         step_own(self, (struct own_event){.kind = OWN_SYNCED, .peer = effect->peer});
+        joining_tell(self, (struct catch_up_event){.kind = CATCH_UP_ROUND,
+                                                   .peer = effect->peer,
+                                                   .store = effect->store});
         break;
     case SYNC_WHOLE:
         step_effect(self, MESH_WHOLE);
@@ -156,6 +170,10 @@ void owning_step_sync(struct mesh *self, const struct sync_event *event)
 {
     struct sync_out *out = mem_new(sizeof *out);
     step_hold(self, out, fini_sync_out);
+    if (event->kind == SYNC_MEMBER)
+        joining_tell(self, (struct catch_up_event){.kind = CATCH_UP_PEER,
+                                                   .peer = event->peer,
+                                                   .is_live = event->is_ok});
     sync_step(self->sync, event, out);
     for (size_t i = 0; i < out->count; i++)
         act_sync(self, &out->effects[i]);

@@ -12,6 +12,7 @@
  *   worker, assigned              what it executes
  *   excerpt                       the part of a document that a worker gets
  *   share, results, ending        how results get to two nodes
+ *   joining                       whether this node has caught up
  *   search                        where a search ends
  *   tree, failure, progress       notes that are kept beside the documents
  *   pending, step                 what the disk and others were asked for; what lives for one step
@@ -53,6 +54,8 @@ struct mesh {
     struct queue *queue;
     struct agent *agent;
     struct sync *sync;
+    struct catch_up *catch_up;
+    struct join_name *join_names; /* config.join_count; see joining.c */
     uint64_t now_ms;
     uint64_t wall_ms;
     uint64_t last_token;

@@ -87,6 +87,7 @@ enum own_mutation {
     OWN_TRUST_FOR_EVER,      /* not here: confirmations never expire */
     OWN_COUNT_LOST,          /* not here: the store's digest includes a lost document */
     OWN_NO_REFETCH,          /* not here: does not fetch a quarantined file */
+    OWN_SYNCED_EARLY,        /* not here: ends a round of sync before its documents have come */
     OWN_MUTATION_COUNT
 };
 

@@ -21,6 +21,16 @@ int backend_check_ready(const struct backend *self, struct err *err)
     return 0;
 }
 
+int backend_check_caught_up(const struct backend *self, struct err *err)
+{
+    if (host_catch_up(self->config.host) != CATCH_UP_WAITING)
+        return 0;
+    return err_refuse(err, ERR_UNAVAILABLE, "catching-up", "%s",
+                      host_count_full(self->config.host) > 1
+                          ? "this node has started, and is catching up with the other nodes"
+                          : "this node has started, and reaches no other node to catch up with");
+}
+
 uint64_t backend_draw_id(const struct backend *self)
 {
     uint64_t id;

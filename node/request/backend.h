@@ -92,6 +92,10 @@ struct backend {
 /* Returns 0 if the node accepts work. Errors: ERR_UNAVAILABLE, with the reason. */
 int backend_check_ready(const struct backend *self, struct err *err) ERR_CHECKED;
 
+/* Returns 0 if the node may respond from its documents, though perhaps as a stale node. Errors:
+ * ERR_UNAVAILABLE catching-up. */
+int backend_check_caught_up(const struct backend *self, struct err *err) ERR_CHECKED;
+
 /* Returns a random id that no document in the store has. */
 uint64_t backend_draw_id(const struct backend *self);
 

@@ -72,6 +72,23 @@ bool request_is_served(const struct backend *backend, const struct route *route)
     return !backend->config.is_worker;
 }
 
+static bool needs_documents(const struct backend *backend, const struct http_exchange *x)
+{
+    if (route_of(x)->gate != GATE_ACCOUNTS)
+        return route_of(x)->gate == GATE_ALL;
+    enum viewer_kind kind = viewer_of(backend, x).kind;
+    return kind == VIEWER_ACCOUNT || kind == VIEWER_BAD_TICKET;
+}
+
+int request_gate(struct http_exchange *x, void *arg, struct err *err)
+{
+    const struct backend *backend = arg;
+    if (host_catch_up(backend->config.host) == CATCH_UP_STALE)
+        http_set_header(x, "May-Be-Stale", "1");
+    int rc = backend_check_caught_up(backend, err);
+    return rc && needs_documents(backend, x) ? rc : 0;
+}
+
 int request_authorize(const struct http_exchange *x, void *arg, struct err *err)
 {
     if (!request_is_served(arg, route_of(x)))

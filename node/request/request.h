@@ -6,7 +6,8 @@
 #include "node/request/access.h"
 #include "node/request/backend.h"
 
-#define WAIT_MAX_S 600
+#define WAIT_MAX_S      600
+#define REQUEST_GATE_MS 5000 /* well below the timeouts of nginx and the client */
 
 struct request {
     struct backend *backend;
@@ -23,11 +24,19 @@ enum audience request_audience(const struct request *self);
 /* Responds to a request about a document, which is borrowed for the call (see store_find()). */
 typedef void request_doc_fn(const struct request *request, const struct doc *doc);
 
+/* The requests of a route that wait until the node has caught up. */
+enum route_gate {
+    GATE_ALL,      /* the response depends on documents */
+    GATE_ACCOUNTS, /* those of accounts, whose scopes and revocations are documents */
+    GATE_NONE,
+};
+
 /* A row of the route table. `http.data` of the server's copy points to it. */
 struct route {
     struct http_route http;
     enum access_action action;
     request_doc_fn *with_doc; /* for the handlers of lookup.h */
+    enum route_gate gate;
 };
 
 /* `x` must have matched a row of the route table. */
@@ -35,6 +44,10 @@ struct request request_of(struct backend *backend, struct http_exchange *x);
 
 /* Says whether this node serves a route at all: a worker serves only a few. */
 bool request_is_served(const struct backend *backend, const struct route *route);
+
+/* An http_gate_fn whose `arg` is the backend. It marks all responses of a stale node with a header.
+ * Errors: those of backend_check_caught_up(). */
+int request_gate(struct http_exchange *x, void *arg, struct err *err) ERR_CHECKED;
 
 /* An http_authorize_fn whose `arg` is the backend: decides before the body is read. */
 int request_authorize(const struct http_exchange *x, void *arg, struct err *err) ERR_CHECKED;

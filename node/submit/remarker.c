@@ -11,7 +11,6 @@
 #include <event2/event.h>
 
 #define TICK_US        500000
-#define SETTLE_MS      3000 /* after the start: the node first learns what it has missed */
 #define PAUSE_MS       5000 /* after a refusal */
 #define BATCH_MAX      16   /* runs of one tick; each reads a document on the loop */
 #define RUNNING_MAX    64   /* of one assignment */
@@ -130,7 +129,8 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
     (void)fd;
     (void)what;
     if (self->is_submitting || self->purging > 0 || clock_mono_ms() < self->resume_ms ||
-        backend->is_draining || !store_writable(backend->config.store, NULL))
+        backend->is_draining || !store_writable(backend->config.store, NULL) ||
+        host_catch_up(backend->config.host) == CATCH_UP_WAITING)
         return;
     owned_mem uint64_t *ids = classes_list(backend, &count);
     for (size_t i = 0; i < count; i++) {
@@ -150,7 +150,6 @@ void remarker_open(struct backend *backend)
 {
     struct remarker *self = backend->remarker = mem_new(sizeof *self);
     self->backend = backend;
-    self->resume_ms = clock_mono_ms() + SETTLE_MS;
     self->timer = event_new(backend->config.base, -1, EV_PERSIST, on_tick, self);
     if (!backend->config.is_worker)
         event_add(self->timer, &(struct timeval){.tv_usec = TICK_US});

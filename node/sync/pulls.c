@@ -59,12 +59,10 @@ void pulls_add(struct sync *self, const struct pull *pull)
     struct round *round = pull->round ? &self->round : NULL;
     if (is_conflict(self, pull))
         return;
-    if (is_busy(self, pull->id)) { /* perhaps from another, who has something else */
-        if (round)
-            round->is_partial = true;
+    /* A round queues a busy document again: the other pull may bring less than its peer has. */
+    if (!round && is_busy(self, pull->id))
         return;
-    }
-    if (self->waiting_count - self->waiting_first >= WAITING_MAX) {
+    if (self->waiting_count - self->waiting_first >= (round ? WAITING_MAX : OFFERED_MAX)) {
         self->stats.dropped++;
         if (round)
             round->is_partial = round->is_overflow = true;
@@ -113,10 +111,19 @@ static void begin(struct sync *self, const struct pull *pull)
     }
 }
 
+static bool is_being_read(const struct sync *self, uint64_t id)
+{
+    for (size_t i = 0; i < self->read_count; i++)
+        if (self->reads[i].pull.id == id)
+            return true;
+    return false;
+}
+
 void pulls_go_on(struct sync *self)
 {
     while (self->waiting_first < self->waiting_count && self->read_count < READS_MAX &&
-           self->append_count - self->append_first < APPENDS_MAX) {
+           self->append_count - self->append_first < APPENDS_MAX &&
+           !is_being_read(self, self->waiting[self->waiting_first].id)) {
         struct pull pull = self->waiting[self->waiting_first++];
         const struct peer *peer = sync_peer(self, pull.peer);
         if (sync_digest(self, pull.id) == pull.dig)
@@ -231,11 +238,13 @@ static void note_conflict(struct sync *self, const struct pull *pull)
     self->stats.conflicts++;
 }
 
-void pulls_appended(struct sync *self, const struct append *append, bool is_ok)
+void pulls_appended(struct sync *self, const struct append *append, bool is_ok, unsigned changed)
 {
     struct read *read = find(self, append->rid);
     if (!read)
         return;
+    if (is_ok && changed)
+        sync_emit(self, SYNC_COPIED, read->pull.peer);
     const struct docs *docs = self->config.docs;
     const struct doc *doc = is_ok ? NULL : docs->find(docs->arg, append->id);
     if (append->has_req && doc && doc->req)

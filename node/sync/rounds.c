@@ -80,7 +80,7 @@ static void end_round(struct sync *self)
         return;
     }
     peer->is_synced = true;
-    sync_emit(self, SYNC_SYNCED, peer->id);
+    sync_emit(self, SYNC_SYNCED, peer->id)->store = round.store;
     rounds_check_whole(self);
 }
 
@@ -94,12 +94,15 @@ void rounds_abort(struct sync *self)
 
 static void check_end(struct sync *self)
 {
-    if (self->round.number && self->round.is_compared && self->round.pulls == 0)
+    if (self->round.number && self->round.is_compared &&
+        (self->round.pulls == 0 || OWN_BREAKS(self, OWN_SYNCED_EARLY)))
         end_round(self);
 }
 
 void rounds_pulled(struct sync *self, uint64_t number, bool is_ok)
 {
+    if (is_ok && self->round.is_compared) /* the pulls of the round may be behind this one */
+        self->round.until_ms = self->now_ms + READ_WAIT + ROUND_WAIT;
     if (!self->round.number || number != self->round.number)
         return;
     self->round.pulls--;
@@ -227,6 +230,7 @@ void rounds_diff(struct sync *self, uint64_t peer, const struct wire_diff *diff)
     }
     round->next_seq++;
     round->until_ms = self->now_ms + READ_WAIT + ROUND_WAIT;
+    round->store = (enum wire_store)diff->store;
     round->is_compared = !diff->more;
     round->is_partial = round->is_partial || has_uncovered(diff);
     pull_those(self, peer, diff, round->number);

@@ -18,13 +18,21 @@ struct sync *sync_new(const struct sync_config *config)
     return self;
 }
 
+static void drop_early(struct peer *peer)
+{
+    free((void *)(uintptr_t)peer->early.buckets);
+    peer->early = (struct wire_sync){0};
+}
+
 void sync_free(struct sync *self)
 {
     if (!self)
         return;
     push_free(self);
-    for (size_t i = 0; i < self->peer_count; i++)
+    for (size_t i = 0; i < self->peer_count; i++) {
+        drop_early(self->peers[i]);
         free(self->peers[i]);
+    }
     free(self->peers);
     free(self->waiting);
     free(self->busy);
@@ -94,6 +102,14 @@ struct peer *sync_peer(const struct sync *self, uint64_t id)
     return byid_find(self->peers, self->peer_count, id);
 }
 
+static struct peer *add_peer(struct sync *self, uint64_t id)
+{
+    struct peer *peer = mem_new(sizeof *peer);
+    peer->id = id;
+    self->peers = byid_add(self->peers, &self->peer_count, &self->peer_room, peer);
+    return peer;
+}
+
 static void peer_down(struct sync *self, uint64_t id)
 {
     pulls_peer_down(self, id);
@@ -109,11 +125,11 @@ static void on_member(struct sync *self, const struct sync_event *event)
     struct peer *peer = sync_peer(self, id);
     if (id == self->config.self)
         return;
-    if (!peer) {
-        peer = mem_new(sizeof *peer);
-        peer->id = id;
-        self->peers = byid_add(self->peers, &self->peer_count, &self->peer_room, peer);
-    }
+    if (!peer)
+        peer = add_peer(self, id);
+    if (peer->early.buckets && is_alive)
+        rounds_sync(self, id, &peer->early);
+    drop_early(peer);
     bool came = is_alive && (!peer->is_alive || peer->version != version);
     peer->is_alive = is_alive;
     peer->version = version;
@@ -145,9 +161,21 @@ static void on_appended(struct sync *self, const struct sync_event *event)
         self->append_first = 0;
     }
     if (append.rid)
-        pulls_appended(self, &append, event->is_ok);
+        pulls_appended(self, &append, event->is_ok, event->changed);
     else
         push_appended(self, &append, event->is_ok, event->changed);
+}
+
+/* A new node may hear of us before we hear of it, and only a member can be sent an answer. */
+static void on_sync(struct sync *self, uint64_t id, const struct wire_sync *sync)
+{
+    if (sync_peer(self, id) || sync->bucket_count != WIRE_BUCKETS) {
+        rounds_sync(self, id, sync);
+        return;
+    }
+    struct peer *peer = add_peer(self, id);
+    peer->early = *sync;
+    peer->early.buckets = mem_dup(sync->buckets, WIRE_BUCKETS * sizeof *sync->buckets);
 }
 
 static void on_message(struct sync *self, uint64_t peer, const struct wire_msg *msg)
@@ -155,7 +183,7 @@ static void on_message(struct sync *self, uint64_t peer, const struct wire_msg *
     if (peer == self->config.self)
         self->stats.ignored++;
     else if (msg->kind == WIRE_SYNC)
-        rounds_sync(self, peer, &msg->sync);
+        on_sync(self, peer, &msg->sync);
     else if (msg->kind == WIRE_DIFF)
         rounds_diff(self, peer, &msg->diff);
     else if (msg->kind == WIRE_DOC)
@@ -173,6 +201,13 @@ static void on_differs(struct sync *self, uint64_t id)
         peer->is_wanted = true;
 }
 
+static void on_hurry(struct sync *self, uint64_t id)
+{
+    struct peer *peer = sync_peer(self, id);
+    if (peer && peer->is_alive && self->round.peer != id)
+        peer->is_wanted = peer->is_urgent = true;
+}
+
 static void on_event(struct sync *self, const struct sync_event *event)
 {
     switch (event->kind) {
@@ -183,6 +218,9 @@ static void on_event(struct sync *self, const struct sync_event *event)
         break;
     case SYNC_DIFFERS:
         on_differs(self, event->peer);
+        break;
+    case SYNC_HURRY:
+        on_hurry(self, event->peer);
         break;
     case SYNC_MESSAGE:
         on_message(self, event->peer, event->msg);

@@ -44,6 +44,7 @@ enum sync_event_kind {
     SYNC_TICK,    /* sync_deadline() was reached, or any time */
     SYNC_MEMBER,  /* `peer` is there (is_ok), or is dead or has left */
     SYNC_DIFFERS, /* the root of `peer` is not ours (SWIM_SHASH_DIFFERS) */
+    SYNC_HURRY,   /* a round with `peer` is wanted at once, unless one is running */
     SYNC_MESSAGE, /* `peer` said `msg`: SYNC, DIFF, DELTA; DOC with a rid of ours (OWN_RID_SYNC) */
     SYNC_LINK_DOWN, /* the stream of `peer` broke */
     SYNC_APPENDED,  /* SYNC_APPEND `token` is durable (is_ok), and made a difference (changed) */
@@ -66,6 +67,7 @@ struct sync_event {
 enum sync_effect_kind {
     SYNC_APPEND, /* `token`, `delta`: answered by SYNC_APPENDED, in order */
     SYNC_SEND,   /* `msg` to `peer` */
+    SYNC_COPIED, /* a piece that was read from `peer` is durable, and made a difference */
     SYNC_SYNCED, /* all that `peer` had is durable here: OWN_SYNCED for own. The first one for each
                     peer since it came, and again after later rounds */
     SYNC_WHOLE,  /* that was the last of all members that are there: store_repaired(). Repeated when
@@ -78,6 +80,7 @@ struct sync_effect {
     uint64_t peer;
     uint64_t token;
     const struct delta *delta;
+    enum wire_store store; /* SYNC_SYNCED: from the DIFF of that round */
     struct wire_msg msg; /* borrows from the list; not for wire_msg_fini() */
 };
 

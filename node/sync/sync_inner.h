@@ -23,6 +23,7 @@
 #define PUSH_AFTER    100 /* so that one packet has much */
 
 #define WAITING_MAX   4096 /* documents to be asked for; a later round brings the others */
+#define OFFERED_MAX   2048 /* offers fill the queue only so far, to leave room for our own round */
 #define READS_MAX     16   /* asked for at a time */
 #define APPENDS_MAX   256  /* pieces not durable yet, before more is asked for */
 #define PUSH_PEERS    3
@@ -38,6 +39,7 @@ struct peer {
     bool is_wanted; /* a round is due */
     bool is_urgent; /* at once: it is new, or the last round could not take all */
     unsigned version;
+    struct wire_sync early; /* came before the peer was a member; owns its buckets, or has none */
 };
 
 /* The one round that was begun here. */
@@ -47,6 +49,7 @@ struct round {
     unsigned version; /* what it knows is compared */
     uint32_t rid;
     uint32_t next_seq;
+    enum wire_store store; /* of the peer */
     bool is_compared; /* the last DIFF came */
     bool is_partial;  /* something was left for the next round, */
     bool is_overflow; /* because it was too much at once */
@@ -100,7 +103,7 @@ struct sync {
     uint64_t next_round_ms;
     struct pull *waiting; /* a queue */
     size_t waiting_first, waiting_count, waiting_room;
-    uint64_t *busy; /* ids waiting or being read, ascending */
+    uint64_t *busy; /* ids waiting or being read, ascending; once for each pull */
     size_t busy_count, busy_room;
     struct read reads[READS_MAX];
     size_t read_count;
@@ -137,7 +140,7 @@ void rounds_check_whole(struct sync *self);
 void pulls_add(struct sync *self, const struct pull *pull);
 void pulls_go_on(struct sync *self);
 void pulls_doc(struct sync *self, uint64_t peer, const struct wire_doc *doc);
-void pulls_appended(struct sync *self, const struct append *append, bool is_ok);
+void pulls_appended(struct sync *self, const struct append *append, bool is_ok, unsigned changed);
 void pulls_peer_down(struct sync *self, uint64_t peer);
 void pulls_tick(struct sync *self);
 

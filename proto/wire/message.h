@@ -432,6 +432,13 @@ struct wire_sync {
     uint8_t version;     /* they are over the documents that it knows; 0: 1 */
 };
 
+/* How the sender of a DIFF describes its store (node/sync/catch_up.h). */
+enum wire_store {
+    WIRE_STORE_FILLED,    /* it has the data of the mesh, or runs an earlier release */
+    WIRE_STORE_SEARCHING, /* it has not finished its first copy, and misses some node */
+    WIRE_STORE_FOUNDING,  /* it has asked all nodes that it knows of, and all are empty */
+};
+
 /* The answer to a SYNC: all documents of the sender in those buckets that differ, in as many pieces
  * as that needs. With rid 0 it answers a DIFF: those of its documents that the other lacks or has
  * otherwise, for it to READ. */
@@ -443,6 +450,7 @@ struct wire_diff {
                                 that the sender holds in it; none with rid 0 */
     const struct wire_digest *have;
     size_t have_count;
+    uint8_t store; /* enum wire_store */
 };
 
 /* News, as they became durable at the sender; not asked for. */

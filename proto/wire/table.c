@@ -194,7 +194,7 @@ FIELDS(sync, U32(wire_sync, rid), GONE,
        MANY(SHAPE_BUCKETS, wire_sync, buckets, bucket_count, WIRE_BUCKETS), U8(wire_sync, version));
 FIELDS(diff, U32(wire_diff, rid), U32(wire_diff, seq), BOOL(wire_diff, more),
        BYTES(wire_diff, cover, WIRE_BUCKETS / 8),
-       MANY(SHAPE_DIGESTS, wire_diff, have, have_count, WIRE_DIGESTS_MAX));
+       MANY(SHAPE_DIGESTS, wire_diff, have, have_count, WIRE_DIGESTS_MAX), U8(wire_diff, store));
 FIELDS(delta, EVAL(wire_delta), BYTES(wire_delta, delta, WIRE_DELTA_MAX));
 
 FIELDS(get, HASH(wire_get, hash), U64(wire_get, off), U32(wire_get, len));

@@ -386,9 +386,7 @@ def test_a_node_of_the_previous_release_is_named(tmp_path: Path) -> None:
 def test_a_node_that_has_evicted_newer_files_takes_copies_of_hand_ins(tmp_path: Path) -> None:
     with mesh_with_tokens(tmp_path, 3) as mesh:
         first, second, late = mesh.nodes
-        first.restart()
-        second.restart()
-        mesh.wait_agree()
+        mesh.start(first, second)
         course = Course.create(first, STAFF, TESTS, "Ana\n")
         course.hand_in("Ana", HALF)
         course.wait_marked()

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 import zips
-from mesh import Member, Mesh
+from mesh import Mesh
 from node import Node, environment
 
 pytestmark = pytest.mark.ci
@@ -39,12 +39,6 @@ def cli(node: Node, *words: str) -> "subprocess.CompletedProcess[str]":
                           capture_output=True, text=True, timeout=WAIT_S, check=False)
 
 
-def start(mesh: Mesh, *nodes: Member) -> None:
-    for node, begin in [(node, node.launch()) for node in nodes]:
-        node.wait_ready(begin)
-    mesh.wait_agree()
-
-
 def wait_repaired(mesh: Mesh) -> None:
     mesh.wait_agree()
     mesh.wait(lambda: not any(gauge(node, "unconfirmed") + gauge(node, "underreplicated") for node in mesh.alive()),
@@ -62,11 +56,11 @@ def views(node: Node, id: str) -> dict[str, bytes]:
 def test_a_leaving_node_hands_its_files_over(tmp_path: Path) -> None:
     with Mesh(tmp_path, 2, ["--slots", "1", "--allow-single"], start=False) as mesh:
         old, new = mesh.nodes
-        start(mesh, old)
+        mesh.start(old)
         id = old.submit(a_class())
         old.wait_done(id)
         before = views(old, id)
-        start(mesh, new)
+        mesh.start(new)
         assert old.stop() == 0
         assert views(new, id) == before
 
@@ -96,19 +90,19 @@ def check_missing_details(node: Node, id: str) -> None:
 def test_every_node_is_replaced(tmp_path: Path, how: str, size: int) -> None:
     with Mesh(tmp_path, 2 * size, ["--slots", "1"], start=False) as mesh:
         old, new = mesh.nodes[:size], mesh.nodes[size:]
-        start(mesh, *old)
+        mesh.start(*old)
         id = old[0].submit(a_class(12))
         mesh.wait_same(id)
         before = views(old[0], id)
         for going, coming in zip(old, new, strict=True):
             if how == "leave":
-                start(mesh, coming)
+                mesh.start(coming)
                 assert cli(going, "leave", "--data", going.data).returncode == 0
                 going.process.expect_end(WAIT_S)
             else:
                 wait_repaired(mesh)
                 going.kill()
-                start(mesh, coming)
+                mesh.start(coming)
         wait_repaired(mesh)
         stored = [files(node) for node in new]
         assert all(sum(name in one for one in stored) >= 3 for name in set().union(*stored))
@@ -120,7 +114,7 @@ def test_every_node_is_replaced(tmp_path: Path, how: str, size: int) -> None:
 def test_too_few_copies_are_shown(tmp_path: Path) -> None:
     with Mesh(tmp_path, 4, ["--slots", "1"], start=False) as mesh:
         first, second, third, spare = mesh.nodes
-        start(mesh, first, second, third)
+        mesh.start(first, second, third)
         id = first.submit(a_class())
         mesh.wait_same(id)
 
@@ -131,7 +125,7 @@ def test_too_few_copies_are_shown(tmp_path: Path) -> None:
         wanted = {f"node-{n} has files of 1 evaluation with too few copies: {id}" for n in (0, 1)}
         mesh.wait(lambda: set(warnings(first)) == wanted, "the warnings", WAIT_S)
         assert gauge(first, "underreplicated") == 1
-        start(mesh, spare)
+        mesh.start(spare)
         wait_repaired(mesh)
         assert files(spare) == files(first)
         mesh.wait(lambda: not warnings(spare) + warnings(first), "the warnings to end", WAIT_S)
@@ -141,9 +135,9 @@ def test_too_few_copies_are_shown(tmp_path: Path) -> None:
 @pytest.mark.parametrize("spares", [0, 2])
 def test_two_of_three_replicas_leave(tmp_path: Path, spares: int) -> None:
     with Mesh(tmp_path, 3 + spares, ["--slots", "1"], start=False) as mesh:
-        start(mesh, *mesh.nodes[:3])
+        mesh.start(*mesh.nodes[:3])
         id = mesh[0].submit(zips.of_files({f"p{n}/test_a.py": zips.sleeping(1) for n in range(20)}))
-        start(mesh, *mesh.nodes[3:])
+        mesh.start(*mesh.nodes[3:])
         for node in mesh.nodes[:2]:
             assert cli(node, "leave", "--data", node.data).returncode == 0
         for node in mesh.nodes[:2]:
@@ -158,7 +152,7 @@ def test_what_has_expired_on_one_node(tmp_path: Path) -> None:
     with Mesh(tmp_path, 3, ["--slots", "1"], start=False) as mesh:
         keeping, forgetting, new = mesh.nodes
         forgetting.options = [*forgetting.options, "--keep", "15s"]
-        start(mesh, keeping, forgetting)
+        mesh.start(keeping, forgetting)
         id = keeping.submit(a_class())
         mesh.wait_same(id)
         before = views(keeping, id)
@@ -168,7 +162,7 @@ def test_what_has_expired_on_one_node(tmp_path: Path) -> None:
         wait_repaired(mesh)
         assert not files(forgetting)
         mesh.wait(lambda: forgetting.get(f"/evaluation/{id}").status == 404, "the result to expire", WAIT_S)
-        start(mesh, new)
+        mesh.start(new)
         assert keeping.stop() == 0
         assert views(new, id) == before
         assert not files(forgetting)

@@ -97,12 +97,13 @@ def test_join_by_name(start, form):
 
 def test_a_node_that_comes_first_finds_the_one_that_comes_later(start):
     port, = free_ports(1)
-    a = start("a", "--join", f"127.0.0.1:{port}")
-    assert sees(a, a.address) and a.get("/readyz").status == 200
+    a = start("a", "--join", f"127.0.0.1:{port}", start=False).start_waiting()
+    assert sees(a, a.address) and a.get("/readyz").json()["code"] == "catching-up"
     b = start("b", start=False)
     b.address = f"127.0.0.1:{port}"
     b.start()
     meet(a, b)
+    a.wait_ready(0)
 
 
 def test_join_at_run_time(start):
@@ -202,7 +203,7 @@ def test_another_key_is_named_and_harmless(tmp_path, start):
     a = start("a", "--key-file", one)
     b = start("b", "--key-file", one, "--join", a.address)
     meet(a, b)
-    stranger = start("x", "--key-file", two, "--join", a.address)
+    stranger = start("x", "--key-file", two, "--join", a.address, start=False).start_waiting()
     a.wait_until(lambda: "mesh_refused" in a.tail(100000), "the log names it", 60)
     assert re.search(r"other_key.*--key-file", a.tail(100000))
     assert sees(a, a.address, b.address) and sees(stranger, stranger.address)
@@ -213,7 +214,7 @@ def test_another_key_is_named_and_harmless(tmp_path, start):
 
 def test_another_cluster_is_named_and_harmless(start):
     a = start("a", "--cluster", "one")
-    stranger = start("x", "--cluster", "two", "--join", a.address)
+    stranger = start("x", "--cluster", "two", "--join", a.address, start=False).start_waiting()
     a.wait_until(lambda: "mesh_refused" in a.tail(100000), "the log names it", 60)
     assert sees(a, a.address) and sees(stranger, stranger.address)
     assert "another mesh" in mesh_table(a)
@@ -222,7 +223,7 @@ def test_another_cluster_is_named_and_harmless(start):
 def test_another_cluster_with_the_same_key(tmp_path, start):
     key = new_key(str(tmp_path / "key"))
     a = start("a", "--key-file", key, "--cluster", "one")
-    stranger = start("x", "--key-file", key, "--cluster", "two", "--join", a.address)
+    stranger = start("x", "--key-file", key, "--cluster", "two", "--join", a.address, start=False).start_waiting()
     a.wait_until(lambda: "mesh_refused" in a.tail(100000), "the log names it", 60)
     assert sees(a, a.address) and sees(stranger, stranger.address)
     assert "another mesh" in mesh_table(a)
@@ -282,7 +283,7 @@ def test_nodes_that_listen_on_every_address_have_different_names(tmp_path):
         for node in mesh.nodes:
             netns.run(network.ip, "-n", node.place.name, "route", "add", "default", "dev", "eth0")
             node.address = "0.0.0.0:5001"
-            node.start()
+            node.start_waiting()
         homes = {node.home for node in mesh.nodes}
         mesh.wait(lambda: all(node.members() == homes for node in mesh.nodes), "each is named by its machine", AGREE_S)
 

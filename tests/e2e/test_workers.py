@@ -138,7 +138,7 @@ def test_a_worker_refuses_an_older_node_by_name(tmp_path: Path, is_late: bool) -
     with Mesh(tmp_path, 2, start=False) as mesh:
         new, old = mesh.nodes
         old.program = program
-        new.start()
+        mesh.start(new)
         worker = new_worker(mesh)
         if is_late:
             worker.start()

@@ -50,6 +50,13 @@ class Member(Node):
         self.address = self.home
         return self.start()
 
+    def forget(self, others: "list[Member]") -> None:
+        """Removes their addresses from its --join options."""
+        for other in others:
+            if other.home in self.options:
+                at = self.options.index(other.home)
+                del self.options[at - 1:at + 1]
+
     def pause(self):
         """SIGSTOP: it is silent, and does not know it."""
         self.process.send_signal(signal.SIGSTOP)
@@ -116,11 +123,14 @@ class Mesh:
 
     # ---- life ----
 
-    def start(self):
-        """Starts whoever does not run, all at once, and returns when they see each other."""
+    def start(self, *some):
+        """Starts whoever does not run (of `some`, or of all), all at once, and returns when they see each other. They
+        are not told of nodes that come later: empty nodes would wait for those."""
         begun = []
-        for node in self.nodes:
+        later = [node for node in self.nodes if some and node not in some and not os.path.exists(node.log)]
+        for node in some or self.nodes:
             if not node.is_alive():
+                node.forget(later)
                 node.address = node.home
                 begun.append((node, node.launch()))
         for node, begin in begun:

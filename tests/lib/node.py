@@ -172,6 +172,12 @@ class Node:
         self.address = None
         return begin
 
+    def start_waiting(self) -> "Node":
+        """Starts a node that may not catch up, and returns when it serves HTTP."""
+        begin = self.launch()
+        self.wait_until(lambda: self.is_ready(begin) or self.address, "the node to listen", START_S)
+        return self
+
     def wait_ready(self, begin):
         deadline = time.monotonic() + START_S
         while not self.is_ready(begin):

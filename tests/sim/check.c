@@ -18,6 +18,7 @@ void check_free(struct check *self_owned)
     if (!self_owned)
         return;
     free(self_owned->losses);
+    free(self_owned->debts);
     free(self_owned->fences);
     free(self_owned->runs);
     free(self_owned->ran);

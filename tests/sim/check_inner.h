@@ -70,7 +70,17 @@ struct check_loss { /* see damage.h */
     struct hash blob; /* not set: the final document */
 };
 
+struct check_debt { /* a document that a peer had when a node started */
+    unsigned node, peer;
+    uint32_t life;
+    unsigned version; /* that the two spoke then */
+    uint64_t peer_id, eval;
+    bool is_final;
+};
+
 struct check {
+    struct check_debt *debts;
+    size_t debt_count, debt_room;
     struct check_loss *losses;
     size_t loss_count, loss_room;
     struct check_evidence *evidence;
@@ -122,6 +132,9 @@ void check_told(struct sim *self, const struct sim_node *node, const struct wire
 void check_evidence_end(struct sim *self, const struct sim_node *node, const struct doc *doc);
 
 bool check_is_hatch_due(struct sim *self, uint64_t eval, struct ballot ballot);
+
+/* check_catch_up.c: L8. Returns false, and says why, while a node waits to catch up. */
+bool check_all_serve(const struct sim *self, struct buf *why);
 
 /* check_copies.c: L6. Returns false, and says why, while a file has too few copies. */
 bool check_copies(const struct sim *self, struct buf *why);

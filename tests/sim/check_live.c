@@ -291,6 +291,9 @@ bool check_is_settled(struct sim *self, const char **id, struct buf *why)
         }
         return false;
     }
+    *id = "L8";
+    if (!check_all_serve(self, why))
+        return false;
     *id = "L7";
     if (!damage_is_repaired(self, why))
         return false;

@@ -60,6 +60,7 @@ static const struct mutant {
     {"no-refetch", .mutation = OWN_NO_REFETCH, .scenario = "quarantined"},
     {"trust-restarted", .mutation = OWN_TRUST_RESTARTED, .scenario = "vanished-down"},
     {"trust-for-ever", .mutation = OWN_TRUST_FOR_EVER, .scenario = "vanished-up"},
+    {"synced-early", .mutation = OWN_SYNCED_EARLY, .mode = SIM_CRASH, .budget = 40},
     {"loss-twice", .balance_fault = BALANCE_LOSS_TWICE, .scenario = "losses"},
     {"keep-old-plan", .balance_fault = BALANCE_KEEP_OLD_PLAN, .scenario = "plans"},
     {"stay-given-up", .balance_fault = BALANCE_STAY_GIVEN_UP, .scenario = "late-plan"},

@@ -136,6 +136,26 @@ static struct wire_versions draw_versions(const struct sim *self, struct sim_nod
     return node->is_old ? (struct wire_versions){1, 1} : WIRE_VERSIONS;
 }
 
+/* The --join of a full node names all full nodes, with one name. */
+static void plan_catch_up(struct sim *self, struct sim_node *node, struct mesh_config *config)
+{
+    node->is_joining |= node->disk.doc_count == 0;
+    config->join_count = 1;
+    config->catch_up =
+        (struct catch_up_config){.is_empty = node->is_joining, .remembers_peers = node->had_peers};
+    check_catch_up_begins(self, node);
+}
+
+static void resolve_join(struct sim *self, struct sim_node *node)
+{
+    struct wire_addr addrs[SIM_NODES_MAX];
+    struct mesh_event event = {.kind = MESH_RESOLVED, .addrs = addrs};
+    for (unsigned i = 0; i < self->node_count; i++)
+        if (!workers_is_one(self, &self->nodes[i]))
+            addrs[event.addr_count++] = self->nodes[i].addr;
+    node_step(self, node, &event);
+}
+
 static void start(struct sim *self, struct sim_node *node)
 {
     uint64_t boot = rand_u64(&node->rand);
@@ -166,6 +186,8 @@ static void start(struct sim *self, struct sim_node *node)
                                  .balance_fault = self->options.balance_fault,
                                  .mutation = self->options.mutation,
                                  .faults = self->options.swim_faults};
+    if (!workers_is_one(self, node))
+        plan_catch_up(self, node, &config);
     node->mesh = mesh_new(&config);
     node->seal = seal_new(&(struct seal_config){
         .keys = &self->keys, .cluster = "sim", .node = node->id, .boot = boot});
@@ -180,7 +202,7 @@ static void start(struct sim *self, struct sim_node *node)
             node_step(self, node,
                       &(struct mesh_event){.kind = MESH_JOIN, .addr = self->nodes[i].addr});
     if (node->is_up)
-        node_step(self, node, &(struct mesh_event){.kind = MESH_TICK});
+        resolve_join(self, node);
 }
 
 void node_crash(struct sim *self, unsigned index, enum node_death how)
@@ -358,6 +380,11 @@ static void do_effect(struct sim *self, struct sim_node *node, const struct mesh
         return;
     case MESH_FORGET_SECRET:
         cloner_forget(self, node, effect->secret);
+        return;
+    case MESH_CATCH_UP:
+        node->is_joining = false;
+        if (mesh_catch_up(node->mesh) == CATCH_UP_DONE)
+            check_caught_up(self, node);
         return;
     case MESH_DROP:
     case MESH_SEND_ENV:

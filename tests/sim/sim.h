@@ -201,6 +201,7 @@ struct sim_node {
     bool is_gone;      /* for ever */
     bool is_leaving;   /* in order, to come back */
     bool is_old;       /* speaks the first version alone */
+    bool is_joining;   /* durable: its first copy is unfinished */
     bool had_peers;    /* durable, as the next one is */
     uint64_t gen;
     uint32_t life;
@@ -442,6 +443,8 @@ void check_forget(struct sim *self, struct sim_node *node); /* it is another one
 /* Is another member known that has not left? */
 bool check_knows_others(const struct sim_node *node);
 void check_booted(struct sim *self, struct sim_node *node);
+void check_catch_up_begins(struct sim *self, const struct sim_node *node); /* a full node starts */
+void check_caught_up(struct sim *self, const struct sim_node *node);
 void check_effect(struct sim *self, struct sim_node *node, const struct mesh_effect *effect);
 void check_joined(struct sim *self, struct sim_node *node, const struct doc *doc, unsigned changed);
 void check_read(struct sim *self, struct sim_node *node, uint64_t eval);

@@ -17,7 +17,7 @@ metadata:
   labels: {{- include "testmesh.nodeLabels" . | nindent 4 }}
 spec:
   clusterIP: None
-  # A node that repairs its store needs its peers to become ready.
+  # A node becomes ready when it has caught up with its peers, so they must find each other before that.
   publishNotReadyAddresses: true
   selector: {{- include "testmesh.nodeLabels" . | nindent 4 }}
   ports:

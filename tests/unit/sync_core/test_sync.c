@@ -409,6 +409,33 @@ static void a_link_that_breaks_is_no_end(void **unused)
     assert_true(nodes[1].synced > 0);
 }
 
+static void a_round_ends_although_its_documents_are_being_read(void **unused)
+{
+    (void)unused;
+    open_nodes(2);
+    add(0, 1, "x");
+    meet(0, 1);
+    const struct wire_digest have = {.eid = 1, .dig = fake_find(&nodes[0].docs, 1)->digest};
+    const struct wire_msg offer = {.kind = WIRE_DIFF, .diff = {.have = &have, .have_count = 1}};
+    step(1, (struct sync_event){.kind = SYNC_MESSAGE, .peer = id_of(0), .msg = &offer});
+    deliver_all();
+    assert_int_equal(nodes[1].synced, 1);
+    assert_int_equal(sync_stats(nodes[1].sync).rounds, 1);
+    assert_int_equal(sent[WIRE_READ], 1);
+}
+
+static void a_stranger_is_answered_when_it_becomes_a_member(void **unused)
+{
+    (void)unused;
+    open_nodes(2);
+    step(1, (struct sync_event){.kind = SYNC_MEMBER, .peer = id_of(0), .is_ok = true});
+    deliver_all();
+    assert_int_equal(sent[WIRE_DIFF], 0);
+    step(0, (struct sync_event){.kind = SYNC_MEMBER, .peer = id_of(1), .is_ok = true});
+    deliver_all();
+    assert_int_equal(nodes[1].synced, 1);
+}
+
 static void nonsense_is_counted(void **unused)
 {
     (void)unused;
@@ -438,6 +465,8 @@ int main(void)
         STORY(com_is_no_news_without_its_seal),
         STORY(two_requests_under_one_id_stay_apart),
         STORY(a_link_that_breaks_is_no_end),
+        STORY(a_round_ends_although_its_documents_are_being_read),
+        STORY(a_stranger_is_answered_when_it_becomes_a_member),
         STORY(nonsense_is_counted),
     };
     return cmocka_run_group_tests_name("sync", tests, NULL, NULL);

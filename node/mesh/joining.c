@@ -1,0 +1,113 @@
+#include "node/mesh/joining.h"
+
+#include "node/mesh/step.h"
+#include "proto/base/mem.h"
+
+#include <assert.h>
+
+/* One value of --join, with the addresses that it had last. */
+struct join_name {
+    struct wire_addr *addrs;
+    size_t count;
+};
+
+void joining_init(struct mesh *self)
+{
+    self->catch_up = catch_up_new(&self->config.catch_up, self->now_ms);
+    self->join_names = mem_new_array(self->config.join_count + 1, sizeof *self->join_names);
+}
+
+void joining_free(struct mesh *self)
+{
+    for (size_t i = 0; i < self->config.join_count; i++)
+        free(self->join_names[i].addrs);
+    free(self->join_names);
+    catch_up_free(self->catch_up);
+}
+
+void joining_resolved(struct mesh *self, const struct mesh_event *event)
+{
+    assert(event->addr_count > 0);
+    for (size_t i = 0; i < event->addr_count; i++)
+        step_swim(self, (struct swim_event){.kind = SWIM_JOIN_ADDRESS, .addr = event->addrs[i]});
+    if (event->token >= self->config.join_count)
+        return;
+    struct join_name *name = &self->join_names[event->token];
+    free(name->addrs);
+    name->addrs = mem_dup(event->addrs, event->addr_count * sizeof *event->addrs);
+    name->count = event->addr_count;
+}
+
+/* ---- the answers of the addresses ------------------------------------------------------------ */
+
+static enum catch_up_joins worse(enum catch_up_joins a, enum catch_up_joins b)
+{
+    return a > b ? a : b;
+}
+
+static enum catch_up_joins answer_at(const struct mesh *self, const struct wire_addr *addr)
+{
+    uint64_t node = swim_node_at(self->swim, addr);
+    if (node == self->self)
+        return CATCH_UP_JOINS_SELF;
+    return mesh_speaks(self, node, WIRE_VERSION_MIN) ? CATCH_UP_JOINS_ANSWERED
+                                                     : CATCH_UP_JOINS_SILENT;
+}
+
+static enum catch_up_joins answer_in_family(const struct mesh *self, const struct join_name *name,
+                                            uint8_t family)
+{
+    enum catch_up_joins answer = CATCH_UP_JOINS_SELF;
+    size_t count = 0;
+    for (size_t i = 0; i < name->count; i++) {
+        if (name->addrs[i].family != family)
+            continue;
+        answer = worse(answer, answer_at(self, &name->addrs[i]));
+        count++;
+    }
+    return count > 0 ? answer : CATCH_UP_JOINS_SILENT;
+}
+
+/* A name such as localhost has IPv4 and IPv6 addresses, and a node may listen on only one kind. */
+static enum catch_up_joins answer_of(const struct mesh *self, const struct join_name *name)
+{
+    enum catch_up_joins answer = answer_in_family(self, name, 4);
+    return answer == CATCH_UP_JOINS_SILENT ? answer_in_family(self, name, 6) : answer;
+}
+
+/* ---- the machine ----------------------------------------------------------------------------- */
+
+static void retry(struct mesh *self)
+{
+    size_t count;
+    const uint64_t *alive = swim_alive(self->swim, &count);
+    step_swim(self, (struct swim_event){.kind = SWIM_CONTACT});
+    for (size_t i = 0; i < count; i++)
+        if (catch_up_needs(self->catch_up, alive[i]))
+            step_sync(self, (struct sync_event){.kind = SYNC_HURRY, .peer = alive[i]});
+}
+
+void joining_tell(struct mesh *self, struct catch_up_event event)
+{
+    event.now_ms = self->now_ms;
+    switch (catch_up_step(self->catch_up, &event)) {
+    case CATCH_UP_NOTHING:
+        break;
+    case CATCH_UP_RETRY:
+        retry(self);
+        break;
+    case CATCH_UP_CHANGED:
+        step_effect(self, MESH_CATCH_UP);
+        break;
+    }
+}
+
+void joining_tick(struct mesh *self)
+{
+    struct catch_up_event event = {.kind = CATCH_UP_TICK, .joins = CATCH_UP_JOINS_SELF};
+    if (catch_up_state(self->catch_up) == CATCH_UP_DONE)
+        return;
+    for (size_t i = 0; i < self->config.join_count; i++)
+        event.joins = worse(event.joins, answer_of(self, &self->join_names[i]));
+    joining_tell(self, event);
+}
