@@ -127,10 +127,12 @@ static void begin_pass(struct mesh *self)
     refetch->next = (struct evals){0};
 }
 
+/* Before a node has caught up it may not know its peers, and would take their files for lost. */
 uint64_t refetch_deadline(const struct mesh *self)
 {
     const struct refetch *refetch = self->refetch;
-    if (!self->copies || self->is_draining || self->is_short || refetch->is_fetching)
+    if (!self->copies || self->is_draining || self->is_short || refetch->is_fetching ||
+        mesh_catch_up(self) != CATCH_UP_DONE)
         return UINT64_MAX;
     if (refetch->pass.count > 0 || refetch->has_new_damage)
         return refetch->next_ms;
