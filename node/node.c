@@ -42,8 +42,10 @@ static void on_drain_timeout(evutil_socket_t fd, short what, void *arg)
     (void)fd;
     (void)what;
     const struct node *self = arg;
-    log_warn("drain_timeout", "not_handed_over=%zu unfinished modules run again after a restart",
-             host_unconfirmed(self->host));
+    size_t unverified = host_unverified(self->host);
+    log_warn("drain_timeout",
+             "not_handed_over=%zu not_verified=%zu unfinished modules run again after a restart",
+             host_unconfirmed(self->host) - unverified, unverified);
     stop_loop(arg);
 }
 

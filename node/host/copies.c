@@ -157,6 +157,8 @@ struct mesh_scarce host_scarce(const struct host *self, uint64_t node)
 
 size_t host_unconfirmed(const struct host *self) { return mesh_unconfirmed(self->mesh); }
 
+size_t host_unverified(const struct host *self) { return mesh_unverified(self->mesh); }
+
 void host_copy_blobs(void *arg, const struct doc *doc, unsigned changed)
 {
     struct host *self = arg;

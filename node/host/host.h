@@ -201,9 +201,10 @@ int host_send(struct host *self, uint64_t peer, const struct wire_msg *msg) ERR_
 
 struct mesh_load host_load(const struct host *self);
 
-/* See mesh_scarce() and mesh_unconfirmed(). */
+/* See mesh_scarce(), mesh_unconfirmed() and mesh_unverified(). */
 struct mesh_scarce host_scarce(const struct host *self, uint64_t node);
 size_t host_unconfirmed(const struct host *self);
+size_t host_unverified(const struct host *self);
 struct clones_stats host_clones_stats(const struct host *self);
 const struct swim *host_members(const struct host *self);
 bool host_is_cut(const struct host *self, uint64_t peer); /* mesh_is_cut() */

@@ -501,6 +501,16 @@ size_t mesh_unconfirmed(const struct mesh *self)
     return self->copies ? self->copies->due_count : 0;
 }
 
+size_t mesh_unverified(const struct mesh *self)
+{
+    size_t count = 0;
+    for (size_t i = 0; self->copies && i < self->copies->count; i++) {
+        const struct holding *holding = self->copies->holdings[i];
+        count += holding->is_due && holding->kept.count == keepers_of(self, holding).count;
+    }
+    return count;
+}
+
 /* ---- events ---------------------------------------------------------------------------------- */
 
 static struct holding *new_holding(uint64_t id, bool is_final)

@@ -338,6 +338,9 @@ struct mesh_scarce mesh_scarce(const struct mesh *self, uint64_t node);
 /* The number of documents whose files this node still has to offer to another one. */
 size_t mesh_unconfirmed(const struct mesh *self);
 
+/* The part of that number whose copies were confirmed before, and only are to be checked again. */
+size_t mesh_unverified(const struct mesh *self);
+
 /* Should the session in a slot end, so that others can have it? See agent_is_slot_wanted(). */
 bool mesh_is_slot_wanted(const struct mesh *self, unsigned slot);
 
