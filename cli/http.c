@@ -28,7 +28,7 @@ struct http_client {
     size_t at;
     const char *url; /* that is asked now */
     bool has_noted_stale;
-    bool loopback;   /* the one that is asked now */
+    bool loopback; /* the one that is asked now */
     http_tick_fn *tick;
     void *tick_arg;
     struct http_answer *answer; /* of the request under way */

@@ -477,7 +477,6 @@ static int open_server(struct node *self, struct err *err)
     const struct node_options *options = &self->options;
     struct http_config config = {.arg = self->api,
                                  .gate = request_gate,
-                                 .gate_ms = REQUEST_GATE_MS,
                                  .authorize = request_authorize,
                                  .answered = metrics_answered,
                                  .limits = http_limits_default()};

@@ -15,6 +15,8 @@
 
 #include <assert.h>
 
+#define GATE_MS 5000 /* well below the timeouts of nginx and the client */
+
 static struct http_route server_route(const struct backend *self, const struct route *route)
 {
     struct http_route http = route->http;
@@ -22,6 +24,7 @@ static struct http_route server_route(const struct backend *self, const struct r
     bool is_public = route->action == ACCESS_PUBLIC && request_is_served(self, route);
     http.scope = is_public ? HTTP_PUBLIC : HTTP_GUARDED;
     http.data = route;
+    http.gate_ms = http.gate_ms ? http.gate_ms : GATE_MS;
     if (http.body == HTTP_BODY_FORM && http.body_max == 0)
         http.body_max = self->config.upload_max_bytes;
     return http;

@@ -28,6 +28,9 @@
 #define EARLY  .gate = GATE_ACCOUNTS
 #define ALWAYS .gate = GATE_NONE
 
+/* A repeated hand-in would get a later time. Nginx gives up sending a body after 60 s. */
+#define PATIENT .http.gate_ms = 50000
+
 #define SMALL  (16 << 10)
 #define SCRIPT (2 << 20)
 
@@ -80,7 +83,8 @@ const struct route api_routes[] = {
     ROUTE("PUT",    "/assignments/:assignment/students/:student", ACCESS_TEACH,
           CALL(assignments_change_student), BODY(SMALL)),
     ROUTE("GET",    "/attempts",                          ACCESS_HAND_IN, CALL(student_page_show)),
-    ROUTE("POST",   "/attempts",                          ACCESS_HAND_IN, FILES(student_page_hand_in, student_page_form)),
+    ROUTE("POST",   "/attempts",                          ACCESS_HAND_IN, PATIENT,
+          FILES(student_page_hand_in, student_page_form)),
 
     ROUTE("POST",   "/stress",                ACCESS_RUN,         EARLY, CALL(upload_search), BODY(STRESS_BODY_MAX)),
     ROUTE("GET",    "/stress/:search",        ACCESS_READ_SEARCH, SEARCH(evaluation_show)),

@@ -174,7 +174,7 @@ static void try_gate(struct conn *conn)
     if (!config->gate || x->match.route == &options_route ||
         config->gate(x, config->arg, &err) == 0) {
         admit(conn);
-    } else if (x->gated_ms >= config->gate_ms) {
+    } else if (x->gated_ms >= x->match.route->gate_ms) {
         intake_refuse(conn, &err);
     } else {
         conn->phase = CONN_GATED;

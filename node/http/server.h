@@ -108,6 +108,7 @@ struct http_route {
     http_handler_fn *handler;
     http_refuse_fn *refuse; /* NULL: as it is */
     const void *data;       /* for http_route_data() */
+    uint32_t gate_ms;       /* the longest wait at http_config.gate */
 };
 
 /* ---- the request ----------------------------------------------------------------------------- */
@@ -268,7 +269,7 @@ struct http_limits http_limits_default(void);
 typedef int http_authorize_fn(const struct http_exchange *x, void *arg, struct err *err);
 
 /* Decides whether `x` may go on now, before it is authorized and its body is read. It may set
- * headers. After an error it is asked again and again; the error is sent after `gate_ms`. */
+ * headers. After an error it is asked again, until the route's `gate_ms` are over. */
 typedef int http_gate_fn(struct http_exchange *x, void *arg, struct err *err);
 
 /* Takes over a connection whose first four bytes are "MSH1": the descriptor (non-blocking, owned
@@ -296,7 +297,6 @@ struct http_config {
     size_t route_count;
     void *arg;                    /* for every callback below, for handlers and for open */
     http_gate_fn *gate;           /* NULL: no request waits */
-    uint32_t gate_ms;
     http_authorize_fn *authorize; /* NULL: only HTTP_PUBLIC rows answer */
     http_adopt_fn *adopt;         /* NULL: such a connection is a bad request */
     void *adopt_arg;

@@ -6,8 +6,7 @@
 #include "node/request/access.h"
 #include "node/request/backend.h"
 
-#define WAIT_MAX_S      600
-#define REQUEST_GATE_MS 5000 /* well below the timeouts of nginx and the client */
+#define WAIT_MAX_S 600
 
 struct request {
     struct backend *backend;

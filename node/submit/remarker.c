@@ -130,7 +130,7 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
     (void)what;
     if (self->is_submitting || self->purging > 0 || clock_mono_ms() < self->resume_ms ||
         backend->is_draining || !store_writable(backend->config.store, NULL) ||
-        host_catch_up(backend->config.host) == CATCH_UP_WAITING)
+        !host_has_caught_up(backend->config.host))
         return;
     owned_mem uint64_t *ids = classes_list(backend, &count);
     for (size_t i = 0; i < count; i++) {

@@ -83,7 +83,7 @@ def test_an_empty_node_waits_for_a_paused_peer(pair: Mesh) -> None:
     gated: list[tuple[Any, ...]] = [
         *((STAFF, "GET", path) for path in ("/stats", "/evaluation", "/evaluation/5", "/assignments",
                                             f"/evaluation/{course.id}/results.csv")),
-        (STAFF, "PUT", course.path, {"attempts": 1}), (link, "GET", "/attempts"), (link, "POST", "/attempts", upload),
+        (STAFF, "PUT", course.path, {"attempts": 1}), (link, "GET", "/attempts"),
         ("", "POST", "/users/create", ACCOUNT), ("", "POST", "/token", list(ACCOUNT.items())),
         (ticket, "POST", "/evaluation", upload)]
     with client(new, "export", course.id) as export, ThreadPoolExecutor(len(gated)) as pool:
@@ -122,13 +122,11 @@ def test_a_hand_in_that_waits_keeps_its_time(pair: Mesh) -> None:
     kind, body = form([("file", "calc.py", None, calculators.GOOD.encode())])
     connection.request("POST", "/attempts", body,
                        {"Authorization": f"Bearer {course.links['Ana']}", "Content-Type": kind})
-    assert is_waiting(new)  # The node has now read the head of the hand-in.
-    time.sleep(1)
+    assert ask(new, STAFF, "GET", "/stats").status == 503  # The hand-in outlasts other requests.
     resumed = time.time()
     first.resume()
     answer = connection.getresponse()
-    if answer.status == 503:
-        pytest.skip("the machine stalled for longer than a request waits")
+    assert answer.status == 202
     assert datetime.fromisoformat(json.load(answer)["received_at"]).timestamp() < resumed
 
 
