@@ -1,6 +1,7 @@
 #include "node/host/host_inner.h"
 
 #include "node/store/store_docs.h"
+#include "node/store/blob_check.h"
 #include "proto/base/byid.h"
 #include "proto/base/clock.h"
 #include "proto/base/log.h"
@@ -380,6 +381,7 @@ int host_start(struct host *self, const char *address, const struct wire_addr *m
         make_mesh(self, mesh, http_port, peers.len > 0 || self->config.join_count > 0, &catch_up);
     host_join_peers(self, &peers);
     store_watch(self->config.store, on_document, self);
+    blob_check_watch(self->config.store, host_blob_damaged, self);
     host_sweep_secrets(self, true);
     event_add(self->resolve, &(struct timeval){.tv_sec = RESOLVE_S});
     event_add(self->watch, &(struct timeval){.tv_sec = WATCH_S});
@@ -395,6 +397,7 @@ void host_free(struct host *self)
     if (!self)
         return;
     store_watch(self->config.store, NULL, NULL);
+    blob_check_watch(self->config.store, NULL, NULL);
     clones_free(self->clones);
     host_free_statuses(self);
     blobs_free(self->blobs);

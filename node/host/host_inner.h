@@ -209,6 +209,7 @@ void host_free_peeks(struct host *self);
 size_t host_sources(const struct host *self, uint64_t eval, uint64_t executor, uint64_t *out,
                     size_t room);
 void host_forget_blobs(struct host *self, const void *arg);
+void host_blob_damaged(void *arg, const struct hash *hash); /* a blob_damaged_fn */
 void host_free_wishes(struct host *self);
 
 /* ---- cloning.c ------------------------------------------------------------------------------- */

@@ -81,6 +81,11 @@ void host_blob(struct host *self, const struct host_wanted *wanted, host_blob_fn
         blobs_fetch(self->blobs, wanted->hash, wanted->ext, sources, count, on_wished, wish);
 }
 
+void host_blob_damaged(void *arg, const struct hash *hash)
+{
+    host_feed_later(arg, (struct mesh_event){.kind = MESH_DAMAGED, .blob = *hash});
+}
+
 void host_free_wishes(struct host *self)
 {
     while (self->wishes) {

@@ -56,7 +56,7 @@ typedef void blobs_done_fn(void *arg, const struct hash *hash, const struct err 
 
 /* Gets a blob. Sources are tried in their order; our own id among them is skipped. Whoever wants a
  * blob that is being fetched joins that fetch, and adds his sources; one that is there already is
- * answered at once (from the loop). `ext` as in store_put_blob(). Returns a ticket for
+ * verified, and fetched only if it is damaged. `ext` as in store_put_blob(). Returns a ticket for
  * blobs_cancel(), never 0. */
 uint64_t blobs_fetch(struct blobs *self, const struct hash *hash, const char *ext,
                      const uint64_t *sources, size_t source_count, blobs_done_fn *done, void *arg);

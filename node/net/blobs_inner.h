@@ -4,6 +4,7 @@
 
 #include "node/net/blobs.h"
 #include "node/net/net_inner.h"
+#include "node/store/blob_check.h"
 #include "node/store/store.h"
 #include "proto/base/rand.h"
 
@@ -40,6 +41,7 @@ struct source {
 
 enum fetch_phase {
     FETCH_NEW,
+    FETCH_CHECKING, /* the file that the store has */
     FETCH_PAUSED, /* for a source that can be asked */
     FETCH_PULLING,
     FETCH_ADOPTING,
@@ -72,6 +74,7 @@ struct fetch {
     uint64_t heard_ms;      /* from the current source */
     uint64_t progress_ms;   /* a byte from any, or the beginning */
     uint64_t last_nid;      /* whose bytes came last */
+    struct blob_check *check; /* while CHECKING */
     struct adoption *adoption;
     struct waiters waiters;
 };

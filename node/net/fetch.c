@@ -30,6 +30,7 @@ void fetch_set_phase(struct fetch *self, enum fetch_phase phase)
     *count -= self->phase == FETCH_PULLING;
     *count += phase == FETCH_PULLING;
     self->phase = phase;
+    blob_check_cancel(steal_ptr(&self->check));
     if (phase != FETCH_PULLING)
         self->current = NULL;
     if (was_cold == is_cold)
@@ -86,7 +87,7 @@ void fetch_finish(struct fetch *self, const struct err *err)
     TAILQ_INSERT_TAIL(&blobs->answers, answer, links);
     store_pin_blob(blobs->config.store, &answer->hash);
     if (err->code == ERR_NONE) {
-        blobs_stats(blobs)->blobs_fetched++;
+        blobs_stats(blobs)->blobs_fetched += self->phase == FETCH_ADOPTING;
         free_fetch(self);
     } else {
         blobs_stats(blobs)->blobs_failed++;
@@ -136,11 +137,28 @@ void fetch_fail(struct fetch *self, enum err_code code)
 
 /* ---- its way --------------------------------------------------------------------------------- */
 
+static void on_checked(void *arg, struct blob_checked *result)
+{
+    struct fetch *self = arg;
+    self->check = NULL;
+    if (result->err.code == ERR_UNAVAILABLE ||
+        (result->err.code == ERR_NONE &&
+         store_has_blob(self->blobs->config.store, &self->hash, self->ext))) {
+        fetch_finish(self, &result->err);
+        return;
+    }
+    self->progress_ms = clock_mono_ms();
+    fetch_set_phase(self, FETCH_PAUSED);
+    blobs_kick(self->blobs);
+}
+
 static void run_new(struct fetch *self, uint64_t now_ms)
 {
-    struct err err = ERR_INIT;
-    if (store_has_blob(self->blobs->config.store, &self->hash, self->ext)) {
-        fetch_finish(self, &err);
+    struct store *store = self->blobs->config.store;
+    if (store_has_blob(store, &self->hash, self->ext)) {
+        fetch_set_phase(self, FETCH_CHECKING);
+        self->check =
+            blob_check_start(store, &self->hash, self->ext, BLOB_INSPECT, on_checked, self);
         return;
     }
     fetch_set_phase(self, FETCH_PAUSED);

@@ -4,6 +4,7 @@ testmesh_room(store_core
     USES score_core)
 
 testmesh_room(store
-    SOURCES archive.c backup.c blobs.c blobs_put.c compact.c disk.c disk_ops.c durations.c entry.c forget.c nodefile.c purge.c
+    SOURCES archive.c backup.c blob_check.c blob_file.c blobs.c blobs_put.c
+            compact.c disk.c disk_ops.c durations.c entry.c forget.c nodefile.c purge.c
             recover.c retire.c segments.c stats.c store.c store_docs.c survey.c unnamed.c
     USES store_core base pool)

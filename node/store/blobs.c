@@ -1,4 +1,5 @@
 /* Blobs: files named by their content, written once and never changed. */
+#include "node/store/blob_file.h"
 #include "node/store/store_inner.h"
 #include "proto/base/file.h"
 #include "proto/base/log.h"
@@ -6,6 +7,7 @@
 
 #include <assert.h>
 #include <string.h>
+#include <sys/stat.h>
 
 char *store_blob_path(const struct store *self, const struct hash *hash, const char *ext)
 {
@@ -21,11 +23,29 @@ bool store_has_blob(const struct store *self, const struct hash *hash, const cha
     return !store_is_going(self, hash) && file_exists(path);
 }
 
+int store_open_blob(const struct store *self, const struct hash *hash, const char *ext,
+                    struct err *err)
+{
+    owned_mem char *path = store_blob_path(self, hash, ext);
+    return blob_file_open(path, hash, BLOB_USE, err);
+}
+
 int store_read_blob(const struct store *self, const struct hash *hash, const char *ext, size_t max,
                     struct buf *out, struct err *err)
 {
-    owned_mem char *path = store_blob_path(self, hash, ext);
-    return file_read(path, max, out, err);
+    struct stat st;
+    owned_fd int fd = store_open_blob(self, hash, ext, err);
+    if (fd < 0)
+        return fd;
+    if (fstat(fd, &st))
+        return err_set(err, ERR_UNAVAILABLE, "measure a blob: %m");
+    size_t len = (size_t)st.st_size;
+    if (len > max)
+        return err_set(err, ERR_TOO_LARGE, "a blob is larger than %zu bytes", max);
+    if (read(fd, buf_reserve(out, len), len) != (ssize_t)len)
+        return err_set(err, ERR_UNAVAILABLE, "a verified blob cannot be read");
+    buf_added(out, len);
+    return 0;
 }
 
 const char *store_tmp_dir(const struct store *self) { return self->tmp_dir; }

@@ -1,8 +1,10 @@
 /* Putting blobs. A large one is synced by itself. A small one goes into the log as well, whose sync
  * it shares with all that is written at the same time (blob_line.h); its file is synced when the
  * log is compacted. */
+#include "node/store/blob_file.h"
 #include "node/store/store_inner.h"
 #include "proto/base/file.h"
+#include "proto/base/log.h"
 #include "proto/base/mem.h"
 
 #include <fcntl.h>
@@ -23,9 +25,16 @@ struct blob_job {
     bool adopt;
     struct buf bytes;
     bool is_in_log;
+    struct err found; /* why the file at `path` could not be kept */
     store_blob_fn *done;
     void *arg;
 };
+
+static bool is_sound(const char *path, const struct hash *hash, struct err *err)
+{
+    owned_fd int fd = blob_file_open(path, hash, BLOB_INSPECT, err);
+    return fd >= 0;
+}
 
 /* ---- by a sync of its own -------------------------------------------------------------------- */
 
@@ -46,7 +55,7 @@ static void run_synced(struct disk_job *job, struct segments *log)
 {
     struct blob_job *self = (struct blob_job *)job;
     const struct disk_ops *ops = log->ops;
-    if (file_exists(self->path)) {
+    if (is_sound(self->path, &self->hash, &self->found)) {
         touch(self);
         /* Its name may not be on disk yet. */
         if (disk_sync_parent(ops, self->path, &job->err) == 0 && self->adopt)
@@ -77,7 +86,7 @@ static void place_logged(struct disk_job *job, struct segments *log)
     struct blob_job *self = (struct blob_job *)job;
     log->has_blobs = true;
     self->is_in_log = true;
-    if (!file_exists(self->path)) {
+    if (!is_sound(self->path, &self->hash, &self->found)) {
         (void)!place_unsynced(log->ops, self, &job->err);
         return;
     }
@@ -86,20 +95,12 @@ static void place_logged(struct disk_job *job, struct segments *log)
         (void)log->ops->unlink(log->ops->self, self->from);
 }
 
-static bool is_there(const char *path, const struct buf *bytes)
-{
-    owned_buf found = BUF_INIT;
-    struct err err = ERR_INIT;
-    return file_read(path, bytes->len, &found, &err) == 0 && found.len == bytes->len &&
-           memcmp(found.data, bytes->data, found.len) == 0;
-}
-
 int store_replay_blob(struct store *self, const struct blob_line *blob, struct err *err)
 {
     owned_mem char *path = store_blob_path(self, &blob->hash, blob->ext);
     owned_mem char *tmp = mem_printf("%s/put-%" PRIu64, self->tmp_dir, ++self->put_count);
     self->has_replayed_blobs = true; /* where there is a file, too: the disk may not have it yet */
-    if (blob->bytes.len > 0 && is_there(path, &blob->bytes))
+    if (is_sound(path, &blob->hash, NULL))
         return 0;
     return disk_place_unsynced(self->ops, tmp, path, blob->bytes.data, blob->bytes.len, err);
 }
@@ -114,6 +115,8 @@ static void done_blob(struct disk_job *job)
         store->log_bytes += job->line.len;
     else if (job->line.len > 0 && !self->is_in_log)
         store_give_up(store, job->err.text); /* as for any other line that the log did not take */
+    if (self->found.code == ERR_CORRUPT)
+        log_error("blob_damaged", "%s", self->found.text);
     if (self->done)
         self->done(self->arg, &job->err, &self->hash);
     buf_fini(&self->bytes);

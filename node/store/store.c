@@ -119,11 +119,12 @@ static int open_store(struct store *self, const struct store_options *options, s
     durations_load(self);
     store_load_evicted(self);
     self->disk = disk_start(options->base, &self->log, err);
-    return self->disk ? 0 : err->code;
+    return self->disk ? store_start_checks(self, options->base, err) : err->code;
 }
 
 static void free_store(struct store *self)
 {
+    store_stop_checks(self);
     if (self->disk)
         disk_stop(self->disk);
     if (self->log.ops)
@@ -176,8 +177,6 @@ void store_close(struct store *self)
     if (self)
         free_store(self);
 }
-
-void store_flush(struct store *self) { disk_flush(self->disk); }
 
 struct after_job {
     struct disk_job job;

@@ -215,13 +215,13 @@ void store_watch(struct store *self, store_watch_fn *fn, void *arg);
 typedef void store_blob_fn(void *arg, const struct err *err, const struct hash *hash);
 
 /* Writes bytes as a blob named by their hash. Copies. `ext` like "zst", or "" for none. One that is
- * there already is not written again. */
+ * there already is written again only if it is damaged. */
 void store_put_blob(struct store *self, const void *bytes, size_t len, const char *ext,
                     store_blob_fn *done, void *arg);
 
 /* Adopts a finished file, which must be on the store's file system and hash to `hash` (whoever
  * wrote it hashed it on the way): it is synced and renamed, or removed when the blob is there
- * already. On failure it stays where it was. */
+ * and sound. On failure it stays where it was. */
 void store_adopt_blob(struct store *self, const char *path, const struct hash *hash,
                       const char *ext, store_blob_fn *done, void *arg);
 
@@ -236,11 +236,15 @@ void store_name_blob(struct store *self, const struct hash *hash);
 /* Returns the path where the blob is or would be. Owned text. */
 char *store_blob_path(const struct store *self, const struct hash *hash, const char *ext);
 
-/* Says whether the blob is there. */
+/* Says whether the blob has a file, which may be damaged. blob_check.h verifies it. */
 bool store_has_blob(const struct store *self, const struct hash *hash, const char *ext);
 
-/* Appends the blob's bytes. Blocks; for small ones. Does not check the hash.
- * Errors: ERR_NOT_FOUND, ERR_TOO_LARGE over `max`, ERR_IO. */
+/* Returns an owned descriptor of the verified blob, or an error of blob_file_open(). Blocks, and
+ * may run in any thread. A damaged file stays until the caller fetches or checks the blob. */
+int store_open_blob(const struct store *self, const struct hash *hash, const char *ext,
+                    struct err *err) ERR_CHECKED;
+
+/* The same for a small blob, whose bytes it appends. Also fails with ERR_TOO_LARGE over `max`. */
 int store_read_blob(const struct store *self, const struct hash *hash, const char *ext, size_t max,
                     struct buf *out, struct err *err) ERR_CHECKED;
 

@@ -37,6 +37,7 @@ struct store {
     struct store_identity identity;
     struct segments log; /* the disk thread's */
     struct disk *disk;   /* NULL while opening */
+    struct blob_checks *checks;
     struct entries entries;
     struct docs_digests digests;
     struct entry *cached[STORE_CACHED]; /* most recent first */
@@ -84,6 +85,10 @@ bool store_is_going(const struct store *self, const struct hash *hash);
 
 /* survey.c: reads `evicted_s` from the date of DIR/EVICTED. */
 void store_load_evicted(struct store *self);
+
+/* blob_check.c: starts and stops the threads that verify blobs, while the disk thread runs. */
+int store_start_checks(struct store *self, struct event_base *base, struct err *err) ERR_CHECKED;
+void store_stop_checks(struct store *self);
 
 /* blobs_put.c: gives a blob that the log has its file again, unsynced. */
 int store_replay_blob(struct store *self, const struct blob_line *blob,

@@ -1,0 +1,49 @@
+#include "node/store/blob_file.h"
+
+#include "proto/base/mem.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdbool.h>
+#include <string.h>
+#include <unistd.h>
+
+#define PIECE_BYTES 65536
+
+/* File systems report their own failed checks as EBADMSG or EUCLEAN. */
+static int fail_with_errno(const char *path, struct err *err)
+{
+    if (errno == ENOENT)
+        return err_set(err, ERR_NOT_FOUND, "%s is missing", path);
+    bool is_damage = errno == EIO || errno == EBADMSG || errno == EUCLEAN || errno == EISDIR;
+    return err_set(err, is_damage ? ERR_CORRUPT : ERR_UNAVAILABLE, "%s cannot be read: %m", path);
+}
+
+static int open_for(const char *path, enum blob_access access)
+{
+    const int flags = O_RDONLY | O_CLOEXEC | O_NONBLOCK;
+    int fd = open(path, access == BLOB_INSPECT ? flags | O_NOATIME : flags);
+    return fd < 0 && errno == EPERM ? open(path, flags) : fd;
+}
+
+int blob_file_open(const char *path, const struct hash *hash, enum blob_access access,
+                   struct err *err)
+{
+    owned_fd int fd = open_for(path, access);
+    if (fd < 0)
+        return fail_with_errno(path, err);
+    struct hash_state state;
+    struct hash found;
+    char piece[PIECE_BYTES];
+    ssize_t got;
+    hash_init(&state);
+    for (off_t at = 0; (got = TEMP_FAILURE_RETRY(pread(fd, piece, sizeof piece, at))) > 0;
+         at += got)
+        hash_update(&state, piece, (size_t)got);
+    if (got < 0)
+        return fail_with_errno(path, err);
+    hash_final(&state, &found);
+    if (memcmp(&found, hash, sizeof found) != 0)
+        return err_set(err, ERR_CORRUPT, "%s does not match its hash", path);
+    return steal_fd(&fd);
+}
