@@ -39,9 +39,10 @@ int cache_verify_tree(const char *dir, uint64_t *bytes, struct err *err)
         return err_set(err, errno == ENOENT ? ERR_NOT_FOUND : ERR_UNAVAILABLE, "read %s: %m", dir);
     int rc = 0;
     for (int i = 0; i < count; i++) {
-        /* An unfinished entry must not hide damage in a later one. */
-        int found = rc == ERR_CORRUPT ? 0 : verify_entry(dir, entries[i]->d_name, bytes, err);
-        rc = found ? found : rc;
+        struct err why = ERR_INIT;
+        int found = rc == ERR_CORRUPT ? 0 : verify_entry(dir, entries[i]->d_name, bytes, &why);
+        if (found && (rc == 0 || found != ERR_NOT_FOUND)) /* the gravest finding counts */
+            rc = err_set(err, why.code, "%s", why.text);
         free(entries[i]);
     }
     return rc;

@@ -38,9 +38,9 @@ char *cache_manifest_path(const char *path) { return mem_printf("%s" CACHE_MANIF
 
 static int fail_to_read(const char *path, int code, struct err *err)
 {
-    bool is_shortage = code == EMFILE || code == ENFILE || code == ENOMEM;
+    bool is_unknown = code == EMFILE || code == ENFILE || code == ENOMEM || code == EACCES;
     errno = code;
-    return err_set(err, is_shortage ? ERR_UNAVAILABLE : ERR_CORRUPT, "read %s: %m", path);
+    return err_set(err, is_unknown ? ERR_UNAVAILABLE : ERR_CORRUPT, "read %s: %m", path);
 }
 
 /* Sums the content of a file or the target of a link. Returns 0 or an errno. */

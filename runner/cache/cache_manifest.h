@@ -31,7 +31,7 @@ int cache_manifest_write(const char *path, uint64_t max_bytes, struct err *err) 
 /* Compares `path` with its manifest, and adds the bytes that it read to `*bytes`. Added entries are
  * damage, except in __pycache__, where Python writes if no sandbox prevents it.
  * Errors: ERR_CORRUPT names the first difference; ERR_NOT_FOUND there is no manifest;
- * ERR_UNAVAILABLE descriptors or memory are lacking, which says nothing about the files. */
+ * ERR_UNAVAILABLE descriptors, memory or permissions are lacking, which is no damage. */
 int cache_manifest_check(const char *path, uint64_t *bytes, struct err *err) ERR_CHECKED;
 
 /* As file_replace(), without its syncs. Errors: ERR_IO. */
