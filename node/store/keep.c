@@ -30,7 +30,8 @@ uint64_t keep_choose(struct keep_thing **things, size_t count, const struct keep
     uint64_t held[KEEP_GROUPS] = {0};
     uint64_t gone = 0;
     for (size_t i = 0; i < count; i++)
-        held[things[i]->group] += things[i]->bytes;
+        if (things[i]->group != KEEP_FILES || things[i]->use != KEEP_NEEDED)
+            held[things[i]->group] += things[i]->bytes;
     if (count > 0)
         qsort(things, count, sizeof(struct keep_thing *), by_turn);
     for (size_t i = 0; i < count; i++) {

@@ -32,7 +32,7 @@ struct keep_thing {
 struct keep_rules {
     uint64_t missing_bytes;           /* so much room is needed on the disk */
     uint64_t enough_bytes;            /* less than that helps nobody: then only trees go for it */
-    uint64_t most_bytes[KEEP_GROUPS]; /* of all in a group together; 0: no limit */
+    uint64_t most_bytes[KEEP_GROUPS]; /* of a group, without its needed files; 0: no limit */
     int64_t old_s;                    /* files that were last used before that go; 0: none */
 };
 

@@ -78,6 +78,19 @@ static void each_group_has_its_limit(void **unused)
     assert_true(things[1].goes && things[2].goes && !things[3].goes);
 }
 
+static void needed_files_do_not_use_up_the_limit(void **unused)
+{
+    (void)unused;
+    struct keep_thing things[] = {
+        {.group = KEEP_FILES, .use = KEEP_NEEDED, .bytes = 72 * MB, .used_s = 1},
+        {.group = KEEP_FILES, .use = KEEP_ENDED, .bytes = MB, .used_s = 2},
+        {.group = KEEP_FILES, .use = KEEP_ENDED, .bytes = 63 * MB, .used_s = 3}};
+    struct keep_rules rules = {.most_bytes = {[KEEP_FILES] = 64 * MB}};
+    assert_int_equal(choose(things, 3, rules), 0);
+    things[2].bytes++;
+    assert_int_equal(choose(things, 3, rules), MB);
+}
+
 static void old_files_go_however_useful(void **unused)
 {
     (void)unused;
@@ -182,6 +195,7 @@ int main(void)
         cmocka_unit_test(what_is_useful_goes_last_and_what_is_needed_never),
         cmocka_unit_test(nothing_of_value_goes_in_vain),
         cmocka_unit_test(each_group_has_its_limit),
+        cmocka_unit_test(needed_files_do_not_use_up_the_limit),
         cmocka_unit_test(old_files_go_however_useful),
         cmocka_unit_test(each_name_has_one_latest_run),
         cmocka_unit_test(old_results_go_and_then_the_oldest),
