@@ -1,9 +1,11 @@
-/* backup, restore: what a node has stored, in a folder of its own. Neither needs a node that runs.
- */
+/* backup, restore, verify: work on the files of a node, which need not be running. */
+#include "cli/terminal.h"
 #include "cli/verb.h"
 #include "proto/base/mem.h"
 
 #include <stdio.h>
+
+#define BAR "##############################"
 
 struct backup_options {
     char *data;
@@ -41,16 +43,56 @@ static const struct opt_table restore_table = {
     .row_count = countof(rows),
 };
 
+static const struct opt_table verify_table = {
+    .program = "testmesh verify",
+    .usage = "FOLDER",
+    .examples = "/var/lib/testmesh\n/mnt/backup/testmesh\n",
+    .about = "Checks the files in the data folder of a node, or in a backup, against their "
+             "checksums. It changes nothing, and the node may be running. The exit code is 3 if a "
+             "file is damaged or cannot be checked, or if a result is missing.",
+};
+
+static struct terminal screen;
+
+static void show_progress(size_t done, size_t total)
+{
+    const size_t width = sizeof BAR - 1;
+    if (done > 1 && done * 1000 / total == (done - 1) * 1000 / total)
+        return;
+    owned_mem char *line = mem_printf("[%-*.*s] %zu of %zu files", (int)width,
+                                      (int)(done * width / total), BAR, done, total);
+    terminal_status(&screen, line);
+}
+
+static int conclude(bool is_ok, const struct buf *said, const struct err *err)
+{
+    terminal_clear(&screen);
+    fputs(buf_str(said), stdout);
+    fflush(stdout);
+    return is_ok ? CLI_PASSED : verb_fail(err);
+}
+
 static int run_with(cli_copy_fn *copy, const struct backup_options *self,
                     const struct opt_list *operands, const struct cli_parts *parts)
 {
     struct err err = ERR_INIT;
     owned_buf said = BUF_INIT;
     const char *data = self->data != NULL ? self->data : parts->data_dir;
-    if (copy == NULL || copy(data, operands->items[0], &said, &err) != 0)
-        return verb_fail(&err);
-    verb_print(&said);
-    return CLI_PASSED;
+    terminal_init(&screen, stderr);
+    bool is_ok = copy && copy(data, operands->items[0], show_progress, &said, &err) == 0;
+    return conclude(is_ok, &said, &err);
+}
+
+static int run_verify(const void *options, const struct opt_list *operands,
+                      const struct cli_parts *parts)
+{
+    struct err err = ERR_INIT;
+    owned_buf said = BUF_INIT;
+    (void)options;
+    terminal_init(&screen, stderr);
+    bool is_ok =
+        parts->verify && parts->verify(operands->items[0], show_progress, &said, &err) == 0;
+    return conclude(is_ok, &said, &err);
 }
 
 static int run_backup(const void *options, const struct opt_list *operands,
@@ -80,3 +122,11 @@ const struct cli_verb restore_verb = {.name = "restore",
                                       .operands_min = 1,
                                       .operands_max = 1,
                                       .run = run_restore};
+
+const struct cli_verb verify_verb = {.name = "verify",
+                                     .summary = "Check a data folder or a backup for damage",
+                                     .table = &verify_table,
+                                     .target_size = sizeof(struct backup_options),
+                                     .operands_min = 1,
+                                     .operands_max = 1,
+                                     .run = run_verify};

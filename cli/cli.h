@@ -9,8 +9,12 @@
 struct buf;
 struct err;
 
+/* Called after each file; 0 < done <= total. */
+typedef void cli_progress_fn(size_t done, size_t total);
+
 /* Copies between the data folder of a node and a backup; appends to `said` what was done. */
-typedef int cli_copy_fn(const char *data, const char *folder, struct buf *said, struct err *err);
+typedef int cli_copy_fn(const char *data, const char *folder, cli_progress_fn *progress,
+                        struct buf *said, struct err *err);
 
 /* What only the composition root can give the client. Any member may be NULL. All borrowed. */
 struct cli_parts {
@@ -20,6 +24,7 @@ struct cli_parts {
     size_t samples_len;
     const char *data_dir;         /* where a node of this user keeps its data by default */
     cli_copy_fn *backup, *restore;
+    int (*verify)(const char *folder, cli_progress_fn *progress, struct buf *said, struct err *err);
     /* The Pythons that a node finds, and a line for each that it skips; for `doctor`. */
     void (*list_pythons)(const char *data, const char *key_file, const char *token_file,
                          bool needs_pip, struct buf *found, struct buf *skipped);

@@ -4,6 +4,7 @@
 #include "node/address.h"
 #include "node/calls/call.h"
 #include "node/machine.h"
+#include "node/space/sweep.h"
 #include "proto/base/clock.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
@@ -325,7 +326,7 @@ static void on_room(void *arg)
     self->is_short = is_short;
 }
 
-static void open_space(struct node *self)
+static int open_space(struct node *self, struct err *err)
 {
     self->space = space_new(&(struct space_config){.base = self->base,
                                                    .store = self->store,
@@ -337,6 +338,15 @@ static void open_space(struct node *self)
                                                    .keep_bytes = self->options.keep_bytes,
                                                    .keep_ms = self->options.keep_ms});
     space_on_room(self->space, on_room, self);
+    self->sweep = sweep_new(&(struct sweep_config){.base = self->base,
+                                                   .store = self->store,
+                                                   .host = self->host,
+                                                   .prepare = self->prepare,
+                                                   .envs = self->envs,
+                                                   .data = self->options.data,
+                                                   .keeps_trees = self->options.worker},
+                            err);
+    return self->sweep ? 0 : err->code;
 }
 
 /* Behind the slots of modules, of projects that are being described, and of surveys. */
@@ -529,7 +539,8 @@ int node_assemble(struct node *self, struct err *err)
         return err->code;
     if (self->options.key_file)
         auth_sign_with(self->auth, host_secrets(self->host).keys);
-    open_space(self);
+    if (open_space(self, err))
+        return err->code;
     open_calls(self);
     open_parcels(self);
     self->pool = pool_start(
@@ -551,6 +562,7 @@ void node_dismantle(struct node *self)
         host_stop(self->host);
     if (self->store)
         store_flush(self->store);
+    sweep_free(self->sweep);
     parcels_free(self->parcels);
     space_free(self->space);
     engine_free(steal_ptr(&self->engine)); /* environments are given back after it */

@@ -6,6 +6,7 @@
 #include "node/node.h"
 #include "node/options.h"
 #include "node/store/backup.h"
+#include "node/store/verify.h"
 #include "proto/base/mem.h"
 #include "runner/child/forkserver.h"
 #include "runner/env/describe.h"
@@ -91,6 +92,7 @@ int main(int argc, char **argv)
         .data_dir = data_dir,
         .backup = backup_save,
         .restore = backup_restore,
+        .verify = verify_folder,
         .list_pythons = python_list_installed,
         .list_services = service_list_installed,
         .try_sandbox = try_sandbox,

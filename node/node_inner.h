@@ -46,6 +46,7 @@ struct node {
     struct prepare_host *prepare;
     struct host *host;
     struct space *space;
+    struct sweep *sweep;
     struct call_host *calls;
     struct parcels *parcels;
     struct git_policy git;

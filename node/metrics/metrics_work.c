@@ -43,6 +43,9 @@ static void put_store(struct exposition *out, const struct store *store,
     exposition_gauge(out, "testmesh_store_blobs_bytes",
                      "Size of bundles, outputs and details, measured every ten minutes; 0 before.",
                      (double)stats->blob_bytes);
+    exposition_gauge(out, "testmesh_store_blobs_needed_bytes",
+                     "Size of the blobs that cannot be evicted, and do not count for --keep-bytes.",
+                     (double)stats->needed_bytes);
     exposition_counter(out, "testmesh_store_blobs_collected_bytes_total",
                        "Bytes of blobs that were deleted to free space.", stats->blobs_gone_bytes);
 }

@@ -4,9 +4,9 @@ testmesh_room(prepare
     SOURCES prepare.c prepare_host.c stage.c operation.c codes.c units.c ${stages}
     USES loadbalance store wire_core pool cache env job intake languages services search_core prepare_core)
 
-# Pure: the order of the stages, and the recipe.
+# Pure: the order of the stages, the recipe, and the names of trees.
 testmesh_room(prepare_core
-    SOURCES order.c recipe.c
+    SOURCES order.c recipe.c unit_name.c
     USES asked_core)
 
 # Pure: what a request asks of its jobs.

@@ -14,11 +14,11 @@
 #include "node/doc/arena.h"
 #include "node/doc/doc_copy.h"
 #include "node/prepare/stage.h"
+#include "node/prepare/unit_name.h"
 #include "node/prepare/units.h"
 #include "proto/base/file.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
-#include "runner/intake/ini_files.h"
 
 #include <assert.h>
 #include <event2/event.h>
@@ -260,25 +260,6 @@ static void on_operation(void *arg, const struct operation_end *end)
 
 /* ---- the start ------------------------------------------------------------------------------- */
 
-static struct hash unit_name(const struct prepare_work *work, const struct prepare_spec *spec)
-{
-    struct hash_state state;
-    struct hash unit;
-    hash_init(&state);
-    hash_update(&state, INI_FILES_FORMAT, strlen(INI_FILES_FORMAT));
-    hash_update(&state, spec->tree.bytes, HASH_BYTES);
-    if (spec->overlay_path)
-        hash_update(&state, spec->overlay.bytes, HASH_BYTES);
-    if (spec->given_count > 0)
-        hash_update(&state, "given", 5);
-    if (work->compares)
-        hash_update(&state, work->keeps_own ? "keeps" : "swaps", 5);
-    if (work->placement)
-        hash_update(&state, work->placement, strlen(work->placement));
-    hash_final(&state, &unit);
-    return unit;
-}
-
 static void keep_request(struct prepare_work *work, const struct prepare_spec *spec)
 {
     struct doc_req req = {0};
@@ -330,7 +311,8 @@ struct prepared *prepare_start(struct prepare_host *host, const struct prepare_s
     work->given = mem_new_array(spec->given_count + 1, sizeof *work->given);
     for (size_t i = 0; i < spec->given_count; i++)
         work->given[work->given_count++] = mem_strdup(spec->given[i]);
-    work->unit = units_hold(work, unit_name(work, spec));
+    work->unit = units_hold(work, unit_name(&spec->tree, spec->overlay_path ? &spec->overlay : NULL,
+                                            spec->req ? spec->req->grading : NULL));
     work->src = mem_printf("%s/src", work->unit);
     work->settings = mem_printf("%s/settings", work->unit);
     work->done = done;

@@ -30,6 +30,7 @@ struct space {
     uint64_t gone_bytes;    /* what came of it */
     uint64_t limits_ms;     /* when the limits are looked at next */
     bool was_short;
+    bool was_over; /* the files that cannot be evicted exceed the limit of the others */
     struct event *timer;
     struct listener listeners[LISTENERS_MAX];
     size_t listener_count;
@@ -174,6 +175,19 @@ static uint64_t limit_results(const struct space *self)
     return part_ms > 0 && part_ms < LIMITS_EVERY_MS ? part_ms : LIMITS_EVERY_MS;
 }
 
+static void note_needed(struct space *self)
+{
+    struct store_stats stats;
+    store_stats(self->config.store, &stats);
+    bool is_over = stats.needed_bytes > files_max(self);
+    if (is_over && !self->was_over)
+        log_warn("kept_over_limit",
+                 "bytes=%" PRIu64 " of assignments and unfinished evaluations are kept beside "
+                 "--keep-bytes",
+                 stats.needed_bytes);
+    self->was_over = is_over;
+}
+
 static void on_found(void *arg, struct store_found *found, size_t count)
 {
     struct space *self = arg;
@@ -181,6 +195,7 @@ static void on_found(void *arg, struct store_found *found, size_t count)
     struct room_disk disk = measure(self);
     env_store_each_idle(self->config.envs, add_idle, &idles);
     rate(&idles);
+    note_needed(self);
     owned_mem struct keep_thing **things =
         mem_new_array(count + idles.count + 1, sizeof(struct keep_thing *));
     for (size_t i = 0; i < count; i++) {

@@ -1,14 +1,13 @@
 #include "node/store/backup.h"
 
 #include "node/store/ext.h"
-#include "node/store/line.h"
+#include "node/store/records.h"
 #include "node/store/segments.h"
 #include "proto/base/file.h"
 #include "proto/base/id.h"
 #include "proto/base/json.h"
 #include "proto/base/mem.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -17,54 +16,22 @@
 #include <unistd.h>
 
 #define FORMAT        1
-#define SEGMENT_MAX   ((size_t)4 << 30)
-#define TRIES_MAX     20 /* the log may be replaced by a shorter one while it is copied */
 #define NODE_FILE_MAX 65536
 
-struct copied {
+struct copy {
+    struct audit audit; /* of the source */
+    const char *to;
+    struct records records;
     size_t files;
     uint64_t bytes;
-    bool has_missed; /* something went while it was about to be copied */
 };
 
-/* ---- names ----------------------------------------------------------------------------------- */
-
-struct names {
-    char **list;
-    size_t count, room;
-};
-
-static void names_fini(struct names *self)
+static void copy_fini(struct copy *self)
 {
-    for (size_t i = 0; i < self->count; i++)
-        free(self->list[i]);
-    free(self->list);
-    *self = (struct names){0};
+    audit_fini(&self->audit);
+    records_fini(&self->records);
 }
-#define owned_names __attribute__((cleanup(names_fini))) struct names
-
-static int by_name(const void *a, const void *b)
-{
-    return strcmp(*(char *const *)a, *(char *const *)b);
-}
-
-/* In order; numbers of segments have as many digits. Half-written files are left out. */
-static void list_folder(const char *path, struct names *out)
-{
-    DIR *folder = opendir(path);
-    const struct dirent *at;
-    while (folder && (at = readdir(folder)) != NULL) {
-        size_t len = strlen(at->d_name);
-        if (at->d_name[0] == '.' || (len > 4 && strcmp(at->d_name + len - 4, ".tmp") == 0))
-            continue;
-        out->list = mem_grow(out->list, &out->room, out->count + 1, sizeof *out->list);
-        out->list[out->count++] = mem_strdup(at->d_name);
-    }
-    if (folder)
-        closedir(folder);
-    if (out->count > 0)
-        qsort(out->list, out->count, sizeof *out->list, by_name);
-}
+#define owned_copy __attribute__((cleanup(copy_fini))) struct copy
 
 /* ---- files that never change ------------------------------------------------------------------
  */
@@ -86,142 +53,103 @@ static int copy_bytes(int from, int to, const char *path, struct err *err)
 }
 
 /* With its date, by which old files are deleted. */
-static int copy_file(const char *from, const char *to, struct copied *copied, struct err *err)
+static int copy_file(const char *from, const char *to, struct err *err)
 {
-    struct stat source, there;
+    struct stat source;
     owned_mem char *tmp = mem_printf("%s.tmp", to);
-    int in = open(from, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
-    if (in < 0 && errno == ENOENT) {
-        copied->has_missed = true;
-        return 0;
-    }
-    if (in < 0 || fstat(in, &source)) {
-        err_set(err, ERR_IO, "open %s: %m", from);
-        mem_close_at(&in);
+    owned_mem char *folder = mem_strndup(to, (size_t)(strrchr(to, '/') - to));
+    owned_fd int in = open(from, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+    if (in < 0 || fstat(in, &source))
+        return err_set(err, errno == ENOENT ? ERR_NOT_FOUND : ERR_IO, "open %s: %m", from);
+    (void)fcntl(in, F_SETFL, O_NOATIME); /* only the file's owner may */
+    if (file_make_dirs(folder, 0700, err))
         return err->code;
-    }
-    if (stat(to, &there) == 0 && there.st_size == source.st_size) {
-        close(in);
-        return 0;
-    }
-    int out = open(tmp, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+    owned_fd int out = open(tmp, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     int rc = out < 0 ? err_set(err, ERR_IO, "create %s: %m", tmp) : copy_bytes(in, out, to, err);
     const struct timespec times[2] = {source.st_atim, source.st_mtim};
     if (rc == 0 && (futimens(out, times) || fsync(out) || rename(tmp, to)))
         rc = err_set(err, ERR_IO, "write %s: %m", to);
-    copied->files++;
-    copied->bytes += (uint64_t)source.st_size;
-    mem_close_at(&out);
-    close(in);
-    return rc;
+    return rc ? rc : file_sync_dir(folder, err);
 }
 
-static bool is_left_out(const char *name)
+static bool is_left_out(const char *ext)
 {
-    const char *dot = strrchr(name, '.');
-    return dot &&
-           (strcmp(dot + 1, STORE_EXT_SECRET) == 0 || strcmp(dot + 1, STORE_EXT_PARCEL) == 0);
+    return ext && (strcmp(ext, STORE_EXT_SECRET) == 0 || strcmp(ext, STORE_EXT_PARCEL) == 0);
 }
 
-/* Folders of files, as evals/ and blobs/ are. */
-static int copy_folders(const char *from, const char *to, struct copied *copied, struct err *err)
+/* The tombstone of an expired evaluation has the name of the result, but another size. */
+static int on_file(void *arg, const struct walk_file *file, const struct walk_content *content,
+                   struct err *err)
 {
-    owned_names folders = {0};
-    list_folder(from, &folders);
-    for (size_t i = 0; i < folders.count; i++) {
-        owned_mem char *source = mem_printf("%s/%s", from, folders.list[i]);
-        owned_mem char *target = mem_printf("%s/%s", to, folders.list[i]);
-        owned_names files = {0};
-        struct stat st;
-        if (strcmp(folders.list[i], "tmp") == 0 || stat(source, &st) || !S_ISDIR(st.st_mode))
+    struct copy *self = arg;
+    if (file->kind == WALK_RECORDS) {
+        records_add(&self->records, &content->records, NULL);
+        return 0;
+    }
+    if (is_left_out(file->ext))
+        return 0;
+    owned_mem char *path = mem_printf("%s/%s", self->to, file->name);
+    owned_walk_content there = {0};
+    struct err why = ERR_INIT;
+    struct walk_file target = *file;
+    target.path = path;
+    int rc = walk_verify(&target, &there, &why);
+    if (rc == 0 && there.bytes == content->bytes)
+        return 0;
+    if (copy_file(file->path, path, err))
+        return err->code;
+    if (rc == ERR_CORRUPT)
+        buf_printf(self->audit.said, "repaired: %s\n", path);
+    self->files++;
+    self->bytes += content->bytes;
+    return 0;
+}
+
+/* Also collects the records of the source. */
+static int copy_files(struct copy *self, struct err *err)
+{
+    self->audit.last = WALK_BLOB;
+    self->audit.on_file = on_file;
+    self->audit.arg = self;
+    return audit_run(&self->audit, err);
+}
+
+/* ---- records --------------------------------------------------------------------------------- */
+
+static int write_records(const struct copy *self, const char *folder, struct err *err)
+{
+    owned_mem char *path = segments_path(folder, 1);
+    if (file_make_dirs(folder, 0700, err))
+        return err->code;
+    return file_replace(path, buf_str(&self->records.text), self->records.text.len, 0600, err);
+}
+
+/* The source may have lost records since the last backup, even without a trace. So an old record
+ * stays until a newer one or a result replaces it. Earlier releases wrote several files. */
+static int update_records(struct copy *self, const char *folder, struct err *err)
+{
+    const struct records_filed filed = {&self->audit.results, &self->audit.blobs};
+    __attribute__((cleanup(opt_list_fini))) struct opt_list further = {0};
+    owned_walk walk = {.root = self->to, .last = WALK_RECORDS};
+    struct walk_file file;
+    int rc;
+    while ((rc = walk_next(&walk, &file, err)) > 0) {
+        if (strncmp(file.path, folder, strlen(folder)) != 0)
             continue;
-        list_folder(source, &files);
-        if (files.count > 0 && file_make_dirs(target, 0700, err))
-            return err->code;
-        for (size_t f = 0; f < files.count; f++) {
-            owned_mem char *path = mem_printf("%s/%s", source, files.list[f]);
-            owned_mem char *copy = mem_printf("%s/%s", target, files.list[f]);
-            if (!is_left_out(files.list[f]) && copy_file(path, copy, copied, err))
-                return err->code;
-        }
+        owned_walk_content old = {0};
+        rc = walk_verify(&file, &old, err);
+        if (rc == ERR_CORRUPT)
+            buf_printf(self->audit.said, "repaired: %s\n", file.path);
+        else if (rc)
+            return rc;
+        records_add(&self->records, &old.records, &filed);
+        if (segments_number_of(strrchr(file.path, '/') + 1) > 1)
+            opt_list_add(&further, file.path);
     }
-    return 0;
-}
-
-/* Again while files are replaced by others. */
-static int copy_all(const char *from, const char *to, const char *name, struct copied *copied,
-                    struct err *err)
-{
-    owned_mem char *source = mem_printf("%s/%s", from, name);
-    owned_mem char *target = mem_printf("%s/%s", to, name);
-    for (int i = 0; i < TRIES_MAX; i++) {
-        copied->has_missed = false;
-        if (copy_folders(source, target, copied, err))
-            return err->code;
-        if (!copied->has_missed)
-            break;
-    }
-    return 0;
-}
-
-/* ---- records ----------------------------------------------------------------------------------
- */
-
-/* What checks of a segment: its last line may be half written. */
-static int copy_segment(const char *from, const char *to, struct err *err)
-{
-    owned_buf text = BUF_INIT;
-    struct line_scan scan;
-    const char *json;
-    size_t len;
-    if (file_read(from, SEGMENT_MAX, &text, err))
+    if (rc || write_records(self, folder, err))
         return err->code;
-    line_scan_init(&scan, text.data, text.len);
-    while (line_scan_next(&scan, &json, &len))
-        ;
-    return file_replace(to, buf_str(&text), scan.good_end, 0600, err);
-}
-
-static int copy_segments(const char *from, const struct names *names, const char *to,
-                         uint64_t *number, struct err *err)
-{
-    for (size_t i = 0; i < names->count; i++) {
-        owned_mem char *path = mem_printf("%s/%s", from, names->list[i]);
-        if (segments_number_of(names->list[i]) == 0)
-            continue;
-        owned_mem char *copy = segments_path(to, ++*number);
-        if (copy_segment(path, copy, err))
-            return err->code;
-    }
-    return 0;
-}
-
-/* The log is listed first: what a compaction then takes away is missed, and never overlooked. */
-static int copy_records_once(const char *data, const char *to, struct err *err)
-{
-    owned_mem char *log = mem_printf("%s/log", data), *snap = mem_printf("%s/snap", data);
-    owned_names segments = {0}, snapshots = {0};
-    uint64_t number = 0;
-    list_folder(log, &segments);
-    list_folder(snap, &snapshots);
-    if (file_remove_tree(to, err) || file_make_dirs(to, 0700, err) ||
-        copy_segments(snap, &snapshots, to, &number, err))
-        return err->code;
-    return copy_segments(log, &segments, to, &number, err);
-}
-
-static int copy_records(const char *data, const char *to, struct err *err)
-{
-    owned_mem char *fresh = mem_printf("%s.tmp", to);
-    int rc = ERR_NOT_FOUND;
-    for (int i = 0; i < TRIES_MAX && rc == ERR_NOT_FOUND; i++)
-        rc = copy_records_once(data, fresh, err);
-    if (rc == ERR_NOT_FOUND)
-        return err_set(err, ERR_BUSY, "the log in %s keeps changing: try again", data);
-    if (rc || file_remove_tree(to, err))
-        return err->code;
-    if (rename(fresh, to))
-        return err_set(err, ERR_IO, "rename %s: %m", fresh);
+    for (size_t i = 0; i < further.count; i++)
+        (void)unlink(further.items[i]); /* a file that stays is only read again */
     return 0;
 }
 
@@ -246,7 +174,7 @@ static char *node_of(const char *data)
     return NULL;
 }
 
-static int check_format(const char *folder, struct err *err)
+int backup_check_format(const char *folder, struct err *err)
 {
     owned_mem char *path = mem_printf("%s/backup.json", folder);
     owned_buf text = BUF_INIT;
@@ -254,7 +182,9 @@ static int check_format(const char *folder, struct err *err)
         return err_set(err, ERR_NOT_FOUND, "there is no backup in %s", folder);
     owned_json *json = json_in_parse(buf_str(&text), text.len, NULL);
     int64_t format = json_in_int(json, "format", 0);
-    if (format < 1 || format > FORMAT)
+    if (format < 1)
+        return err_set(err, ERR_CORRUPT, "%s names no format", path);
+    if (format > FORMAT)
         return err_set(
             err, ERR_INVALID,
             "the backup in %s was made by a later release: use that release or a newer one",
@@ -266,70 +196,50 @@ static int write_format(const char *folder, struct err *err)
 {
     owned_mem char *path = mem_printf("%s/backup.json", folder);
     owned_buf text = BUF_INIT;
-    if (file_exists(path))
-        return check_format(folder, err);
+    int rc = backup_check_format(folder, err);
+    if (rc == 0 || rc == ERR_INVALID)
+        return rc;
     buf_printf(&text, "{\"format\": %d}\n", FORMAT);
     return file_replace(path, text.data, text.len, 0600, err);
 }
 
-static void say(struct buf *said, const char *what, const struct copied *copied, const char *from,
-                const char *to)
+static int conclude(const struct copy *self, const char *what, struct err *err)
 {
-    buf_printf(said, "%s %s to %s: %zu new files, %.1f MB\n", what, from, to, copied->files,
-               (double)copied->bytes / 1e6);
+    buf_printf(self->audit.said, "%s %s to %s: %zu new files, %.1f MB\n", what, self->audit.root,
+               self->to, self->files, (double)self->bytes / 1e6);
+    return audit_verdict(&self->audit, err);
 }
 
-int backup_save(const char *data, const char *folder, struct buf *said, struct err *err)
+int backup_save(const char *data, const char *folder, audit_progress_fn *progress, struct buf *said,
+                struct err *err)
 {
-    struct copied copied = {0};
+    owned_copy copy = {.audit = {.root = data, .progress = progress, .said = said}, .to = folder};
     owned_mem char *node = node_of(data);
     if (!node)
         return err_set(err, ERR_NOT_FOUND, "%s is not the data folder of a node: set --data", data);
     owned_mem char *records = mem_printf("%s/nodes/%s", folder, node);
-    /* The log first: what leaves it for a file of its own is there by then, and so are the files
-     * that both name. */
-    if (file_make_dirs(records, 0700, err) || write_format(folder, err) ||
-        copy_records(data, records, err) || copy_all(data, folder, "evals", &copied, err) ||
-        copy_all(data, folder, "blobs", &copied, err))
+    if (file_make_dirs(folder, 0700, err) || write_format(folder, err) || copy_files(&copy, err) ||
+        update_records(&copy, records, err))
         return err->code;
-    say(said, "saved", &copied, data, folder);
-    return 0;
+    return conclude(&copy, "saved", err);
 }
 
-/* ---- restoring --------------------------------------------------------------------------------
- */
+/* ---- restoring ------------------------------------------------------------------------------- */
 
-/* Records of several nodes are joined by who reads them, in any order. */
-static int restore_records(const char *folder, const char *data, struct err *err)
+int backup_restore(const char *data, const char *folder, audit_progress_fn *progress,
+                   struct buf *said, struct err *err)
 {
-    owned_mem char *nodes = mem_printf("%s/nodes", folder), *log = mem_printf("%s/log", data);
-    owned_names names = {0};
-    uint64_t number = 0;
-    list_folder(nodes, &names);
-    if (file_make_dirs(log, 0700, err))
-        return err->code;
-    for (size_t i = 0; i < names.count; i++) {
-        owned_mem char *from = mem_printf("%s/%s", nodes, names.list[i]);
-        owned_names segments = {0};
-        list_folder(from, &segments);
-        if (copy_segments(from, &segments, log, &number, err))
-            return err->code;
-    }
-    return 0;
-}
-
-int backup_restore(const char *data, const char *folder, struct buf *said, struct err *err)
-{
-    struct copied copied = {0};
-    owned_mem char *node = node_of(data);
-    if (check_format(folder, err))
-        return err->code;
+    owned_copy copy = {.audit = {.root = folder, .progress = progress, .said = said}, .to = data};
+    owned_mem char *node = node_of(data), *log = mem_printf("%s/log", data);
+    int rc = backup_check_format(folder, err);
+    if (rc == ERR_CORRUPT)
+        audit_fault(&copy.audit, err);
+    else if (rc)
+        return rc;
     if (node)
         return err_set(err, ERR_CONFLICT,
                        "%s has the data of a node: restore into a new folder with --data", data);
-    if (copy_all(folder, data, "evals", &copied, err) ||
-        copy_all(folder, data, "blobs", &copied, err) || restore_records(folder, data, err))
+    if (copy_files(&copy, err) || write_records(&copy, log, err))
         return err->code;
-    say(said, "restored", &copied, folder, data);
-    return 0;
+    return conclude(&copy, "restored", err);
 }

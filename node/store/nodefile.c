@@ -79,6 +79,21 @@ static int read_both(const char *dir, struct nodefile *best, struct err *err)
     return count;
 }
 
+int nodefile_verify(const char *dir, struct err *err)
+{
+    for (int i = 0; i < 2; i++) {
+        owned_mem char *path = mem_printf("%s/node.%c.json", dir, "ab"[i]);
+        owned_buf text = BUF_INIT;
+        struct nodefile found;
+        int rc = file_read(path, 4096, &text, err);
+        if (rc == ERR_IO)
+            return rc;
+        if (rc != ERR_NOT_FOUND && !decode(&text, &found))
+            return err_set(err, ERR_CORRUPT, "%s does not match its checksum", path);
+    }
+    return 0;
+}
+
 int nodefile_start(const struct disk_ops *ops, const char *dir, const char *cluster, uint64_t now_s,
                    struct store_identity *out, struct err *err)
 {

@@ -20,4 +20,7 @@ int nodefile_start(const struct disk_ops *ops, const char *dir, const char *clus
 int nodefile_raise(const struct disk_ops *ops, const char *dir, uint64_t gen,
                    struct err *err) ERR_CHECKED;
 
+/* Changes nothing. Errors: ERR_CORRUPT names a file that is there and not valid; ERR_IO. */
+int nodefile_verify(const char *dir, struct err *err) ERR_CHECKED;
+
 #endif

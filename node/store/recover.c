@@ -97,6 +97,7 @@ static void found_file(struct store *self, struct entries *indexed, const char *
         entry->final = true;
         struct err err = ERR_INIT;
         if (!store_load(self, entry, &err)) {
+            self->has_unread_results |= err.code != ERR_CORRUPT;
             entry_free(entry);
             return;
         }
@@ -221,8 +222,8 @@ int store_join(struct store *self, const struct delta *delta, unsigned *changed,
         entry->doc = doc_new(delta->id);
         entry->final = entry->lost = false;
     }
-    if (self->disk && delta->past && delta->past->digest == DOC_PURGED && !entry->doc->past)
-        store_purge_files(self, entry->doc);
+    if (delta->past && delta->past->digest == DOC_PURGED && !entry->doc->past)
+        store_begin_deletion(self, entry->doc);
     int rc = doc_apply(entry->doc, delta, changed, err);
     if (!rc && *changed && entry->final) {
         store_uncount(self, entry);
@@ -355,6 +356,7 @@ int store_recover(struct store *self, uint64_t *number, bool *compact, struct er
 {
     size_t snaps, segments;
     *number = 0;
+    store_load_deletions(self);
     recover_sealed(self);
     if (replay_dir(self, "snap", false, number, &snaps, err) ||
         replay_dir(self, "log", true, number, &segments, err))

@@ -18,9 +18,11 @@ void store_stats(const struct store *self, struct store_stats *out)
                                 .records_failed = self->records_failed,
                                 .append = self->append,
                                 .blob_bytes = self->blob_bytes,
+                                .needed_bytes = self->needed_bytes,
                                 .blobs_gone_bytes = self->blobs_gone_bytes};
     for (size_t i = 0; i < self->entries.count; i++)
-        out->documents_bytes += self->entries.order[i]->bytes;
+        if (entry_is_shown(self->entries.order[i]) && !entry_is_kept(self->entries.order[i]))
+            out->documents_bytes += self->entries.order[i]->bytes;
     for (size_t i = 0; i < self->entries.count; i++)
         if (entry_is_shown(self->entries.order[i]))
             count_entry(self->entries.order[i], out);

@@ -53,7 +53,7 @@ static int make_blob_dirs(struct store *self, struct err *err)
 
 static int make_layout(struct store *self, struct err *err)
 {
-    static const char *const names[] = {"log", "snap", "evals", "quarantine"};
+    static const char *const names[] = {"log", "snap", "evals", "deleted", "quarantine"};
     if (file_remove_tree(self->tmp_dir, err))
         return err->code;
     for (size_t i = 0; i < countof(names); i++) {
@@ -134,6 +134,7 @@ static void free_store(struct store *self)
     durations_fini(&self->durations);
     free(self->pins);
     free(self->going);
+    store_free_deletions(self);
     unnamed_fini(&self->unnamed);
     if (self->lock_fd >= 0)
         close(self->lock_fd);
@@ -256,6 +257,7 @@ struct apply_job {
     struct disk_job job;
     struct store *store;
     struct delta delta;
+    LIST_ENTRY(apply_job) links;
     uint64_t began_us;
     store_done_fn *done;
     void *arg;
@@ -302,6 +304,7 @@ static void done_apply(struct disk_job *job)
 {
     struct apply_job *self = (struct apply_job *)job;
     finish_apply(self->store, self);
+    LIST_REMOVE(self, links);
     delta_fini(&self->delta);
     buf_fini(&job->line);
     free(self);
@@ -318,12 +321,21 @@ void store_apply(struct store *self, const struct delta *delta, store_done_fn *d
     job->began_us = clock_mono_us();
     job->job.done = done_apply;
     delta_copy(delta, &job->delta);
+    LIST_INSERT_HEAD(&self->arriving, job, links);
     delta_encode(&job->delta, &json);
     if (json.len <= LINE_MAX_BYTES)
         line_encode(json.data, json.len, &job->job.line);
     else
         job->job.run = run_refusal;
     disk_submit(self->disk, &job->job);
+}
+
+void store_each_blob_in_use(const struct store *self, doc_blob_fn *fn, void *arg)
+{
+    for (size_t i = 0; i < self->pin_count; i++)
+        fn(arg, &self->pins[i].hash);
+    for (const struct apply_job *at = LIST_FIRST(&self->arriving); at; at = LIST_NEXT(at, links))
+        delta_each_blob(&at->delta, fn, arg);
 }
 
 void store_watch(struct store *self, store_watch_fn *fn, void *arg)

@@ -8,6 +8,7 @@
  *   DIR/evals/index.jsonl             a line for each of those; rebuilt when it is lost
  *   DIR/blobs/ab/<hash>[.ext]         bundles, cases, output, logs; blobs/tmp for partial ones;
  *                                     .sealed: a repository's token, only while it is needed
+ *   DIR/deleted/<id>                  an unfinished deletion (store_sweep.h)
  *   DIR/durations.txt                 how long modules take; not worth a sync
  *   DIR/quarantine/                   what did not check; never deleted by us
  *   DIR/DAMAGED                       there while store_repairing()
@@ -170,8 +171,9 @@ struct store_stats {
     uint64_t records_failed;   /* that were refused or could not be written */
     struct histogram append;   /* from store_apply() to durable */
     uint64_t blob_bytes;       /* on the disk, as of the last survey */
+    uint64_t needed_bytes;     /* of these, the blobs that cannot be evicted */
     uint64_t blobs_gone_bytes; /* given back, all in all */
-    uint64_t documents_bytes;  /* of evaluations that are over */
+    uint64_t documents_bytes;  /* of evaluations that are over, and may expire */
 };
 void store_stats(const struct store *self, struct store_stats *out);
 

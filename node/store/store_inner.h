@@ -7,7 +7,9 @@
 #include "node/doc/docs.h"
 #include "node/store/entry.h"
 #include "node/store/store.h"
-#include "node/store/unnamed.h"
+#include "node/store/store_sweep.h"
+
+#include <sys/queue.h>
 
 /* Sealed documents that are kept in memory after somebody asked for them. */
 #define STORE_CACHED 8
@@ -53,7 +55,7 @@ struct store {
     bool compacting, compact_again;
     uint64_t records, records_failed;
     struct histogram append;
-    uint64_t blob_bytes, blobs_gone_bytes;
+    uint64_t blob_bytes, needed_bytes, blobs_gone_bytes;
     uint64_t put_count; /* names of temporary blobs */
     store_progress_fn *progress;
     void *progress_arg;
@@ -63,8 +65,9 @@ struct store {
     struct pin *pins;
     size_t pin_count, pin_room;
     struct unnamed unnamed;
-    bool is_purging;
-    struct purge *next_purge; /* waits for the one that runs; or NULL */
+    struct store_deletion *deletions;
+    LIST_HEAD(, apply_job) arriving; /* the records on their way to the disk */
+    bool has_unread_results;         /* a file in evals/ has no entry */
     uint64_t *going; /* hash_short() of blobs that are being removed, sorted */
     size_t going_count;
     unsigned drops; /* under way */
@@ -133,9 +136,10 @@ void store_compact(struct store *self);
  * more is in the log no more. */
 void store_compact_now(struct store *self);
 
-/* purge.c: removes the files that a document names and that nobody else does, in a while. Borrows
- * the document for the call. */
-void store_purge_files(struct store *self, const struct doc *doc);
+/* deletions.c: call store_begin_deletion() just before a tombstone replaces the document. */
+void store_load_deletions(struct store *self);
+void store_begin_deletion(struct store *self, const struct doc *doc);
+void store_free_deletions(struct store *self);
 
 /* durations.c */
 void durations_load(struct store *self);

@@ -1,5 +1,6 @@
 /* Survey: what takes room below the data folder, and what of it nobody needs. The disk thread looks
  * at a folder at a time, so that records do not wait for it. */
+#include "node/store/id_set.h"
 #include "node/store/store_inner.h"
 #include "proto/base/mem.h"
 
@@ -112,59 +113,33 @@ static void run_survey(struct disk_job *job, struct segments *log)
 /* ---- on the loop: who needs a blob ------------------------------------------------------------
  */
 
-struct names {
-    uint64_t *ids; /* hash_short(), sorted: of two alike both stay */
-    size_t count, room;
-};
-
 static int by_value(const void *a, const void *b)
 {
     uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
     return (x > y) - (x < y);
 }
 
-static void add_name(struct names *self, uint64_t id)
-{
-    self->ids = mem_grow(self->ids, &self->room, self->count + 1, sizeof *self->ids);
-    self->ids[self->count++] = id;
-}
-
-static void sort_names(struct names *self)
-{
-    if (self->count > 0)
-        qsort(self->ids, self->count, sizeof *self->ids, by_value);
-}
-
-static bool has_name(const struct names *self, const struct hash *hash)
-{
-    uint64_t id = hash_short(hash);
-    return self->count > 0 && bsearch(&id, self->ids, self->count, sizeof id, by_value);
-}
-
-static void add_blob(void *names, const struct hash *blob) { add_name(names, hash_short(blob)); }
-
 static bool add_doc(void *names, const struct doc *doc)
 {
-    doc_each_blob(doc, add_blob, names);
+    doc_each_blob(doc, id_set_add_hash, names);
     return true;
 }
 
-static void find_needed(const struct store *store, struct names *out)
+static void find_needed(const struct store *store, struct id_set *out)
 {
     store_each_unsealed((struct store *)(uintptr_t)store, add_doc, out);
-    for (size_t i = 0; i < store->pin_count; i++)
-        add_blob(out, &store->pins[i].hash);
+    store_each_blob_in_use(store, id_set_add_hash, out);
     for (size_t i = 0; i < store->entries.count; i++) {
         struct entry *entry = store->entries.order[i];
         if (entry_is_shown(entry))
             entry_derive(entry);
         for (size_t s = 0; entry_is_kept(entry) && s < entry->source_count; s++)
-            add_name(out, entry->sources[s]);
+            id_set_add(out, entry->sources[s]);
     }
-    sort_names(out);
+    id_set_sort(out);
 }
 
-static void find_latest(const struct store *store, struct names *out)
+static void find_latest(const struct store *store, struct id_set *out)
 {
     owned_mem struct keep_run *runs = mem_new_array(store->entries.count + 1, sizeof *runs);
     for (size_t i = 0; i < store->entries.count; i++) {
@@ -177,30 +152,31 @@ static void find_latest(const struct store *store, struct names *out)
     keep_mark_latest(runs, store->entries.count);
     for (size_t i = 0; i < store->entries.count; i++)
         for (size_t s = 0; runs[i].is_latest && s < store->entries.order[i]->source_count; s++)
-            add_name(out, store->entries.order[i]->sources[s]);
-    sort_names(out);
+            id_set_add(out, store->entries.order[i]->sources[s]);
+    id_set_sort(out);
 }
 
 static void rate(struct survey *self)
 {
     struct store *store = self->store;
-    struct names needed = {0}, latest = {0};
+    owned_id_set needed = {0};
+    owned_id_set latest = {0};
     find_needed(store, &needed);
     find_latest(store, &latest);
     unnamed_expire(&store->unnamed, time(NULL));
-    store->blob_bytes = 0;
+    store->blob_bytes = store->needed_bytes = 0;
     for (size_t i = 0; i < self->blob_count; i++) {
         struct store_found *found = &self->found[i];
+        uint64_t name = hash_short(&found->hash);
         bool is_secret = strcmp(found->ext, STORE_EXT_SECRET) == 0; /* forget.c looks after those */
         store->blob_bytes += found->thing.bytes;
-        if (is_secret || has_name(&needed, &found->hash) ||
+        if (is_secret || id_set_has(&needed, name) ||
             unnamed_has(&store->unnamed, &found->hash))
             found->thing.use = KEEP_NEEDED;
         else
-            found->thing.use = has_name(&latest, &found->hash) ? KEEP_LATEST : KEEP_ENDED;
+            found->thing.use = id_set_has(&latest, name) ? KEEP_LATEST : KEEP_ENDED;
+        store->needed_bytes += found->thing.use == KEEP_NEEDED ? found->thing.bytes : 0;
     }
-    free(needed.ids);
-    free(latest.ids);
 }
 
 static void done_survey(struct disk_job *job)

@@ -389,7 +389,7 @@ def test_each_command_has_a_group_and_examples_that_parse(tmp_path: pathlib.Path
         examples += own
     for example in examples:
         words = [word.replace("https://grader.example.edu", "127.0.0.1:1") for word in shlex.split(example)[1:]]
-        if words[0] in ("node", "dev", "doctor", "backup", "restore"):  # these would act; the last word stops them
+        if words[0] in ("node", "dev", "doctor", "backup", "restore", "verify"):  # these would act; --zzzz stops them
             assert "--zzzz: unknown option" in client(*words, "--zzzz").stderr, example
             continue
         said = subprocess.run([PROGRAM, *words], stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=120,

@@ -1,5 +1,7 @@
 #include "node/doc/docs.h"
+#include "node/store/id_set.h"
 #include "node/store/store_docs.h"
+#include "node/store/store_sweep.h"
 #include "tests/it/store/world.h"
 
 #include <dirent.h>
@@ -56,6 +58,15 @@ static void another_request_is_refused_and_stays_refused(void **unused)
     assert_int_equal(answer.code, ERR_CONFLICT);
     reopened();
     assert_true(knows(5, 0));
+}
+
+static bool is_listed(uint64_t id, const struct hash *blob)
+{
+    for (const struct store_deletion *at = store_deletions(store); at; at = at->next)
+        for (size_t i = 0; at->id == id && i < at->count; i++)
+            if (memcmp(&at->blobs[i], blob, sizeof *blob) == 0)
+                return true;
+    return false;
 }
 
 struct sums {
@@ -379,7 +390,7 @@ static void what_is_deleted_stays_deleted(void **unused)
         assert_int_equal(count_shown(), 1);
         assert_int_equal(sums_now().evaluations, 1);
         assert_true(store_has_blob(store, &shared, "txt"));
-        assert_false(store_has_blob(store, &own, "txt"));
+        assert_true(is_listed(7, &own) && !is_listed(9, &own));
         said_up_to(7, WORLD_STEPS); /* somebody was away, and still has it */
         said_up_to(9, 3);
         store_flush(store);
@@ -391,30 +402,25 @@ static void what_is_deleted_stays_deleted(void **unused)
     }
 }
 
-/* The purge reads one file in each turn of the disk thread, so it outlasts the sealing of 8. */
-static void a_purge_spares_what_becomes_final_meanwhile(void **unused)
+static void an_ended_deletion_leaves_nothing_to_replay(void **unused)
 {
     (void)unused;
     opened();
-    for (uint64_t id = 10; id < 30; id++)
-        said_up_to(id, WORLD_STEPS);
-    said_up_to(7, WORLD_STEPS);
-    said_up_to(8, 3);
-    struct hash shared = put("shared"), own = put("own");
-    struct doc_plan plans[] = {{.p = 1, .ballot = WORLD_BALLOT, .setup = {.log = shared}},
-                               {.p = 2, .ballot = WORLD_BALLOT, .setup = {.log = own}}};
-    store_apply(store, &(struct delta){.id = 7, .plans = plans, .plan_count = 2}, NULL, NULL);
-    store_apply(store, &(struct delta){.id = 8, .plans = plans, .plan_count = 1}, NULL, NULL);
-    store_flush(store);
+    said_up_to(7, 3);
+    struct hash own = put("own");
+    struct doc_plan plan = {.p = 1, .ballot = WORLD_BALLOT, .setup = {.log = own}};
+    owned_id_set in_use = {0};
+    store_apply(store, &(struct delta){.id = 7, .plans = &plan, .plan_count = 1}, NULL, NULL);
+    store_each_blob_in_use(store, id_set_add_hash, &in_use);
+    assert_true(in_use.count == 1 && in_use.ids[0] == hash_short(&own));
     struct delta purge;
     doc_purge(7, &purge);
     store_apply(store, &purge, NULL, NULL);
-    struct statement rest[WORLD_STEPS];
-    for (unsigned step = 3; step < WORLD_STEPS; step++)
-        store_apply(store, say(&rest[step], 8, step), NULL, NULL);
     store_flush(store);
-    assert_true(doc_is_final(store_find(store, 8, NULL)));
-    assert_true(store_has_blob(store, &shared, "txt"));
+    assert_true(store_discard_blob(store, &own, "txt"));
+    store_end_deletion(store, store_deletions(store));
+    reopened();
+    assert_null(store_deletions(store));
     assert_false(store_has_blob(store, &own, "txt"));
 }
 
@@ -510,7 +516,7 @@ int main(void)
         STORY(the_latest_eviction_is_remembered),
         STORY(a_survey_measures_trees),
         STORY(what_is_deleted_stays_deleted),
-        STORY(a_purge_spares_what_becomes_final_meanwhile),
+        STORY(an_ended_deletion_leaves_nothing_to_replay),
         STORY(what_is_let_go_stays_in_the_totals),
         STORY(durations_are_averaged_and_outlive_the_process),
     };

@@ -1,0 +1,36 @@
+#include "node/prepare/unit_name.h"
+
+#include "runner/intake/ini_files.h"
+
+#include <string.h>
+
+static void add_text(struct hash_state *state, const char *text)
+{
+    hash_update(state, text, strlen(text));
+}
+
+static void add_grading(struct hash_state *state, const struct doc_grading *grading)
+{
+    if (grading->module_count > 0)
+        add_text(state, "given");
+    if (grading->module_count > 0 && grading->seed)
+        add_text(state, grading->keeps_own ? "keeps" : "swaps");
+    if (grading->placement)
+        add_text(state, grading->placement);
+}
+
+struct hash unit_name(const struct hash *tree, const struct hash *overlay,
+                      const struct doc_grading *grading)
+{
+    struct hash_state state;
+    struct hash unit;
+    hash_init(&state);
+    add_text(&state, INI_FILES_FORMAT);
+    hash_update(&state, tree->bytes, HASH_BYTES);
+    if (overlay)
+        hash_update(&state, overlay->bytes, HASH_BYTES);
+    if (overlay && grading)
+        add_grading(&state, grading);
+    hash_final(&state, &unit);
+    return unit;
+}

@@ -1,0 +1,69 @@
+/* census: decides which blobs and trees are garbage. Pure.
+ *
+ * Final documents are only in their files, so the census remembers the names in each, with the
+ * digest that the document had. Every verdict compares these digests with the store's, and reads
+ * the open documents anew. It is thus right for the moment of the call, whatever has happened since
+ * the files were found. A name is hash_short(): two files with the same name both stay. */
+#ifndef NODE_SPACE_CENSUS_H
+#define NODE_SPACE_CENSUS_H
+
+#include "node/doc/docs.h"
+#include "node/store/id_set.h"
+#include "node/store/unnamed.h"
+
+/* The document of a younger blob may still be on other nodes only. */
+#define CENSUS_GRACE_S 86400
+
+struct census_row;
+
+/* Zero is empty. */
+struct census {
+    struct census_row **rows; /* by id; owned */
+    size_t count, room;
+};
+
+void census_fini(struct census *self); /* leaves it empty */
+
+/* Collects the names in a document, in any thread. Returns owned. */
+struct census_row *census_row_new(const struct doc *doc);
+void census_add(struct census *self, struct census_row *row_owned);
+
+/* Adds the ids of the final documents that need a new row to `out`. */
+void census_list_unread(const struct census *self, const struct docs *docs, struct id_set *out);
+
+enum census_kind {
+    CENSUS_BLOB,         /* found on the disk */
+    CENSUS_DELETED_BLOB, /* named by a deleted evaluation */
+    CENSUS_TREE,
+};
+
+enum census_verdict {
+    CENSUS_KEEP,
+    CENSUS_LATER, /* no document names it, but it is in use */
+    CENSUS_REMOVE,
+};
+
+struct census_file {
+    enum census_kind kind;
+    struct hash hash;
+    const char *ext;   /* of a CENSUS_BLOB; static */
+    int64_t written_s; /* of a CENSUS_BLOB, by the wall clock */
+    void *arg;         /* the caller's */
+    enum census_verdict verdict;
+};
+
+/* The state of the node at the time of a verdict; all borrowed. */
+struct census_node {
+    const struct docs *docs;
+    bool has_all_documents;      /* it has caught up, and has lost none */
+    const struct id_set *in_use; /* blobs and trees; sorted */
+    const struct unnamed *unnamed;
+    int64_t now_s;
+};
+
+/* Sets the verdict of each file. Returns false, with CENSUS_KEEP for all, unless the names in every
+ * document are known. One call costs a look at each of these names, so pass hundreds of files. */
+bool census_judge(const struct census *self, const struct census_node *node,
+                  struct census_file *files, size_t count);
+
+#endif

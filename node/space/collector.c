@@ -1,0 +1,340 @@
+/* Each step does the first of these that is due, and the next step follows when it has ended:
+ *
+ *   1. begin a round of deletions: queue their blobs, and all trees
+ *   2. read a document that the census lacks
+ *   3. judge a batch of the queue, and remove a part of its garbage
+ *   4. with an empty queue, end the deletions that have no file in use; retry the others later */
+#include "node/space/collector.h"
+
+#include "node/space/rate.h"
+#include "node/store/store_docs.h"
+#include "node/store/store_sweep.h"
+#include "node/store/walk.h"
+#include "proto/base/clock.h"
+#include "proto/base/log.h"
+#include "proto/base/mem.h"
+
+#include <assert.h>
+#include <event2/event.h>
+#include <string.h>
+
+#define BATCH        512
+#define OFFERS_MAX   65536
+#define RETRY_MIN_MS 1000
+#define RETRY_MAX_MS 60000
+#define UNLINKS_MAX  64 /* in one step, because the log's thread removes the files */
+#define TREE_UNLINKS 32 /* an estimate */
+
+struct queue {
+    struct census_file *files; /* `arg` is the deletion that named the blob, or NULL */
+    size_t count, room;
+};
+
+struct collector {
+    struct pool_job job;
+    const struct sweep_config *config;
+    struct pool *pool;
+    struct census *census;
+    struct docs docs;
+    struct event *timer;
+    struct queue queue;
+    struct id_set unread;
+    bool has_failed; /* to read one of these */
+    bool is_flushing;
+    bool is_held; /* the log has said so */
+
+    bool is_deleting; /* a round is under way */
+    bool has_trees_left;
+    uint64_t retry_ms, backoff_ms;
+
+    /* These belong to the thread while the job runs. */
+    struct queue trees;
+    char *path;
+    struct census_row *row;
+    uint64_t bytes;
+};
+
+static void push(struct queue *self, struct census_file file)
+{
+    self->files = mem_grow(self->files, &self->room, self->count + 1, sizeof *self->files);
+    self->files[self->count++] = file;
+}
+
+static void go_on(void *arg)
+{
+    const struct collector *self = arg;
+    event_add(self->timer, &(struct timeval){0});
+}
+
+static void submit(struct collector *self, bool (*step)(struct pool_job *),
+                   void (*done)(struct pool_job *))
+{
+    self->job.step = step;
+    self->job.done = done;
+    pool_submit(self->pool, 0, &self->job);
+}
+
+/* ---- rounds of deletions --------------------------------------------------------------------- */
+
+/* Runs in the thread. A deletion cannot name all its trees: some have the name of an earlier
+ * release, of a damaged tree's successor, or of a compiled program. */
+static bool list_trees(struct pool_job *job)
+{
+    struct collector *self = (struct collector *)job;
+    owned_walk walk = {.root = self->config->data, .first = WALK_TREE, .last = WALK_TREE};
+    struct walk_file tree;
+    struct err err = ERR_INIT;
+    while (!self->config->keeps_trees && walk_next(&walk, &tree, &err) > 0)
+        push(&self->trees, (struct census_file){.kind = CENSUS_TREE, .hash = tree.hash});
+    self->has_trees_left = err.code != ERR_NONE;
+    return false;
+}
+
+static void on_trees(struct pool_job *job)
+{
+    struct collector *self = (struct collector *)job;
+    while (self->trees.count > 0)
+        push(&self->queue, self->trees.files[--self->trees.count]);
+    go_on(self);
+}
+
+static bool is_round_due(const struct collector *self)
+{
+    const struct store_deletion *newest = store_deletions(self->config->store);
+    return newest && !self->is_deleting && (!newest->is_begun || clock_mono_ms() >= self->retry_ms);
+}
+
+static void begin_round(struct collector *self)
+{
+    self->is_deleting = true;
+    for (struct store_deletion *at = store_deletions(self->config->store); at; at = at->next) {
+        if (!at->is_begun)
+            self->backoff_ms = RETRY_MIN_MS;
+        at->is_begun = true;
+        while (at->count > 0) {
+            struct hash blob = at->blobs[--at->count];
+            push(&self->queue,
+                 (struct census_file){.kind = CENSUS_DELETED_BLOB, .hash = blob, .arg = at});
+        }
+    }
+    submit(self, list_trees, on_trees);
+}
+
+static void postpone(struct collector *self, const struct census_file *file)
+{
+    struct store_deletion *deletion = file->arg;
+    self->has_trees_left |= file->kind == CENSUS_TREE;
+    if (!deletion)
+        return;
+    assert(deletion->count < deletion->room);
+    deletion->blobs[deletion->count++] = file->hash;
+}
+
+/* One deletion that stays is enough for another look at the trees. */
+static void end_round(struct collector *self)
+{
+    assert(self->is_deleting && self->queue.count == 0);
+    for (struct store_deletion *at = store_deletions(self->config->store), *next; at; at = next) {
+        next = at->next;
+        if (at->is_begun && at->count == 0 && (next || !self->has_trees_left))
+            store_end_deletion(self->config->store, at);
+    }
+    self->is_deleting = false;
+    self->retry_ms = clock_mono_ms() + self->backoff_ms;
+    self->backoff_ms = 2 * self->backoff_ms < RETRY_MAX_MS ? 2 * self->backoff_ms : RETRY_MAX_MS;
+}
+
+/* ---- reading documents ----------------------------------------------------------------------- */
+
+/* Runs in the thread. */
+static bool read_result(struct pool_job *job)
+{
+    struct collector *self = (struct collector *)job;
+    owned_walk_content content = {0};
+    struct err err = ERR_INIT;
+    if (!walk_verify(&(struct walk_file){.kind = WALK_RESULT, .path = self->path}, &content, &err))
+        self->row = census_row_new(content.doc);
+    self->bytes = content.bytes;
+    return false;
+}
+
+/* The store has the document in memory, or else reacts to its unreadable file. */
+static void ask_store(struct collector *self, uint64_t id)
+{
+    const struct doc *doc = self->docs.find(self->docs.arg, id);
+    if (doc)
+        census_add(self->census, census_row_new(doc));
+    else
+        self->has_failed = true;
+}
+
+static void on_result(struct pool_job *job)
+{
+    struct collector *self = (struct collector *)job;
+    uint64_t id = self->unread.ids[--self->unread.count];
+    struct timeval pause = rate_pause(self->bytes, true);
+    mem_free_at(&self->path);
+    if (self->row)
+        census_add(self->census, steal_ptr(&self->row));
+    else
+        ask_store(self, id);
+    event_add(self->timer, self->is_deleting ? &(struct timeval){0} : &pause);
+}
+
+/* Returns false if no listed document needs the thread. */
+static bool read_next(struct collector *self)
+{
+    for (; self->unread.count > 0; self->unread.count--) {
+        uint64_t id = self->unread.ids[self->unread.count - 1];
+        self->path = store_document_path(self->config->store, id);
+        if (self->path) {
+            submit(self, read_result, on_result);
+            return true;
+        }
+        ask_store(self, id);
+    }
+    return false;
+}
+
+/* ---- removing -------------------------------------------------------------------------------- */
+
+static bool has_all_documents(const struct collector *self)
+{
+    return host_has_caught_up(self->config->host) && store_knows_all(self->config->store);
+}
+
+static bool judge(const struct collector *self, struct census_file *files, size_t count)
+{
+    owned_id_set in_use = {0};
+    store_each_blob_in_use(self->config->store, id_set_add_hash, &in_use);
+    for (size_t i = 0; i < count; i++)
+        if (files[i].kind == CENSUS_TREE &&
+            prepare_host_needs(self->config->prepare, &files[i].hash))
+            id_set_add_hash(&in_use, &files[i].hash);
+    id_set_sort(&in_use);
+    const struct census_node node = {.docs = &self->docs,
+                                     .has_all_documents = has_all_documents(self),
+                                     .in_use = &in_use,
+                                     .unnamed = store_unnamed(self->config->store),
+                                     .now_s = (int64_t)(clock_wall_ms() / 1000)};
+    return census_judge(self->census, &node, files, count);
+}
+
+/* Returns the number of unlinks that it takes. */
+static size_t remove_file(const struct collector *self, const struct census_file *file)
+{
+    static const char *const exts[] = {STORE_EXTS};
+    size_t count = 0;
+    if (file->kind == CENSUS_TREE) {
+        prepare_host_forget(self->config->prepare, &file->hash);
+        return TREE_UNLINKS;
+    }
+    for (size_t i = 0; i < countof(exts); i++)
+        if (!file->ext || strcmp(file->ext, exts[i]) == 0)
+            count += store_discard_blob(self->config->store, &file->hash, exts[i]);
+    return count;
+}
+
+/* A verdict holds only in this turn of the loop, so garbage over the limit is judged again. */
+static bool collect_batch(struct collector *self)
+{
+    struct queue *queue = &self->queue;
+    size_t end = queue->count, first = end > BATCH ? end - BATCH : 0, unlinks = 0;
+    if (!judge(self, queue->files + first, end - first))
+        return false;
+    queue->count = first;
+    for (size_t i = first; i < end; i++) {
+        const struct census_file *file = &queue->files[i];
+        if (file->verdict == CENSUS_LATER)
+            postpone(self, file);
+        else if (file->verdict == CENSUS_REMOVE && unlinks < UNLINKS_MAX)
+            unlinks += remove_file(self, file);
+        else if (file->verdict == CENSUS_REMOVE)
+            queue->files[queue->count++] = *file;
+    }
+    return true;
+}
+
+/* ---- steps ----------------------------------------------------------------------------------- */
+
+static bool hold(struct collector *self)
+{
+    if (!self->is_held && host_has_caught_up(self->config->host)) {
+        log_warn("sweep_held", "no file is removed while a document is lost or unreadable");
+        self->is_held = true;
+    }
+    self->has_failed = false;
+    return false;
+}
+
+/* Returns true if it has started something that sets the timer when it ends. */
+static bool step(struct collector *self)
+{
+    if (is_round_due(self)) {
+        begin_round(self);
+        return true;
+    }
+    if (!self->is_deleting && !self->is_flushing && self->queue.count < BATCH)
+        return false;
+    if (read_next(self))
+        return true;
+    if (self->has_failed || !has_all_documents(self))
+        return hold(self);
+    census_list_unread(self->census, &self->docs, &self->unread);
+    if (read_next(self))
+        return true;
+    if (self->queue.count > 0 && !collect_batch(self))
+        return hold(self);
+    self->is_held = false;
+    self->is_flushing &= self->queue.count > 0;
+    if (self->is_deleting && self->queue.count == 0)
+        end_round(self);
+    store_after(self->config->store, go_on, self);
+    return true;
+}
+
+static void on_timer(evutil_socket_t fd, short what, void *arg)
+{
+    (void)fd;
+    (void)what;
+    struct collector *self = arg;
+    if (!step(self))
+        event_add(self->timer, &(struct timeval){.tv_sec = 1});
+}
+
+void collector_offer(struct collector *self, const struct census_file *file)
+{
+    if (self->queue.count < OFFERS_MAX && !(file->kind == CENSUS_TREE && self->config->keeps_trees))
+        push(&self->queue, *file);
+}
+
+void collector_flush(struct collector *self) { self->is_flushing = true; }
+
+struct collector *collector_new(const struct sweep_config *config, struct pool *pool,
+                                struct census *census)
+{
+    struct collector *self = mem_new(sizeof *self);
+    self->config = config;
+    self->pool = pool;
+    self->census = census;
+    store_docs(config->store, &self->docs);
+    self->timer = evtimer_new(config->base, on_timer, self);
+    go_on(self);
+    return self;
+}
+
+/* `testmesh rm` may start a node for one deletion, and stop it at once. */
+void collector_free(struct collector *self_owned)
+{
+    struct collector *self = self_owned;
+    do {
+        pool_flush(self->pool);
+        store_flush(self->config->store);
+        self->retry_ms = UINT64_MAX;
+    } while ((self->is_deleting || is_round_due(self)) && step(self));
+    event_free(self->timer);
+    id_set_fini(&self->unread);
+    free(self->queue.files);
+    free(self->trees.files);
+    free(self);
+}

@@ -1,0 +1,159 @@
+#include "node/store/audit.h"
+
+#include "node/store/entry.h"
+#include "node/store/line.h"
+#include "proto/base/file.h"
+#include "proto/base/mem.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#define INDEX_MAX_BYTES ((size_t)4 << 30)
+#define ROUNDS_MAX      20
+
+/* A running node replaces files by others. A round that misses one is therefore followed by another
+ * round, which reads only the files that are new. */
+struct rounds {
+    struct audit *audit;
+    size_t total;          /* files at the start */
+    struct id_set read;    /* the hashes of the names in earlier rounds */
+    struct id_set present; /* the evaluations that have a file, sound or not */
+    bool has_missed;
+};
+
+void audit_fini(struct audit *self)
+{
+    id_set_fini(&self->results);
+    id_set_fini(&self->blobs);
+}
+
+void audit_fault(struct audit *self, const struct err *why)
+{
+    self->faults++;
+    buf_printf(self->said, "%s: %s\n", why->code == ERR_CORRUPT ? "damaged" : "not verified",
+               why->text);
+}
+
+int audit_verdict(const struct audit *self, struct err *err)
+{
+    if (self->faults == 0)
+        return 0;
+    return err_set(err, ERR_CORRUPT, "%zu %s in %s failed the check", self->faults,
+                   self->faults == 1 ? "file" : "files", self->root);
+}
+
+static size_t count_files(struct audit *self)
+{
+    owned_walk walk = {.root = self->root, .last = self->last};
+    struct walk_file file;
+    struct err why = ERR_INIT;
+    size_t count = 0;
+    for (int rc; (rc = walk_next(&walk, &file, &why)) != 0;)
+        count += rc > 0;
+    return count;
+}
+
+/* A node rebuilds its index from the results, so damage in the index is no fault. */
+static void read_index(const char *root, struct id_set *out)
+{
+    owned_mem char *path = mem_printf("%s/evals/index.jsonl", root);
+    owned_buf text = BUF_INIT;
+    struct line_scan scan;
+    const char *json;
+    size_t len;
+    if (file_read(path, INDEX_MAX_BYTES, &text, NULL))
+        return;
+    line_scan_init(&scan, text.data, text.len);
+    while (line_scan_next(&scan, &json, &len)) {
+        struct entry *entry = entry_decode(json, len);
+        if (!entry)
+            continue;
+        id_set_add(out, entry->shown.id);
+        entry_free(entry);
+    }
+    id_set_sort(out);
+}
+
+static int check_file(struct rounds *self, const struct walk_file *file, struct err *err)
+{
+    struct audit *audit = self->audit;
+    owned_walk_content content = {0};
+    struct err why = ERR_INIT;
+    int rc = walk_verify(file, &content, &why);
+    if (rc == ERR_NOT_FOUND || (rc && file->kind >= WALK_TREE && !file_exists(file->path))) {
+        self->has_missed |= file->kind <= WALK_RESULT;
+        return 0;
+    }
+    audit->files++;
+    audit->bytes += content.bytes;
+    audit->progress(audit->files, audit->files > self->total ? audit->files : self->total);
+    if (file->kind == WALK_RESULT)
+        id_set_add(&self->present, file->id);
+    if (rc)
+        audit_fault(audit, &why);
+    if (rc && file->kind != WALK_RECORDS)
+        return 0;
+    rc = audit->on_file(audit->arg, file, &content, err);
+    if (rc == 0 && file->kind == WALK_RESULT)
+        id_set_add(&audit->results, file->id);
+    if (rc == 0 && file->kind == WALK_BLOB)
+        id_set_add_hash(&audit->blobs, &file->hash);
+    self->has_missed |= rc == ERR_NOT_FOUND;
+    return rc == ERR_NOT_FOUND ? 0 : rc;
+}
+
+static int run_round(struct rounds *self, struct err *err)
+{
+    owned_walk walk = {.root = self->audit->root, .last = self->audit->last};
+    owned_id_set earlier = self->read;
+    struct walk_file file;
+    struct err why = ERR_INIT;
+    self->read = (struct id_set){0};
+    self->has_missed = false;
+    id_set_sort(&earlier);
+    for (int rc; (rc = walk_next(&walk, &file, &why)) != 0;) {
+        const char *name = rc > 0 ? file.name : why.text;
+        uint64_t key = hash_u64(name, strlen(name));
+        id_set_add(&self->read, key);
+        if (id_set_has(&earlier, key))
+            continue;
+        if (rc < 0)
+            audit_fault(self->audit, &why);
+        else if (check_file(self, &file, err))
+            return err->code;
+    }
+    return 0;
+}
+
+/* The second round finds the tombstones that replaced results in a folder not yet listed. */
+static int run_rounds(struct rounds *self, struct err *err)
+{
+    for (int i = 0; i < ROUNDS_MAX; i++) {
+        if (run_round(self, err))
+            return err->code;
+        if (i > 0 && !self->has_missed)
+            return 0;
+    }
+    return err_set(err, ERR_BUSY, "the files in %s keep changing: try again", self->audit->root);
+}
+
+int audit_run(struct audit *self, struct err *err)
+{
+    struct rounds rounds = {.audit = self, .total = count_files(self)};
+    owned_id_set indexed = {0};
+    read_index(self->root, &indexed);
+    int rc = run_rounds(&rounds, err);
+    id_set_sort(&self->results);
+    id_set_sort(&self->blobs);
+    id_set_sort(&rounds.present);
+    for (size_t i = 0; rc == 0 && i < indexed.count; i++) {
+        if (id_set_has(&rounds.present, indexed.ids[i]))
+            continue;
+        self->faults++;
+        buf_printf(self->said, "missing: the file of evaluation %" PRIu64 " in %s/evals\n",
+                   indexed.ids[i], self->root);
+    }
+    id_set_fini(&rounds.read);
+    id_set_fini(&rounds.present);
+    return rc;
+}

@@ -1,0 +1,13 @@
+/* verify: the work of `testmesh verify`. */
+#ifndef NODE_STORE_VERIFY_H
+#define NODE_STORE_VERIFY_H
+
+#include "node/store/audit.h"
+
+/* Checks a data folder or a backup. Appends a line for each fault and a summary to `said`. Blocks.
+ * Errors: ERR_CORRUPT there are faults, ERR_NOT_FOUND the folder is neither, ERR_INVALID a later
+ * release made the backup, ERR_FORBIDDEN, ERR_BUSY. */
+int verify_folder(const char *folder, audit_progress_fn *progress, struct buf *said,
+                  struct err *err) ERR_CHECKED;
+
+#endif
