@@ -138,7 +138,6 @@ void keeper_hear(struct mesh *self, uint64_t peer, const struct wire_keep *keep)
         return;
     }
     struct pending_blobs wanted = keeper_blobs(self, keep->eid, files, count);
-    wanted.copying = keep->must_hash ? MESH_COPY_HASHED : MESH_COPY_OFFERED;
     struct pending_fetch *fetch = pending_fetch(self, &wanted, &peer, 1);
     fetch->offerer = peer;
     fetch->inner = keep->rid;

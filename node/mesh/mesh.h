@@ -20,6 +20,7 @@
  * - What docs.find() shows is durable. It does not change within a step.
  * - Frames between two nodes come in their order or not at all; a break is told (MESH_LINK_DOWN) on
  *   each side that lives. Datagrams may be lost, doubled and late.
+ * - MESH_FETCH hashes each blob, also one that is here already, and replaces a damaged one.
  * - The blobs that a delta of MESH_ENDED names are durable here.
  * - A START or PREPARE is answered by one MESH_ENDED, a FETCH by one MESH_FETCHED, also when they
  *   were stopped. A CLONE is answered by one MESH_CLONED, unless it was stopped.
@@ -216,13 +217,6 @@ enum mesh_effect_kind {
     MESH_EXIT,    /* reason: go at once, and do not come back without a person */
 };
 
-/* The purpose of a MESH_FETCH with an evaluation. */
-enum mesh_copying {
-    MESH_COPY_OFFERED,
-    MESH_COPY_HASHED, /* a blob that is here is verified, and fetched if it is damaged */
-    MESH_COPY_SOUGHT, /* a blob that no source has is a loss (refetch.h) */
-};
-
 struct mesh_effect {
     enum mesh_effect_kind kind;
     struct wire_addr addr;
@@ -236,7 +230,7 @@ struct mesh_effect {
     size_t blob_count;
     const struct hash *secret; /* FETCH: one of the blobs; NULL: none of them */
     const char *const *exts;   /* FETCH: what each is (evidence.h); NULL: all are bundles */
-    enum mesh_copying copying;
+    bool is_sought;            /* FETCH: a blob that no source has is a loss (refetch.h) */
     const uint64_t *sources;
     size_t source_count;
     uint64_t gen;

@@ -62,7 +62,7 @@ struct pending_fetch *pending_fetch(struct mesh *self, const struct pending_blob
     struct mesh_effect *effect = step_effect(self, MESH_FETCH);
     effect->token = fetch->token;
     effect->eval = fetch->kept_for = wanted->kept_for;
-    effect->copying = wanted->copying;
+    effect->is_sought = fetch->is_sought = wanted->is_sought;
     effect->blobs = blobs;
     effect->blob_count = wanted->count;
     effect->secret = wanted->has_secret ? &blobs[wanted->count - 1] : NULL;

@@ -51,7 +51,7 @@ struct pending_blobs {
     size_t count;
     bool has_secret;   /* the last one is */
     uint64_t kept_for; /* they are copies of this evaluation's files; or 0 */
-    enum mesh_copying copying;
+    bool is_sought;    /* see refetch.h */
 };
 
 /* Each adds the effect, and returns what to fill in. The delta is copied. */

@@ -65,8 +65,8 @@ static void fetch(struct mesh *self, uint64_t eval, const struct wire_file *file
             !wire_member_is_worker(&view.member))
             sources[source_count++] = alive[i];
     struct pending_blobs wanted = keeper_blobs(self, eval, files, count);
-    wanted.copying = MESH_COPY_SOUGHT;
-    pending_fetch(self, &wanted, sources, source_count)->is_sought = true;
+    wanted.is_sought = true;
+    (void)pending_fetch(self, &wanted, sources, source_count);
     self->refetch->is_fetching = true;
     evals_add(&self->refetch->next, eval);
 }

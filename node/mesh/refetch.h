@@ -3,8 +3,8 @@
  * These are the files that this node has quarantined, and the files of assignments of which it is a
  * keeper (copies.h). The node reads the documents of assignments when it has caught up and then
  * daily, and all documents after a quarantine. It asks all full nodes for the files of one
- * evaluation at a time (MESH_COPY_SOUGHT), with growing pauses, until it has them. Secrets and
- * parcels are no files of an evaluation. */
+ * evaluation at a time, with growing pauses, until it has them. Secrets and parcels are no files of
+ * an evaluation. */
 #ifndef NODE_MESH_REFETCH_H
 #define NODE_MESH_REFETCH_H
 
