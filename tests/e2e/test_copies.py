@@ -8,7 +8,9 @@ import shutil
 import subprocess
 from pathlib import Path
 
+import damage
 import pytest
+import released
 import zips
 from mesh import Mesh
 from node import Node, environment
@@ -109,6 +111,43 @@ def test_every_node_is_replaced(tmp_path: Path, how: str, size: int) -> None:
         assert views(new[0], id) == before
         again = new[1].request("POST", f"/evaluation/{id}/rerun")
         assert mesh.wait_same(again.json()["id"])["status"] == "done"
+
+
+def sources(node: Node) -> dict[Path, bytes]:
+    return {path: path.read_bytes() for path in Path(node.data).glob("blobs/??/*.zst")}
+
+
+def test_the_copies_of_a_leaving_node_are_hashed(tmp_path: Path) -> None:
+    with Mesh(tmp_path, 3, ["--slots", "1"]) as mesh:
+        *leaving, last = mesh.nodes
+        mesh.wait_same(damage.grade(last))
+        wait_repaired(mesh)
+        sound = sources(last)
+        for path, way in zip(sound, damage.WAYS.values(), strict=True):
+            way(path)
+        for node in leaving:
+            assert cli(node, "leave", "--data", node.data).returncode == 0
+        for node in leaving:
+            node.process.expect_end(WAIT_S)
+        assert sources(last) == sound
+
+
+def test_a_released_node_takes_batches(tmp_path: Path) -> None:
+    """There are more evaluations than it fetches at once."""
+    with Mesh(tmp_path, 2, ["--slots", "1", "--allow-single"], start=False) as mesh:
+        current, old = mesh.nodes
+        try:
+            old.program = released.program(released.LATEST)
+        except released.NoHistory as why:
+            pytest.skip(str(why))
+        mesh.start(current)
+        for number in range(40):
+            id = current.submit(zips.of_files({"p/test_a.py": zips.sleeping(600 + number)}))
+            current.request("DELETE", f"/evaluation/{id}")
+            current.wait_done(id)
+        mesh.start(old)
+        assert current.stop() == 0
+        assert len(sources(old)) == 40
 
 
 def test_too_few_copies_are_shown(tmp_path: Path) -> None:
