@@ -21,6 +21,7 @@ struct clone {
     struct work work;
     enum clone_state state;
     struct git_url url;
+    bool lacks_secret; /* so it ends without a result, and the mesh fetches the secret */
     uint64_t max_bytes; /* of its files; 0: the policy's limit */
     char *folder; /* of the child; gone at the end */
     struct fetch *fetch;
@@ -105,7 +106,7 @@ static void tell(struct clone *self)
     owner->stats.fetched += !source.failure;
     owner->stats.failed_projects += source.failure && !source.is_clusters;
     owner->stats.failed_clusters += source.failure && source.is_clusters;
-    owner->config.events->cloned(owner->config.arg, &work, &delta);
+    owner->config.events->cloned(owner->config.arg, &work, self->lacks_secret ? NULL : &delta);
     clear_up(self);
 }
 
@@ -183,6 +184,7 @@ static int start_child(struct clone *self, const struct doc_req *req, struct err
     self->max_bytes = req->hand_in.max_bytes;
     if (doc_hash_is_set(&req->secret))
         rc = secret_open(&owner->config.secrets, req, &secret, err);
+    self->lacks_secret = rc == ERR_NOT_FOUND;
     if (rc) {
         struct err why = *err;
         return err_refuse(err, ERR_UNAVAILABLE, "repo-secret",

@@ -23,7 +23,8 @@ struct clones_events {
     /* Twice a second at most, and whenever the phase changes. */
     void (*progress)(void *arg, const struct work *work, const struct fetch_progress *progress);
 
-    /* Once for each clones_start(), unless it was stopped. Borrows `delta`. */
+    /* Once for each clones_start(), unless it was stopped. Borrows `delta`, which is NULL if this
+     * node lacks the secret. */
     void (*cloned)(void *arg, const struct work *work, const struct delta *delta);
 };
 

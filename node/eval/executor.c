@@ -10,6 +10,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#define ENV_WAIT_MS 5000 /* for a leader that has to fetch its secret from a replica */
+
 /* Without history: what a module of so many bytes may take. The order depends on it, how many share
  * a session, and whether other nodes get the project ready to help: a guess that is too low would
  * leave a new project to its first node. */
@@ -85,14 +87,24 @@ static void forget_env(struct kept_env **at)
     variables_fini(&kept->values);
 }
 
-void executor_keep_env(struct executor *self, uint64_t eval, const struct variables *values)
+/* A new entry awaits its values. */
+static struct kept_env *env_of(struct executor *self, uint64_t eval)
 {
     struct kept_env **at = env_place(self, eval);
-    if (*at)
-        return;
-    *at = mem_new(sizeof **at);
-    (*at)->eval = eval;
-    (void)variables_take(&(*at)->values, values->bytes, values->len);
+    if (!*at) {
+        *at = mem_new(sizeof **at);
+        (*at)->eval = eval;
+        (*at)->awaited_until_ms = clock_mono_ms() + ENV_WAIT_MS;
+    }
+    return *at;
+}
+
+void executor_keep_env(struct executor *self, uint64_t eval, const struct variables *values)
+{
+    struct kept_env *env = env_of(self, eval);
+    if (env->awaited_until_ms)
+        (void)variables_take(&env->values, values->bytes, values->len);
+    env->awaited_until_ms = 0;
 }
 
 /* The document may be on its way here. */
@@ -115,6 +127,11 @@ static void project_free(struct project *project)
     while (*at != project)
         at = &(*at)->next;
     *at = project->next;
+    if (project->postponed)
+        event_free(project->postponed);
+    blob_check_cancel(project->check);
+    free(project->bundle_path);
+    free(project->overlay_path);
     prepare_free(project->own);
     prepare_free(project->prepared);
     variables_fini(&project->secrets);
@@ -182,9 +199,11 @@ void executor_prepare(struct executor *self, const struct work *work)
     struct hash tree;
     bool is_known = find_tree(self, work, &tree);
     bool is_same = is_known && project && is_of(project, &tree);
-    const struct kept_env *env = *env_place(self, work->eval);
-    bool lacks_env = is_known && !env && executor_doc(self, work->eval)->req->env.count > 0;
-    if (!is_known || lacks_env || (is_same && project->is_preparing)) {
+    bool needs_env = is_known && executor_doc(self, work->eval)->req->env.count > 0;
+    const struct kept_env *env = needs_env ? env_of(self, work->eval) : NULL;
+    bool lacks_env = env && env->awaited_until_ms;
+    if (!is_known || (lacks_env && clock_mono_ms() >= env->awaited_until_ms) ||
+        (is_same && project->is_preparing)) {
         executor_fail(self, work, WORK_UNPREPARED);
         return;
     }
@@ -196,7 +215,7 @@ void executor_prepare(struct executor *self, const struct work *work)
     if (!project) {
         project = mem_new(sizeof *project);
         *project = (struct project){.owner = self, .eval = work->eval, .p = work->p, .tree = tree};
-        if (env)
+        if (env && !lacks_env)
             (void)variables_take(&project->secrets, env->values.bytes, env->values.len);
         project->next = self->projects;
         self->projects = project;
@@ -204,7 +223,10 @@ void executor_prepare(struct executor *self, const struct work *work)
     project->chore = *work;
     project->started_ms = clock_mono_ms();
     project->is_preparing = true;
-    project_prepare(project, executor_doc(self, work->eval));
+    if (lacks_env)
+        project_postpone(project);
+    else
+        project_prepare(project, executor_doc(self, work->eval));
 }
 
 void executor_start(struct executor *self, const struct work *work, unsigned slot)

@@ -5,6 +5,7 @@
 
 #include "node/eval/executor.h"
 #include "node/prepare/search_report.h"
+#include "node/store/blob_check.h"
 
 struct event;
 struct shift;
@@ -17,6 +18,11 @@ struct project {
     struct hash tree;          /* that it is ready of, or will be (doc_project()) */
     struct variables secrets;  /* owned */
     struct buf early;          /* early_lines(); owned */
+    struct event *postponed;   /* see project_postpone(); or NULL */
+    struct blob_check *check;  /* of its bundle, then of the overlay; or NULL */
+    bool had_bundles;          /* when their checks began */
+    char *bundle_path;         /* owned; NULL until verified */
+    char *overlay_path;        /* likewise */
     struct prepared *prepared; /* NULL: not begun */
     /* Where the instructor's tests were sent along and the project's own count as well: these run
      * in a tree without the others. Ready after `prepared`. */
@@ -62,6 +68,7 @@ struct kept_env {
     uint64_t eval;
     struct variables values;
     unsigned sweeps; /* that did not find its document */
+    uint64_t awaited_until_ms; /* not 0: the values have not come */
     struct kept_env *next;
 };
 
@@ -106,6 +113,9 @@ void project_prepare(struct project *project, const struct doc *doc);
 
 /* What a module of the project runs in. */
 struct prepared *project_prepared(const struct project *project, bool is_given);
+
+/* Instead of project_prepare(): gives the chore back to its leader after a short pause. */
+void project_postpone(struct project *project);
 
 void project_cancel(struct project *project);
 

@@ -9,8 +9,12 @@
 #include "proto/base/mem.h"
 #include "proto/base/path.h"
 
+#include <assert.h>
+#include <event2/event.h>
 #include <inttypes.h>
 #include <string.h>
+
+#define POSTPONE_US 200000
 
 /* ---- the end of a chore ---------------------------------------------------------------------- */
 
@@ -308,6 +312,21 @@ struct prepared *project_prepared(const struct project *project, bool is_given)
     return project->own && !is_given ? project->own : project->prepared;
 }
 
+static void on_postponed(evutil_socket_t fd, short what, void *arg)
+{
+    (void)fd;
+    (void)what;
+    tell_end(arg, WORK_CANCELLED, BLAME_CLUSTER, NULL);
+}
+
+void project_postpone(struct project *project)
+{
+    assert(!project->postponed);
+    project->is_cancelled = true;
+    project->postponed = evtimer_new(project->owner->config.base, on_postponed, project);
+    event_add(project->postponed, &(struct timeval){.tv_usec = POSTPONE_US});
+}
+
 void project_cancel(struct project *project)
 {
     project->is_cancelled = true;
@@ -319,23 +338,19 @@ void project_cancel(struct project *project)
 static void start(struct project *project, const struct doc *doc, bool is_own)
 {
     struct executor *self = project->owner;
-    struct store *store = self->config.store;
     const struct doc_grading *grading = doc->req->grading;
     struct doc_project source;
     doc_project(doc, project->p, &source);
-    owned_mem char *bundle = store_blob_path(store, &source.bundle, STORE_EXT_BUNDLE);
     bool has_overlay = !is_own && doc_hash_is_set(&doc->req->overlay);
-    owned_mem char *overlay =
-        has_overlay ? store_blob_path(store, &doc->req->overlay, STORE_EXT_BUNDLE) : NULL;
     struct prepared **to = is_own ? &project->own : &project->prepared;
     *to = prepare_start(
         self->config.prepare,
         &(struct prepare_spec){.group = project->eval,
                                .project = source.name,
-                               .bundle_path = bundle,
+                               .bundle_path = project->bundle_path,
                                .bundle = source.bundle,
                                .tree = source.tree,
-                               .overlay_path = overlay,
+                               .overlay_path = has_overlay ? project->overlay_path : NULL,
                                .overlay = doc->req->overlay,
                                .req = doc->req,
                                .plan = doc_plan(doc, project->p),
@@ -348,10 +363,68 @@ static void start(struct project *project, const struct doc *doc, bool is_own)
     project->busy = *to;
 }
 
+/* ---- its bundles ----------------------------------------------------------------------------- */
+
+static blob_check_fn on_checked;
+
+static void check(struct project *project, const struct hash *bundle)
+{
+    project->check = blob_check_start(project->owner->config.store, bundle, STORE_EXT_BUNDLE,
+                                      BLOB_INSPECT, on_checked, project);
+}
+
+/* The project may have been deleted, or cloned at another commit, during a check. */
+static bool is_current(const struct project *project, const struct doc *doc)
+{
+    struct doc_project source;
+    if (!doc || !doc->req || project->p >= doc->req->project_count)
+        return false;
+    doc_project(doc, project->p, &source);
+    return memcmp(&source.tree, &project->tree, sizeof source.tree) == 0;
+}
+
+/* After a quarantine the chore goes back to its leader. The next attempt fetches the bundle. */
+static void on_checked(void *arg, struct blob_checked *result)
+{
+    struct project *project = arg;
+    const struct doc *doc = executor_doc(project->owner, project->eval);
+    bool is_quarantined =
+        !result->path && project->had_bundles && result->err.code != ERR_UNAVAILABLE;
+    project->check = NULL;
+    if (is_quarantined || project->is_cancelled || !is_current(project, doc)) {
+        tell_end(project, WORK_CANCELLED, BLAME_CLUSTER, NULL);
+        return;
+    }
+    if (!result->path) {
+        log_warn("bundle_not_fetched", "%s", result->err.text);
+        tell_end(project, WORK_UNPREPARED, BLAME_CLUSTER, NULL);
+        return;
+    }
+    char **path = project->bundle_path ? &project->overlay_path : &project->bundle_path;
+    *path = mem_strdup(result->path);
+    if (!project->overlay_path && doc_hash_is_set(&doc->req->overlay))
+        check(project, &doc->req->overlay);
+    else
+        start(project, doc, false);
+}
+
+static void check_bundles(struct project *project, const struct doc *doc)
+{
+    const struct store *store = project->owner->config.store;
+    const struct hash *overlay = &doc->req->overlay;
+    struct doc_project source;
+    assert(!project->check && !project->bundle_path);
+    doc_project(doc, project->p, &source);
+    project->had_bundles =
+        store_has_blob(store, &source.bundle, STORE_EXT_BUNDLE) &&
+        (!doc_hash_is_set(overlay) || store_has_blob(store, overlay, STORE_EXT_BUNDLE));
+    check(project, &source.bundle);
+}
+
 void project_prepare(struct project *project, const struct doc *doc)
 {
     if (project->prepared) /* ready from an earlier chore */
         executor_want_slot(project->owner, &project->chore);
     else
-        start(project, doc, false);
+        check_bundles(project, doc);
 }

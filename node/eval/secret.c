@@ -1,5 +1,6 @@
 #include "node/eval/secret.h"
 
+#include "node/store/blob_check.h"
 #include "proto/base/mem.h"
 
 #include <assert.h>
@@ -138,8 +139,12 @@ int secret_open(const struct secret_place *place, const struct doc_req *req, str
     if (!doc_hash_is_set(&req->secret))
         return err_set(err, ERR_NOT_FOUND, "the request has no token");
     int rc = store_read_blob(place->store, &req->secret, SECRET_EXT, SECRET_MAX, &sealed, err);
+    if (rc == ERR_CORRUPT) { /* the check deletes the file, so that it is fetched again */
+        blob_check_start(place->store, &req->secret, SECRET_EXT, BLOB_INSPECT, NULL, NULL);
+        return err_set(err, ERR_NOT_FOUND, "the file of the secret is damaged");
+    }
     if (rc)
-        return rc == ERR_NOT_FOUND ? rc : err_set(err, ERR_CORRUPT, "the sealed token: unreadable");
+        return rc;
     return secret_unseal(place, &req->body, &sealed, out, err);
 }
 

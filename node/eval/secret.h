@@ -46,8 +46,8 @@ void secret_seal(const struct secret_place *place, const struct hash *body,
                  const struct secret *secret, struct buf *out);
 
 /* Opens the secret of a request from its blob, with whichever of the keys it was sealed with.
- * secret_close() in any case. Errors: ERR_NOT_FOUND it is not here, or the request has none;
- * ERR_CORRUPT it does not open: damaged, another request's, or its key was taken away. */
+ * secret_close() in any case. Errors: ERR_NOT_FOUND missing or damaged, or the request has none;
+ * ERR_CORRUPT it does not open: another request's, or its key was taken away; ERR_UNAVAILABLE. */
 int secret_open(const struct secret_place *place, const struct doc_req *req, struct secret *out,
                 struct err *err) ERR_CHECKED;
 void secret_close(struct secret *self);

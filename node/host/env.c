@@ -6,15 +6,32 @@
 
 #include <inttypes.h>
 
+static void on_fetched(void *arg, struct blob_checked *result)
+{
+    (void)arg;
+    if (result->err.code != ERR_NONE)
+        log_debug("secret_not_fetched", "%s", result->err.text);
+}
+
+int host_open_secret(struct host *self, const struct doc *doc, struct secret *out, struct err *err)
+{
+    const struct secret_place place = host_secrets(self);
+    const struct host_wanted wanted = {
+        .eval = doc->id, .hash = &doc->req->secret, .ext = SECRET_EXT};
+    int rc = secret_open(&place, doc->req, out, err);
+    if (rc == ERR_NOT_FOUND && doc_hash_is_set(wanted.hash) && !doc->seal && !doc->cancel)
+        host_blob(self, &wanted, on_fetched, self);
+    return rc;
+}
+
 void host_send_env(struct host *self, uint64_t eval, uint64_t peer)
 {
     const struct doc *doc = store_find(self->config.store, eval, NULL);
-    const struct secret_place place = host_secrets(self);
     struct secret secret = {0};
     struct err err = ERR_INIT;
     if (!doc || !doc->req)
         return;
-    if (secret_open(&place, doc->req, &secret, &err) != 0) {
+    if (host_open_secret(self, doc, &secret, &err) != 0) {
         log_warn("env_unreadable", "eval=%" PRIu64 " %s", eval, err.text);
     } else if (peer == self->self) {
         executor_keep_env(self->executor, eval, &secret.env);

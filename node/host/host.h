@@ -10,6 +10,7 @@
 #include "node/eval/secret.h"
 #include "node/mesh/mesh.h"
 #include "node/net/net.h"
+#include "node/store/blob_check.h"
 #include "node/store/store.h"
 #include "runner/child/capture.h"
 
@@ -142,11 +143,12 @@ struct host_wanted {
     uint64_t executor; /* who made it; 0: not known */
     const struct hash *hash;
     const char *ext;
+    enum blob_access access;
 };
 
-/* Brings a blob here, if any node that can be reached has it. `done` comes from the loop. */
-typedef void host_blob_fn(void *arg, bool is_here);
-void host_blob(struct host *self, const struct host_wanted *wanted, host_blob_fn *done, void *arg);
+/* Verifies a blob, and fetches it if it is missing or damaged. `done` comes from the loop, with
+ * ERR_NOT_FOUND if no reachable node has a sound copy. */
+void host_blob(struct host *self, const struct host_wanted *wanted, blob_check_fn *done, void *arg);
 
 /* ---- what modules print ---------------------------------------------------------------------- */
 

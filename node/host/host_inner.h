@@ -224,6 +224,9 @@ void host_sweep_secrets(struct host *self, bool is_start);
  * evaluation that this node leads. Without them its preparation fails, as a fault of the mesh. */
 void host_send_env(struct host *self, uint64_t eval, uint64_t peer);
 
+/* As secret_open(). A missing or damaged secret is fetched for the next attempt. */
+int host_open_secret(struct host *self, const struct doc *doc, struct secret *out, struct err *err);
+
 /* Returns false if `msg` is no ENV. */
 bool host_hear_env(struct host *self, const struct wire_msg *msg);
 

@@ -81,9 +81,8 @@ static void tell_project(struct host *self, const struct doc *doc,
 static bool open_secret(struct host *self, struct telling *telling, const struct doc *doc,
                         struct secret *out)
 {
-    const struct secret_place place = host_secrets(self);
     struct err err = ERR_INIT;
-    if (secret_open(&place, doc->req, out, &err) == 0)
+    if (host_open_secret(self, doc, out, &err) == 0)
         return true;
     if (!telling->has_complained)
         log_warn("statuses_not_told", "id=%" PRIu64 " error=%s", doc->id, err.text);

@@ -35,8 +35,11 @@ size_t host_sources(const struct host *self, uint64_t eval, uint64_t executor, u
 
 struct blob_wish {
     struct host *host;
-    uint64_t ticket;
-    host_blob_fn *done;
+    struct host_wanted wanted; /* points to `hash` */
+    struct hash hash;
+    struct blob_check *check; /* or NULL */
+    uint64_t ticket;          /* 0 before the fetch */
+    blob_check_fn *done;
     void *arg;
     struct blob_wish *next;
 };
@@ -49,13 +52,52 @@ static void remove_wish(struct blob_wish *wish)
     *at = wish->next;
 }
 
-static void on_wished(void *arg, const struct hash *hash, const struct err *err)
+static void end_wish(struct blob_wish *wish_owned, struct blob_checked *result)
 {
-    owned_mem struct blob_wish *wish = arg;
-    if (!err || err->code == ERR_NONE)
+    remove_wish(wish_owned);
+    wish_owned->done(wish_owned->arg, result);
+    free(wish_owned);
+}
+
+static blob_check_fn on_checked;
+
+static void check(struct blob_wish *wish)
+{
+    wish->check = blob_check_start(wish->host->config.store, &wish->hash, wish->wanted.ext,
+                                   wish->wanted.access, on_checked, wish);
+}
+
+static void on_fetched(void *arg, const struct hash *hash, const struct err *err)
+{
+    struct blob_wish *wish = arg;
+    if (err->code == ERR_NONE) {
         store_name_blob(wish->host->config.store, hash);
-    remove_wish(wish);
-    wish->done(wish->arg, !err || err->code == ERR_NONE);
+        check(wish);
+        return;
+    }
+    struct blob_checked result = {.fd = -1};
+    err_set(&result.err, ERR_NOT_FOUND, "%s", err->text);
+    end_wish(wish, &result);
+}
+
+static void fetch(struct blob_wish *wish)
+{
+    const struct host_wanted *wanted = &wish->wanted;
+    uint64_t sources[HOST_SOURCES_MAX];
+    size_t count =
+        host_sources(wish->host, wanted->eval, wanted->executor, sources, HOST_SOURCES_MAX);
+    wish->ticket =
+        blobs_fetch(wish->host->blobs, wanted->hash, wanted->ext, sources, count, on_fetched, wish);
+}
+
+static void on_checked(void *arg, struct blob_checked *result)
+{
+    struct blob_wish *wish = arg;
+    wish->check = NULL;
+    if (!wish->ticket && (result->err.code == ERR_CORRUPT || result->err.code == ERR_NOT_FOUND))
+        fetch(wish);
+    else
+        end_wish(wish, result);
 }
 
 void host_forget_blobs(struct host *self, const void *arg)
@@ -64,21 +106,25 @@ void host_forget_blobs(struct host *self, const void *arg)
         next = wish->next;
         if (wish->arg != arg)
             continue;
+        blob_check_cancel(wish->check);
         blobs_cancel(self->blobs, wish->ticket);
         remove_wish(wish);
         free(wish);
     }
 }
 
-void host_blob(struct host *self, const struct host_wanted *wanted, host_blob_fn *done, void *arg)
+void host_blob(struct host *self, const struct host_wanted *wanted, blob_check_fn *done, void *arg)
 {
-    uint64_t sources[HOST_SOURCES_MAX];
-    size_t count = host_sources(self, wanted->eval, wanted->executor, sources, HOST_SOURCES_MAX);
     struct blob_wish *wish = mem_new(sizeof *wish);
     *wish = (struct blob_wish){.host = self, .done = done, .arg = arg, .next = self->wishes};
+    wish->hash = *wanted->hash;
+    wish->wanted = *wanted;
+    wish->wanted.hash = &wish->hash;
     self->wishes = wish;
-    wish->ticket =
-        blobs_fetch(self->blobs, wanted->hash, wanted->ext, sources, count, on_wished, wish);
+    if (store_has_blob(self->config.store, wanted->hash, wanted->ext))
+        check(wish);
+    else
+        fetch(wish);
 }
 
 void host_blob_damaged(void *arg, const struct hash *hash)
@@ -91,6 +137,7 @@ void host_free_wishes(struct host *self)
     while (self->wishes) {
         struct blob_wish *wish = self->wishes;
         self->wishes = wish->next;
+        blob_check_cancel(wish->check);
         free(wish);
     }
 }

@@ -34,6 +34,25 @@ static const char *why_unmet(struct mesh *self, const struct doc *doc, uint32_t 
     return minor > 0 ? step_copy(self, why, strlen(why) + 1) : NULL;
 }
 
+/* Names a file that the project needs and the leader lacks; else NULL. Lives for the step. */
+static const char *why_absent(struct mesh *self, const struct doc *doc, uint32_t p)
+{
+    struct doc_project project;
+    char hex[HASH_HEX];
+    doc_project(doc, p, &project);
+    const struct hash *needed[] = {&project.bundle, &doc->req->overlay, &doc->req->secret};
+    size_t count = doc->req->env.count > 0 ? 3 : 2; /* a token is forgotten after the clones */
+    for (size_t i = 0; i < count; i++) {
+        if (mesh_has_blob(self, needed[i]))
+            continue;
+        owned_mem char *why = mem_printf(
+            "no node could prepare this project: the stored file %s is missing or damaged",
+            hash_hex(needed[i], hex));
+        return step_copy(self, why, strlen(why) + 1);
+    }
+    return NULL;
+}
+
 static void give_up_chore(struct mesh *self, const struct work *work, enum blame blame)
 {
     const struct failure *last = failure_find(self, work->eval, work->p);
@@ -49,6 +68,8 @@ static void give_up_chore(struct mesh *self, const struct work *work, enum blame
     if (last && memcmp(&last->delta.plans[0].tree, &project.tree, sizeof project.tree) == 0)
         plan = last->delta.plans[0];
     const char *lack = blame == BLAME_CLUSTER ? why_unmet(self, doc, work->p) : NULL;
+    if (!lack && !last && blame == BLAME_CLUSTER)
+        lack = why_absent(self, doc, work->p);
     plan.setup.message = lack ? lack : plan.setup.message;
     plan.ballot = work->ballot;
     plan.hash = 0;
@@ -89,6 +110,8 @@ static void give_up_planned(struct mesh *self, const struct doc *doc, const stru
         why.message = last->delta.plans[0].setup.message;
     }
     const char *lack = why.blame == BLAME_CLUSTER ? why_unmet(self, doc, work->p) : NULL;
+    if (!lack && !last && why.blame == BLAME_CLUSTER)
+        lack = why_absent(self, doc, work->p);
     why.message = lack ? lack : why.message;
     for (uint32_t m = 0; m < plan->module_count; m++) {
         struct work module = *work;

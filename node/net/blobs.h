@@ -9,7 +9,7 @@
  * A node serves at most 4 uploads at once, not counting blobs of one piece. Further ones are told
  * who got the blob from here lately, so that the number of sources doubles and the first one does
  * not carry all. It asks for 4 bundles at once, and for up to 32 while they turn out to be small,
- * so that a class does not cost a round trip for each student. Only whole blobs under their name
+ * so that a class does not cost a round trip for each student. Only verified blobs
  * are served, and one is pinned while it is.
  *
  * The partial file of a fetch that failed, or was cancelled, is kept for a while: a later fetch of

@@ -93,6 +93,8 @@ struct upload {
     TAILQ_ENTRY(upload) links;
     uint64_t nid;
     struct hash hash;
+    struct blobs *blobs;
+    struct blob_check *check; /* until it ends, `fd` is -1 and `size` is 0 */
     int fd;
     uint64_t size;
     bool is_packed; /* compressing it again is for nothing */

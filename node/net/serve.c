@@ -3,9 +3,7 @@
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 
-#include <fcntl.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #define TURN_BYTES (1u << 20) /* that a turn of the loop reads and seals */
 #define IDLE_MS    3000       /* an upload that is asked for nothing more gives its place away */
@@ -35,38 +33,28 @@ static void close_upload(struct blobs *self, struct upload *upload)
     TAILQ_REMOVE(&self->uploads, upload, links);
     --*count_of(self, upload);
     store_unpin_blob(self->config.store, &upload->hash);
-    close(upload->fd);
+    blob_check_cancel(upload->check);
+    mem_close_at(&upload->fd);
     free(upload);
 }
 
-static int open_blob(const struct blobs *self, const struct hash *hash, struct stat *st,
-                     bool *is_packed)
-{
-    for (size_t i = 0; i < countof(exts); i++) {
-        owned_mem char *path = store_blob_path(self->config.store, hash, exts[i]);
-        owned_fd int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
-        if (fd < 0 || fstat(fd, st) || !S_ISREG(st->st_mode))
-            continue;
-        *is_packed = i == 0;
-        (void)posix_fadvise(fd, 0, 0, POSIX_FADV_SEQUENTIAL);
-        return steal_fd(&fd);
-    }
-    return -1;
-}
+static blob_check_fn on_checked;
 
 static struct upload *open_upload(struct blobs *self, uint64_t nid, const struct hash *hash)
 {
-    struct stat st;
-    bool is_packed;
-    int fd = open_blob(self, hash, &st, &is_packed);
-    if (fd < 0)
+    size_t i = 0;
+    while (i < countof(exts) && !store_has_blob(self->config.store, hash, exts[i]))
+        i++;
+    if (i == countof(exts))
         return NULL;
     struct upload *upload = mem_new(sizeof *upload);
     upload->nid = nid;
     upload->hash = *hash;
-    upload->fd = fd;
-    upload->size = (uint64_t)st.st_size;
-    upload->is_packed = is_packed;
+    upload->blobs = self;
+    upload->fd = -1;
+    upload->is_packed = i == 0;
+    upload->check =
+        blob_check_start(self->config.store, hash, exts[i], BLOB_USE, on_checked, upload);
     store_pin_blob(self->config.store, hash);
     TAILQ_INSERT_TAIL(&self->uploads, upload, links);
     ++*count_of(self, upload);
@@ -86,6 +74,8 @@ static void refuse(struct blobs *self, uint64_t nid, const struct hash *hash,
         if (at->nid != nid && memcmp(&at->hash, hash, sizeof *hash) == 0)
             others[count++] = at->nid;
     }
+    blobs_stats(self)->blobs_absent += why == WIRE_BLOB_NONE;
+    blobs_stats(self)->blobs_busy += why == WIRE_BLOB_BUSY;
     struct wire_msg msg = {
         .kind = WIRE_BLOB_ERR,
         .blob_err = {.hash = *hash, .why = (uint8_t)why, .others = others, .other_count = count}};
@@ -104,8 +94,7 @@ static void note_given(struct blobs *self, const struct upload *upload)
 static void add_range(struct blobs *self, struct upload *upload, const struct wire_get *get)
 {
     upload->heard_ms = clock_mono_ms();
-    bool is_sound = get->off < upload->size || (get->off == 0 && upload->size == 0);
-    if (!is_sound || get->len == 0 || upload->range_count == countof(upload->ranges)) {
+    if (get->len == 0 || upload->range_count == countof(upload->ranges)) {
         blobs_stats(self)->blobs_malformed++;
         return;
     }
@@ -114,22 +103,40 @@ static void add_range(struct blobs *self, struct upload *upload, const struct wi
     blobs_kick(self);
 }
 
+/* A file that this node cannot read just now is not reported as absent. */
+static void on_checked(void *arg, struct blob_checked *result)
+{
+    struct upload *upload = arg;
+    struct blobs *self = upload->blobs;
+    upload->check = NULL;
+    upload->fd = steal_fd(&result->fd);
+    --*count_of(self, upload);
+    upload->size = result->bytes;
+    ++*count_of(self, upload);
+    if (upload->fd >= 0 && self->large_count <= BLOBS_UPLOADS_MAX) {
+        upload->heard_ms = clock_mono_ms();
+        blobs_kick(self);
+        return;
+    }
+    bool is_absent = result->err.code == ERR_NOT_FOUND || result->err.code == ERR_CORRUPT;
+    refuse(self, upload->nid, &upload->hash, is_absent ? WIRE_BLOB_NONE : WIRE_BLOB_BUSY);
+    close_upload(self, upload);
+}
+
 bool serve_get(struct blobs *self, uint64_t nid, const struct wire_get *get)
 {
     struct upload *upload = find(self, nid, &get->hash);
     if (!upload)
         upload = open_upload(self, nid, &get->hash);
     if (!upload) {
-        blobs_stats(self)->blobs_absent++;
         refuse(self, nid, &get->hash, WIRE_BLOB_NONE);
         return false;
     }
     bool is_bundle = upload->is_packed;
-    if (self->large_count <= BLOBS_UPLOADS_MAX && self->small_count <= BLOBS_SMALL_MAX) {
+    if (self->small_count <= BLOBS_SMALL_MAX) {
         add_range(self, upload, get);
     } else { /* the new one is one too many */
         close_upload(self, upload);
-        blobs_stats(self)->blobs_busy++;
         refuse(self, nid, &get->hash, WIRE_BLOB_BUSY);
     }
     return is_bundle;
@@ -141,6 +148,10 @@ static bool send_piece(struct blobs *self, struct upload *upload, uint8_t *room)
     struct range range = upload->ranges[0];
     upload->range_count--;
     memmove(upload->ranges, upload->ranges + 1, upload->range_count * sizeof range);
+    if (range.off > 0 && range.off >= upload->size) {
+        blobs_stats(self)->blobs_malformed++;
+        return true;
+    }
     uint64_t rest = upload->size - range.off;
     size_t len = rest < range.len ? (size_t)rest : range.len;
     if (pread(upload->fd, room, len, (off_t)range.off) != (ssize_t)len)
@@ -164,6 +175,8 @@ static bool has_room(const struct blobs *self, const struct upload *upload)
 /* Returns whether there is more to do at once. */
 static bool run(struct blobs *self, struct upload *upload, uint64_t now_ms, uint8_t *room)
 {
+    if (upload->check)
+        return false;
     if (upload->range_count > 0 && has_room(self, upload) && !send_piece(self, upload, room)) {
         refuse(self, upload->nid, &upload->hash, WIRE_BLOB_NONE);
         close_upload(self, upload);

@@ -87,19 +87,18 @@ static void end(struct want *self, const struct env_parcel *parcel)
     done(build, parcel);
 }
 
-static void on_fetched(void *arg, bool is_here)
+static void on_fetched(void *arg, struct blob_checked *result)
 {
     struct want *self = arg;
-    if (!is_here) {
+    if (!result->path) {
         end(self, NULL);
         return;
     }
     struct parcels *parcels = self->parcels;
-    owned_mem char *path = store_blob_path(parcels->config.store, &self->blob, STORE_EXT_PARCEL);
     char hex[HASH_HEX];
     log_info("env_fetched", "parcel=%.12s", hash_hex(&self->name, hex));
     offers_add(&parcels->offers, &self->name, &self->blob);
-    end(self, &(struct env_parcel){.path = path, .hash = self->blob});
+    end(self, &(struct env_parcel){.path = result->path, .hash = self->blob});
 }
 
 /* May free it. */

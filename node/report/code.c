@@ -8,7 +8,6 @@
 #include "proto/base/utf8.h"
 #include "runner/intake/bundle_walk.h"
 
-#include <fcntl.h>
 #include <string.h>
 
 #define FILES_MAX      5000              /* in a list */
@@ -16,7 +15,7 @@
 
 struct code {
     struct pending pending;
-    struct hash bundle;
+    struct pending_blob bundle;
     bool is_list;
 };
 
@@ -47,7 +46,7 @@ static int list_item(void *arg, const struct tar_item *item, struct err *err)
     return 0;
 }
 
-/* `fd` is -1 for a project without files. */
+/* `fd` is negative for a project without files. */
 static int put_list(int fd, struct buf *to, struct err *err)
 {
     static const struct bundle_visitor visitor = {.begin = list_item};
@@ -153,11 +152,10 @@ static int put_file(int fd, const char *path, struct buf *to, struct err *err)
 static int put_response(const struct code *self, struct buf *to, struct err *err)
 {
     const struct request *request = &self->pending.request;
-    owned_mem char *blob =
-        store_blob_path(request->backend->config.store, &self->bundle, STORE_EXT_BUNDLE);
-    owned_fd int fd = open(blob, O_RDONLY | O_CLOEXEC);
-    if (fd < 0 && doc_hash_is_set(&self->bundle))
-        return err_refuse(err, ERR_NOT_FOUND, "sources-gone", "no reachable node has the files");
+    int fd = self->pending.blob_fd;
+    if (fd < 0 && doc_hash_is_set(&self->bundle.hash))
+        return pending_blob_error(&self->bundle, fd, "sources-gone",
+                                  "no reachable node has the files", err);
     return self->is_list ? put_list(fd, to, err)
                          : put_file(fd, http_param(request->x, "path"), to, err);
 }
@@ -188,14 +186,12 @@ static void start(const struct request *request, const struct doc *doc, bool is_
         return;
     }
     struct code *self = pending_new(request, &kind, sizeof *self);
-    self->bundle = project.bundle;
+    self->bundle = (struct pending_blob){project.bundle, STORE_EXT_BUNDLE, 0};
     self->is_list = is_list;
-    if (!doc_hash_is_set(&self->bundle) ||
-        store_has_blob(request->backend->config.store, &self->bundle, STORE_EXT_BUNDLE))
-        respond(&self->pending);
+    if (doc_hash_is_set(&project.bundle))
+        pending_open_blob(&self->pending, doc->id, &self->bundle, respond);
     else
-        pending_get_blobs(&self->pending, doc->id,
-                          &(struct pending_blob){self->bundle, STORE_EXT_BUNDLE, 0}, 1, respond);
+        respond(&self->pending);
 }
 
 void code_list(const struct request *request, const struct doc *doc) { start(request, doc, true); }

@@ -2,31 +2,29 @@
 
 #include "proto/base/mem.h"
 
-#include <fcntl.h>
-#include <sys/stat.h>
-
 struct download {
     struct pending pending;
     const struct download_kind *kind;
-    struct hash blob;
+    struct pending_blob blob;
 };
 
 static void respond(struct pending *pending)
 {
     const struct download *self = (struct download *)pending;
     const struct download_kind *kind = self->kind;
-    owned_mem char *path =
-        store_blob_path(pending->request.backend->config.store, &self->blob, kind->ext);
+    struct pending_blob blob = self->blob;
+    uint64_t bytes = pending->blob_bytes;
+    int fd = steal_fd(&pending->blob_fd);
     struct request request = pending_end(pending);
-    owned_fd int fd = open(path, O_RDONLY | O_CLOEXEC);
-    struct stat st;
-    if (fd < 0 || fstat(fd, &st)) {
-        request_refuse(&request, ERR_NOT_FOUND, kind->reason, kind->message);
+    if (fd < 0) {
+        struct err err = ERR_INIT;
+        pending_blob_error(&blob, fd, kind->reason, kind->message, &err);
+        http_reply_problem(request.x, &err);
         return;
     }
     if (kind->disposition)
         http_set_header(request.x, "Content-Disposition", kind->disposition);
-    http_reply_file(request.x, 200, kind->type, steal_fd(&fd), 0, (uint64_t)st.st_size);
+    http_reply_file(request.x, 200, kind->type, fd, 0, bytes);
 }
 
 void download_blob(const struct request *request, uint64_t eval, const struct hash *blob,
@@ -35,10 +33,6 @@ void download_blob(const struct request *request, uint64_t eval, const struct ha
     static const struct pending_kind pending_kind = {0};
     struct download *self = pending_new(request, &pending_kind, sizeof *self);
     self->kind = kind;
-    self->blob = *blob;
-    if (store_has_blob(request->backend->config.store, blob, kind->ext))
-        respond(&self->pending);
-    else
-        pending_get_blobs(&self->pending, eval, &(struct pending_blob){*blob, kind->ext, node}, 1,
-                          respond);
+    self->blob = (struct pending_blob){*blob, kind->ext, node};
+    pending_open_blob(&self->pending, eval, &self->blob, respond);
 }

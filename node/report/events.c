@@ -365,11 +365,11 @@ static void give_up(struct watched *self)
     }
 }
 
-static void on_blob(void *arg, bool is_here)
+static void on_blob(void *arg, struct blob_checked *result)
 {
     struct watched *self = arg;
     const struct doc *doc = store_find(self->backend->config.store, self->id, NULL);
-    (void)is_here;
+    (void)result;
     self->is_asking = false;
     if (doc)
         look(self, doc, 0);
@@ -384,9 +384,10 @@ static void on_asked(void *arg, uint64_t id, bool is_known, uint64_t stale_ms)
     (void)is_known;
     const struct doc_rec *lacks = doc ? search_lacks(self->backend->config.store, doc) : NULL;
     if (lacks) {
-        host_blob(self->backend->config.host,
-                  &(struct host_wanted){id, lacks->node, &lacks->cases, STORE_EXT_CASES}, on_blob,
-                  self);
+        host_blob(
+            self->backend->config.host,
+            &(struct host_wanted){id, lacks->node, &lacks->cases, STORE_EXT_CASES, BLOB_INSPECT},
+            on_blob, self);
         return;
     }
     self->is_asking = false;

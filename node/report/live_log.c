@@ -76,48 +76,49 @@ static void answer(struct http_exchange *x, bool is_running, const struct captur
 
 /* ---- a module that has ended ----------------------------------------------------------------- */
 
-static void answer_stored(struct pending *pending)
+static bool answer_stored(struct pending *pending)
 {
     struct live_log *self = (struct live_log *)pending;
     struct err err = ERR_INIT;
     owned_buf text = BUF_INIT;
     struct capture_piece piece;
-    bool is_plain = self->is_plain;
-    int rc = 0;
-    for (size_t i = 0; i < self->output_count && rc == 0; i++) {
-        owned_buf part = BUF_INIT;
-        rc = store_read_blob(pending->request.backend->config.store, &self->outputs[i].hash,
-                             STORE_EXT_OUTPUT, STORED_MAX, &part, &err);
-        buf_append(&text, buf_str(&part), part.len);
+    for (size_t i = 0; i < self->output_count && !err.code; i++) {
+        const struct pending_blob *blob = &self->outputs[i];
+        int rc = store_read_blob(pending->request.backend->config.store, &blob->hash, blob->ext,
+                                 STORED_MAX, &text, NULL);
+        if (rc)
+            pending_blob_error(blob, rc, LOG_NOT_FOUND, "no reachable node has the log", &err);
     }
     capture_cut(buf_str(&text), text.len, self->peek.from, &piece);
-    struct request request = pending_end(pending);
-    if (rc)
-        request_refuse(&request, ERR_NOT_FOUND, LOG_NOT_FOUND, "no reachable node has the log");
-    else if (is_plain)
-        http_reply_take(request.x, 200, "text/plain; charset=utf-8", &text);
+    if (err.code)
+        http_reply_problem(pending->request.x, &err);
+    else if (self->is_plain)
+        http_reply_take(pending->request.x, 200, "text/plain; charset=utf-8", &text);
     else
-        answer(request.x, false, &piece);
+        answer(pending->request.x, false, &piece);
+    return false;
+}
+
+static void read_stored(struct pending *pending)
+{
+    pending_work(pending, QUEUE_REPORTS, answer_stored, NULL);
 }
 
 static void answer_ended(struct live_log *self, const struct summary_module *module)
 {
     size_t count;
     const struct doc_rec *const *recs = summary_records(module, &count);
-    bool is_here = true;
     for (size_t i = 0; i < count; i++) {
         if (!doc_hash_is_set(&recs[i]->out))
             continue;
         self->outputs[self->output_count++] =
             (struct pending_blob){recs[i]->out, STORE_EXT_OUTPUT, recs[i]->node};
-        is_here = is_here && store_has_blob(self->viewing.pending.request.backend->config.store,
-                                            &recs[i]->out, STORE_EXT_OUTPUT);
     }
-    if (is_here)
-        answer_stored(&self->viewing.pending);
+    if (self->output_count == 0)
+        read_stored(&self->viewing.pending);
     else
         pending_get_blobs(&self->viewing.pending, self->peek.eval, self->outputs,
-                          self->output_count, answer_stored);
+                          self->output_count, read_stored);
 }
 
 /* ---- a module that runs, or will run --------------------------------------------------------- */

@@ -3,11 +3,9 @@
 #include "node/doc/doc_view.h"
 #include "node/report/reviews.h"
 #include "proto/base/clock.h"
-#include "proto/base/file.h"
 #include "proto/base/mem.h"
 
 #include <assert.h>
-#include <fcntl.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -67,16 +65,21 @@ static const struct doc_rec *rec_of(const struct reader *self, const struct summ
     return part < count && has_result(self, module) ? recs[part] : NULL;
 }
 
-/* Returns owned; NULL without a list of tests. */
-static char *path_of(const struct reader *self, const struct doc_rec *rec)
+static bool has_cases(const struct doc_rec *rec) { return rec && doc_hash_is_set(&rec->cases); }
+
+static int open_cases(const struct reader *self, const struct doc_rec *rec)
 {
-    const struct store *store = self->pending.request.backend->config.store;
-    return rec && doc_hash_is_set(&rec->cases)
-               ? store_blob_path(store, &rec->cases, STORE_EXT_CASES)
-               : NULL;
+    return store_open_blob(self->pending.request.backend->config.store, &rec->cases,
+                           STORE_EXT_CASES, NULL);
 }
 
-/* Lists the next blobs that are not here, beginning with the current module's. */
+static bool lacks_cases(const struct reader *self, const struct doc_rec *rec)
+{
+    owned_fd int fd = open_cases(self, rec);
+    return fd < 0;
+}
+
+/* Lists the next blobs that are missing or damaged, beginning with the current module's. */
 static void find_missing(struct reader *self)
 {
     size_t most = self->kind->fetch_max ? self->kind->fetch_max : self->count;
@@ -84,8 +87,7 @@ static void find_missing(struct reader *self)
         const struct summary_module *module = self->modules[self->fetched++];
         const struct doc_rec *rec;
         for (size_t part = 0; (rec = rec_of(self, module, part)); part++) {
-            owned_mem char *path = path_of(self, rec);
-            if (!path || file_exists(path))
+            if (!has_cases(rec) || !lacks_cases(self, rec))
                 continue;
             self->missing = mem_grow(self->missing, &self->missing_capacity,
                                      self->missing_count + 1, sizeof *self->missing);
@@ -202,12 +204,11 @@ static void open_module(struct reader *self)
 {
     const struct summary_module *module = self->modules[self->at];
     const struct doc_rec *rec = rec_of(self, module, self->part);
-    owned_mem char *path = path_of(self, rec);
-    if (!path && rec && module->joined)
+    if (!has_cases(rec) && rec && module->joined)
         take_part_itself(self, module, rec);
-    else if (!path)
+    else if (!has_cases(rec))
         take_module_itself(self, module);
-    else if ((self->fd = open(path, O_RDONLY | O_CLOEXEC)) >= 0)
+    else if ((self->fd = open_cases(self, rec)) >= 0)
         self->state = READER_READING;
     else if (self->at >= self->fetched)
         find_missing(self);

@@ -124,7 +124,8 @@ void search_put(const struct store *store, struct buf *text, const struct doc *d
 const struct doc_rec *search_lacks(const struct store *store, const struct doc *doc)
 {
     const struct doc_rec *found = doc->req && doc->req->search ? doc_search_state(doc).found : NULL;
-    return found && !store_has_blob(store, &found->cases, STORE_EXT_CASES) ? found : NULL;
+    owned_fd int fd = found ? store_open_blob(store, &found->cases, STORE_EXT_CASES, NULL) : -1;
+    return fd < 0 ? found : NULL;
 }
 
 static void answer(const struct request *request, const struct doc *doc)

@@ -10,7 +10,7 @@ request_doc_fn search_respond;
 /* Appends the JSON. In any thread. */
 void search_put(const struct store *store, struct buf *text, const struct doc *doc);
 
-/* The record with the counterexample, if its texts are not on this node; else NULL, also for an
+/* The record with the counterexample, if its texts are missing or damaged; else NULL, also for an
  * evaluation of tests. */
 const struct doc_rec *search_lacks(const struct store *store, const struct doc *doc);
 

@@ -11,6 +11,7 @@
 
 #include <fcntl.h>
 #include <inttypes.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <zip.h>
 
@@ -102,15 +103,17 @@ static int end_item(void *arg, const struct tar_item *item, struct err *err)
 static int add_project(struct sources_zip *self, struct err *err)
 {
     static const struct bundle_visitor visitor = {begin_item, spool_content, end_item};
-    const struct hash *bundle = &self->bundles[self->next];
-    owned_mem char *blob =
-        store_blob_path(self->pending.request.backend->config.store, bundle, STORE_EXT_BUNDLE);
-    owned_fd int fd = open(blob, O_RDONLY | O_CLOEXEC);
+    struct pending_blob bundle = {self->bundles[self->next], STORE_EXT_BUNDLE, 0};
+    struct err why = ERR_INIT;
+    owned_fd int fd = store_open_blob(self->pending.request.backend->config.store, &bundle.hash,
+                                      bundle.ext, NULL);
     if (fd >= 0)
         return bundle_walk(fd, &visitor, self, err);
+    if (pending_blob_error(&bundle, fd, NULL, "no reachable node has the files", &why) !=
+        ERR_NOT_FOUND)
+        return err_set(err, why.code, "%s", why.text);
     buf_printf(&self->left_out, "%s: %s\n", self->names[self->next],
-               doc_hash_is_set(bundle) ? "no reachable node has the files"
-                                       : "the project has no files");
+               doc_hash_is_set(&bundle.hash) ? why.text : "the project has no files");
     return 0;
 }
 
@@ -128,7 +131,8 @@ static int close_zip(struct sources_zip *self, struct err *err)
     const struct buf *text = &self->left_out;
     if (zip_get_num_entries(self->zip, 0) == 0)
         return err_refuse(err, ERR_NOT_FOUND, "not-found",
-                          "no reachable node has files of any project");
+                          "no reachable node has files of any project. %.*s",
+                          (int)strcspn(buf_str(text), "\n"), buf_str(text));
     if (text->len > 0 &&
         add(self, "left-out.txt", zip_source_buffer(self->zip, text->data, text->len, 0), err))
         return err->code;
@@ -168,21 +172,38 @@ static void respond(struct pending *pending)
     http_reply_file(request.x, 200, "application/zip", steal_fd(&fd), 0, (uint64_t)st.st_size);
 }
 
+static size_t list_bundles(const struct sources_zip *self, bool are_here, struct pending_blob *out)
+{
+    const struct store *store = self->pending.request.backend->config.store;
+    size_t count = 0;
+    for (const struct hash *at = self->bundles; at < self->bundles + self->count; at++)
+        if (doc_hash_is_set(at) && store_has_blob(store, at, STORE_EXT_BUNDLE) == are_here)
+            out[count++] = (struct pending_blob){*at, STORE_EXT_BUNDLE, 0};
+    return count;
+}
+
 /* A fetch has a time limit, so it is repeated while it brings bundles. */
 static void fetch(struct pending *pending)
 {
     struct sources_zip *self = (struct sources_zip *)pending;
     owned_mem struct pending_blob *blobs = mem_new_array(self->count + 1, sizeof *blobs);
     size_t before = self->missing;
-    self->missing = 0;
-    for (const struct hash *at = self->bundles; at < self->bundles + self->count; at++)
-        if (doc_hash_is_set(at) &&
-            !store_has_blob(pending->request.backend->config.store, at, STORE_EXT_BUNDLE))
-            blobs[self->missing++] = (struct pending_blob){*at, STORE_EXT_BUNDLE, 0};
+    self->missing = list_bundles(self, false, blobs);
     if (self->missing > 0 && self->missing < before)
         pending_get_blobs(pending, self->eval, blobs, self->missing, fetch);
     else
         pending_work(pending, QUEUE_REPORTS, step, respond);
+}
+
+/* The first round verifies the bundles that are here, so that damaged ones count as missing. */
+static void verify(struct sources_zip *self)
+{
+    owned_mem struct pending_blob *blobs = mem_new_array(self->count + 1, sizeof *blobs);
+    size_t count = list_bundles(self, true, blobs);
+    if (count > 0)
+        pending_get_blobs(&self->pending, self->eval, blobs, count, fetch);
+    else
+        fetch(&self->pending);
 }
 
 void sources_zip(const struct request *request, const struct doc *doc)
@@ -209,7 +230,7 @@ void sources_zip(const struct request *request, const struct doc *doc)
         bytes += project.bytes;
     }
     if (space_has(request->backend->config.space, bytes * DISK_COPIES)) {
-        fetch(&self->pending);
+        verify(self);
         return;
     }
     err_refuse(&self->err, ERR_UNAVAILABLE, "disk-full",

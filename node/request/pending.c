@@ -24,6 +24,7 @@ void *pending_new(const struct request *request, const struct pending_kind *kind
     struct pending *self = mem_new(size);
     self->request = *request;
     self->kind = kind;
+    self->blob_fd = ERR_NOT_FOUND;
     LIST_INSERT_HEAD(&request->backend->pending, self, links);
     http_on_gone(request->x, on_gone, self);
     return self;
@@ -41,6 +42,7 @@ struct request pending_end(struct pending *self)
         event_free(self->timer);
     if (self->kind->fini)
         self->kind->fini(self);
+    mem_close_at(&self->blob_fd);
     free(self->fetch.blobs);
     free(self);
     return request;
@@ -77,11 +79,23 @@ static void resume(struct pending *self)
     self->then(self);
 }
 
+/* The time limit is for peers. A large file on this node may take longer to verify. */
+static bool is_opening_here(const struct pending *self)
+{
+    const struct pending_blob *blob = self->fetch.blobs;
+    return blob && self->fetch.access == BLOB_USE &&
+           store_has_blob(self->request.backend->config.store, &blob->hash, blob->ext);
+}
+
 static void on_timer(evutil_socket_t fd, short what, void *arg)
 {
     (void)fd;
     (void)what;
-    resume(arg);
+    struct pending *self = arg;
+    if (is_opening_here(self))
+        pending_sleep(self, FETCH_TIMEOUT_MS, self->then);
+    else
+        resume(self);
 }
 
 void pending_sleep(struct pending *self, uint64_t ms, pending_fn *then)
@@ -94,7 +108,7 @@ void pending_sleep(struct pending *self, uint64_t ms, pending_fn *then)
                                              .tv_usec = (suseconds_t)(ms % 1000 * 1000)});
 }
 
-static void on_blob(void *arg, bool is_here);
+static blob_check_fn on_blob;
 
 static void fetch_more(struct pending *self)
 {
@@ -102,23 +116,27 @@ static void fetch_more(struct pending *self)
         const struct pending_blob *blob = &self->fetch.blobs[self->fetch.begun++];
         self->fetch.active++;
         host_blob(self->request.backend->config.host,
-                  &(struct host_wanted){self->fetch.eval, blob->node, &blob->hash, blob->ext},
+                  &(struct host_wanted){self->fetch.eval, blob->node, &blob->hash, blob->ext,
+                                        self->fetch.access},
                   on_blob, self);
     }
 }
 
-static void on_blob(void *arg, bool is_here)
+static void on_blob(void *arg, struct blob_checked *result)
 {
     struct pending *self = arg;
-    (void)is_here;
+    if (self->fetch.access == BLOB_USE) {
+        self->blob_fd = result->err.code ? result->err.code : steal_fd(&result->fd);
+        self->blob_bytes = result->bytes;
+    }
     self->fetch.active--;
     fetch_more(self);
     if (self->fetch.active == 0)
         resume(self);
 }
 
-void pending_get_blobs(struct pending *self, uint64_t eval, const struct pending_blob *blobs,
-                       size_t count, pending_fn *then)
+static void start_fetch(struct pending *self, uint64_t eval, const struct pending_blob *blobs,
+                        size_t count, pending_fn *then)
 {
     assert(count > 0);
     pending_sleep(self, FETCH_TIMEOUT_MS, then);
@@ -127,6 +145,31 @@ void pending_get_blobs(struct pending *self, uint64_t eval, const struct pending
     self->fetch.count = count;
     self->fetch.begun = self->fetch.active = 0;
     fetch_more(self);
+}
+
+void pending_get_blobs(struct pending *self, uint64_t eval, const struct pending_blob *blobs,
+                       size_t count, pending_fn *then)
+{
+    self->fetch.access = BLOB_INSPECT;
+    start_fetch(self, eval, blobs, count, then);
+}
+
+void pending_open_blob(struct pending *self, uint64_t eval, const struct pending_blob *blob,
+                       pending_fn *then)
+{
+    assert(self->blob_fd == ERR_NOT_FOUND);
+    self->fetch.access = BLOB_USE;
+    start_fetch(self, eval, blob, 1, then);
+}
+
+int pending_blob_error(const struct pending_blob *blob, int rc, const char *reason,
+                       const char *message, struct err *err)
+{
+    char hex[HASH_HEX];
+    hash_hex(&blob->hash, hex);
+    if (rc == ERR_UNAVAILABLE)
+        return err_set(err, ERR_UNAVAILABLE, "this node cannot read %s.%s now", hex, blob->ext);
+    return err_refuse(err, ERR_NOT_FOUND, reason, "%s (%s.%s)", message, hex, blob->ext);
 }
 
 /* ---- work in the pool ------------------------------------------------------------------------ */

@@ -30,6 +30,8 @@ struct pending_blob {
 
 struct pending {
     struct request request;
+    int blob_fd; /* after pending_open_blob(): owned, or an error of host_blob() */
+    uint64_t blob_bytes;
 
     /* private */
     const struct pending_kind *kind;
@@ -42,6 +44,7 @@ struct pending {
         uint64_t eval;
         struct pending_blob *blobs;
         size_t count, begun, active;
+        enum blob_access access;
     } fetch;
 };
 
@@ -61,7 +64,7 @@ void *pending_next(const struct backend *backend, const struct pending_kind *kin
 /* Ends all requests without a response. The server and the pool must have stopped. */
 void pending_end_all(struct backend *backend);
 
-/* The next three wait for something, and call `then` from the loop. Only one of them may be in
+/* The next four wait for something, and call `then` from the loop. Only one of them may be in
  * progress at a time. */
 
 void pending_sleep(struct pending *self, uint64_t ms, pending_fn *then);
@@ -73,9 +76,18 @@ void pending_sleep(struct pending *self, uint64_t ms, pending_fn *then);
 void pending_work(struct pending *self, enum backend_queue queue, bool (*step)(struct pending *),
                   pending_fn *then);
 
-/* Fetches blobs of the evaluation `eval` from the nodes that have them, for at most 5 s. The caller
- * checks which have arrived. Copies `blobs`; `count` is not 0. */
+/* Verifies blobs of the evaluation `eval`, and fetches the missing and damaged ones, for at most 5
+ * s. The caller checks which have arrived. Copies `blobs`; `count` is not 0. */
 void pending_get_blobs(struct pending *self, uint64_t eval, const struct pending_blob *blobs,
                        size_t count, pending_fn *then);
+
+/* The same for one blob, which it also opens as `blob_fd`. Once for a request. */
+void pending_open_blob(struct pending *self, uint64_t eval, const struct pending_blob *blob,
+                       pending_fn *then);
+
+/* Fills `err` for a client after opening a blob has failed with `rc`, and returns its code. The
+ * text names the file. `reason` (static) and `message` apply if the blob is missing or damaged. */
+int pending_blob_error(const struct pending_blob *blob, int rc, const char *reason,
+                       const char *message, struct err *err);
 
 #endif

@@ -110,7 +110,7 @@ static void move(struct disk_job *job, struct segments *log)
     owned_mem char *to = mem_printf("%s/quarantine%s", self->store->dir, strrchr(self->path, '/'));
     bool is_moved = !self->is_disposable && ops->rename(ops->self, self->path, to) == 0;
     if (!is_moved && ops->unlink(ops->self, self->path))
-        err_set(&job->err, ERR_UNAVAILABLE, "remove %s: %m", self->path);
+        err_set(&job->err, ERR_UNAVAILABLE, "%s is damaged, and cannot be removed: %m", self->path);
 }
 
 /* ---- on the loop ----------------------------------------------------------------------------- */
@@ -131,10 +131,10 @@ static void on_moved(struct disk_job *job)
     struct blob_check *self = check_of(job);
     const struct blob_checks *checks = self->store->checks;
     if (self->result.err.code == ERR_CORRUPT) {
-        log_error("blob_damaged", "%s", self->result.err.text);
         if (job->err.code != ERR_NONE)
-            log_warn("blob_not_removed", "%s", job->err.text);
-        else if (checks->watch)
+            self->result.err = job->err;
+        log_error("blob_damaged", "%s", self->result.err.text);
+        if (job->err.code == ERR_NONE && !self->is_disposable && checks->watch)
             checks->watch(checks->watch_arg, &self->hash);
     }
     finish(self);

@@ -10,10 +10,10 @@ struct store;
 struct blob_check;
 
 struct blob_checked {
-    struct err err;   /* as for blob_file_open() */
+    struct err err;   /* as for blob_file_open(); after ERR_CORRUPT the file is gone */
     uint64_t bytes;   /* the size of the file */
     int fd;           /* of a sound blob with BLOB_USE, else -1; steal_fd() keeps it open */
-    const char *path; /* of a sound blob, for a helper process that checks the hash as it reads */
+    const char *path; /* of a sound blob, for a helper process */
 };
 
 /* Borrows the result for the call. */
@@ -28,7 +28,8 @@ struct blob_check *blob_check_start(struct store *store, const struct hash *hash
 /* Withdraws the call of `done`. NULL is fine. */
 void blob_check_cancel(struct blob_check *self);
 
-/* Sets the function that is called after each quarantine. NULL removes it. */
+/* Sets the function that is called after each quarantine. NULL removes it. Damaged secrets and
+ * parcels are deleted instead, without a call. */
 typedef void blob_damaged_fn(void *arg, const struct hash *hash);
 void blob_check_watch(struct store *store, blob_damaged_fn *fn, void *arg);
 

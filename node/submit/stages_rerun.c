@@ -2,6 +2,7 @@
  * unpacking, because it may change or be deleted meanwhile. */
 #include "node/submit/stages.h"
 
+#include "node/store/ext.h"
 #include "node/submit/submit_run.h"
 #include "proto/base/mem.h"
 
@@ -11,6 +12,13 @@
 static int refuse_gone(struct err *err, const char *what)
 {
     return err_refuse(err, ERR_NOT_FOUND, "sources-gone", "no reachable node has the %s", what);
+}
+
+static int refuse_missing(struct err *err, const char *what, const struct hash *bundle)
+{
+    char hex[HASH_HEX];
+    owned_mem char *named = mem_printf("%s (%s." STORE_EXT_BUNDLE ")", what, hash_hex(bundle, hex));
+    return refuse_gone(err, named);
 }
 
 static int check_earlier(const struct submit *self, const struct submit_event *event,
@@ -97,7 +105,9 @@ static int on_base(struct submit *self, const struct submit_event *event,
 {
     (void)self;
     (void)facts;
-    return event->missing ? refuse_gone(err, "files that were changed") : 0;
+    if (event->err)
+        return (*err = *event->err).code;
+    return event->missing ? refuse_missing(err, "files that were changed", event->missing) : 0;
 }
 
 const struct submit_stage stage_fetch_base = {fetch_base, on_base};
@@ -178,13 +188,15 @@ static int on_kept(struct submit *self, const struct submit_event *event,
     const struct doc_req *req = self->delta.req;
     const char *whose = "the instructor's tests";
     (void)facts;
+    if (event->err)
+        return (*err = *event->err).code;
     if (!event->missing)
         return 0;
     for (size_t p = 0; p < req->project_count; p++)
         if (memcmp(&req->projects[p].bundle, event->missing, sizeof(struct hash)) == 0)
             whose = p < doc_student_count(req) ? req->projects[p].name : "the solution";
     owned_mem char *what = mem_printf("files of %.200s", whose);
-    return refuse_gone(err, what);
+    return refuse_missing(err, what, event->missing);
 }
 
 const struct submit_stage stage_fetch_kept = {fetch_kept, on_kept};

@@ -38,7 +38,8 @@ struct submit_job {
     struct survey *survey;
     unsigned slot;      /* of the survey, from 0 */
     size_t callbacks;   /* that SUBMIT_FETCH or SUBMIT_STORE waits for */
-    struct err failure; /* the first of SUBMIT_STORE */
+    struct err failure; /* of SUBMIT_FETCH or SUBMIT_STORE */
+    char *fetched_path; /* of the last bundle that SUBMIT_FETCH verified; or NULL */
     struct hash secret; /* the blob that SUBMIT_STORE wrote; or none */
 };
 
@@ -90,6 +91,7 @@ void submit_job_free(struct submit_job *self)
     store_remove_tmp(config->store, self->folder);
     self->backend->submit_jobs->count--;
     submit_fini(&self->submit);
+    free(self->fetched_path);
     free(self->folder);
     free(self);
 }
@@ -147,12 +149,11 @@ static void unpack(struct submit_job *self)
         mem_printf("%s/%s%s", self->folder, effect->is_of_survey ? "survey/" : "", name);
     owned_mem char *archive = effect->is_of_survey ? mem_printf("%s.tar", out)
                                                    : submit_job_archive_path(self, effect->archive);
-    owned_mem char *base =
-        effect->base ? store_blob_path(config->store, effect->base, STORE_EXT_BUNDLE) : NULL;
+    assert(!effect->base || self->fetched_path);
     struct intake_spec spec = effect->intake;
     spec.zip_path = archive;
     spec.out_dir = out;
-    spec.base_path = base;
+    spec.base_path = effect->base ? self->fetched_path : NULL;
     spec.limits_set = true;
     spec.limits = config->archive_limits;
     spec.program = config->program;
@@ -262,35 +263,40 @@ static bool has_bundle(const struct submit_job *self, size_t at)
                           STORE_EXT_BUNDLE);
 }
 
-static void on_fetched(void *arg, bool is_here)
+static void end_fetch(struct submit_job *self)
+{
+    struct submit_event event = {.kind = SUBMIT_RETURN};
+    for (size_t i = 0; i < self->effect.bundle_count && !event.missing; i++)
+        if (!has_bundle(self, i))
+            event.missing = &self->effect.bundles[i].hash;
+    event.err = event.missing ? NULL : failure_or_null(&self->failure);
+    step(self, event);
+}
+
+static void on_fetched(void *arg, struct blob_checked *result)
 {
     struct submit_job *self = arg;
-    size_t at = 0;
-    (void)is_here;
-    if (--self->callbacks > 0)
-        return;
-    while (at < self->effect.bundle_count && has_bundle(self, at))
-        at++;
-    step(self, (struct submit_event){.kind = SUBMIT_RETURN,
-                                     .missing = at < self->effect.bundle_count
-                                                    ? &self->effect.bundles[at].hash
-                                                    : NULL});
+    mem_free_at(&self->fetched_path);
+    if (result->path)
+        self->fetched_path = mem_strdup(result->path);
+    else
+        err_set(&self->failure, ERR_UNAVAILABLE, "this node cannot read the earlier files now");
+    if (--self->callbacks == 0)
+        end_fetch(self);
 }
 
 static void fetch(struct submit_job *self)
 {
-    self->callbacks = 1;
-    for (size_t i = 0; i < self->effect.bundle_count; i++) {
-        if (has_bundle(self, i))
-            continue;
-        self->callbacks++;
+    self->callbacks = self->effect.bundle_count;
+    for (size_t i = 0; i < self->effect.bundle_count; i++)
         host_blob(self->backend->config.host,
                   &(struct host_wanted){.eval = self->effect.id,
                                         .hash = &self->effect.bundles[i].hash,
-                                        .ext = STORE_EXT_BUNDLE},
+                                        .ext = STORE_EXT_BUNDLE,
+                                        .access = BLOB_INSPECT},
                   on_fetched, self);
-    }
-    on_fetched(self, true);
+    if (self->callbacks == 0)
+        end_fetch(self);
 }
 
 static void on_stored(void *arg, const struct err *err, const struct hash *hash)

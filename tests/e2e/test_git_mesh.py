@@ -5,8 +5,10 @@ another one goes on, with the token of private repositories, which is nowhere af
 
 import json
 import os
+import pathlib
 import re
 
+import damage
 import gitserver
 import mesh
 import pytest
@@ -197,3 +199,17 @@ def test_one_key_on_two_nodes_is_one_evaluation(nodes, server):
         assert sum(len(sealed(node)) for node in nodes.nodes) == 3
     assert nodes.wait_same(ids[0])["projects"]["keyed-slow"]["passed"] == 1
     nodes.wait(lambda: not [path for node in nodes.nodes for path in sealed(node)], "no token", 60)
+
+
+def test_a_damaged_token_is_fetched_from_a_replica(nodes, server):
+    """The ninth clone begins after the damage."""
+    names = [f"private/damaged{number}" for number in range(9)]
+    for name in names:
+        server.repository(name, slow_files(0))
+    with server.paused():
+        id = submit(nodes[0], [server.url(name) for name in names], auth_token=server.token)
+        for file in pathlib.Path(nodes[0].data).glob("blobs/*/*" + SEALED):
+            damage.change_byte(file)
+    nodes.wait_same(id)
+    assert len(cloned(nodes[0], id)) == len(names)
+    assert "blob_damaged" in pathlib.Path(nodes[0].log).read_text()

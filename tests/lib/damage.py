@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Callable
 from pathlib import Path
 
@@ -13,10 +14,11 @@ TESTS = "import steps\n" + "".join(f"def test_{k}():\n    assert steps.done({k})
 MARKS = {"ida": 20, "tom": 12}
 
 
-def grade(node: Node, tests: str = TESTS, query: str = "") -> str:
+def grade(node: Node, tests: str = TESTS, options: dict[str, object] | None = None) -> str:
     """Returns the id of a finished evaluation of the class."""
     field = ("tests", "tests.zip", "application/zip", zips.of_files({"tests/test_a.py": tests}))
-    id: str = node.submit(zips.of_files(CLASS), fields=[field], query=query)
+    asked = ("options", None, "application/json", json.dumps(options or {}).encode())
+    id: str = node.submit(zips.of_files(CLASS), fields=[field, asked])
     node.wait_done(id)
     return id
 
@@ -44,8 +46,9 @@ def change_byte(path: Path) -> None:
 
 def make_unreadable(path: Path) -> None:
     """A read then fails with EIO, because the reader has no memory at address 0."""
-    path.unlink()
-    path.symlink_to("/proc/self/mem")
+    link = path.with_name("unreadable")
+    link.symlink_to("/proc/self/mem")
+    link.rename(path)
 
 
 WAYS: dict[str, Callable[[Path], None]] = {

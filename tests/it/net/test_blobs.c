@@ -1,7 +1,10 @@
 #include "tests/it/net/world.h"
 
 #include "node/net/blobs.h"
-#include "node/store/store.h"
+#include "node/store/blob_file.h"
+#include "node/store/store_inner.h"
+
+#include <fcntl.h>
 
 #define KIB 1024u
 #define MIB (1024u * 1024u)
@@ -107,6 +110,19 @@ static struct hash give(struct peer_node *to, size_t len, const char *ext)
     store_put_blob(to->store, bytes.data ? bytes.data : "", len, ext, NULL, NULL);
     store_flush(to->store);
     return hash_of(bytes.data, len);
+}
+
+static atomic_bool trusts_files; /* nodes serve unverified files, as earlier releases do */
+
+/* The linker puts the second function in place of blob_file_open() (tests/CMakeLists.txt). */
+__typeof__(blob_file_open) __real_blob_file_open, __wrap_blob_file_open;
+
+int __wrap_blob_file_open(const char *path, const struct hash *hash, enum blob_access access,
+                          struct err *err)
+{
+    if (trusts_files && access == BLOB_USE && file_exists(path))
+        return open(path, O_RDONLY | O_CLOEXEC);
+    return __real_blob_file_open(path, hash, access, err);
 }
 
 /* What a bad disk, or a bad node, has under a name. */
@@ -310,6 +326,7 @@ static void a_silent_source_is_left(void **unused)
 static void a_wrong_blob_is_taken_from_another(void **unused)
 {
     (void)unused;
+    trusts_files = true;
     static const size_t sizes[] = {5 * MIB, 5 * MIB - 1, 5 * MIB + 1, 0, 256 * KIB};
     struct peer_node *a = start_peer(1), *b = start_peer(2), *c = start_peer(3);
     for (size_t i = 0; i < countof(sizes); i++) {
@@ -343,6 +360,7 @@ static void a_mixture_is_sorted_out(void **unused)
     struct hash hash = give(b, 4 * MIB, "zst");
     owned_buf wrong = content(4 * MIB);
     wrong.data[5] ^= 1;
+    trusts_files = true;
     give_wrong(a, &hash, "zst", wrong.data, wrong.len);
     want(c, &hash, "zst", a, b);
     until(net_stats(c->node.net).blob_bytes_in >= MIB);
@@ -351,6 +369,24 @@ static void a_mixture_is_sorted_out(void **unused)
     assert_int_equal(c->code, ERR_NONE);
     assert_true(holds(c, &hash, "zst"));
     assert_int_equal(net_stats(c->node.net).blobs_corrupt, 1);
+    stop_peer(a);
+    stop_peer(b);
+    stop_peer(c);
+}
+
+static void a_damaged_file_is_neither_kept_nor_served(void **unused)
+{
+    (void)unused;
+    trusts_files = false;
+    struct peer_node *a = start_peer(1), *b = start_peer(2), *c = start_peer(3);
+    struct hash hash = give(b, 77, "zst");
+    give_wrong(a, &hash, "zst", "wrong", 5);
+    give_wrong(c, &hash, "zst", "wrong", 5);
+    want(c, &hash, "zst", a, b);
+    until(c->done == 1);
+    assert_true(holds(c, &hash, "zst"));
+    assert_false(store_has_blob(a->store, &hash, "zst"));
+    assert_int_equal(net_stats(a->node.net).blob_bytes_out, 0);
     stop_peer(a);
     stop_peer(b);
     stop_peer(c);
@@ -504,6 +540,7 @@ static void nonsense_is_counted_and_changes_nothing(void **unused)
     send_msg(b, a, &nothing);
     send_msg(b, a, &unasked);
     send_msg(b, a, &no);
+    until(net_stats(a->node.net).blobs_malformed == 3); /* offsets count after the blob's check */
     const uint8_t broken[] = {0x92, WIRE_GET, 0xc4};
     assert_int_equal(net_send_frame(b->node.net, a->node.id, &a->node.addr, broken, sizeof broken),
                      0);
@@ -530,6 +567,7 @@ int main(void)
         IN_WORLD(a_silent_source_is_left),
         IN_WORLD(a_wrong_blob_is_taken_from_another),
         IN_WORLD(a_mixture_is_sorted_out),
+        IN_WORLD(a_damaged_file_is_neither_kept_nor_served),
         IN_WORLD(nobody_has_it),
         IN_WORLD(who_is_nowhere_is_not_waited_for),
         IN_WORLD(our_own_disk_may_fail),
