@@ -235,9 +235,6 @@ void store_adopt_copy(struct store *self, const char *path, const struct hash *h
 /* Says that a blob was put because a document names it already, so that nobody waits for a name. */
 void store_name_blob(struct store *self, const struct hash *hash);
 
-/* Returns the path where the blob is or would be. Owned text. */
-char *store_blob_path(const struct store *self, const struct hash *hash, const char *ext);
-
 /* Says whether the blob has a file, which may be damaged. blob_check.h verifies it. */
 bool store_has_blob(const struct store *self, const struct hash *hash, const char *ext);
 

@@ -89,6 +89,9 @@ bool store_is_going(const struct store *self, const struct hash *hash);
 /* survey.c: reads `evicted_s` from the date of DIR/EVICTED. */
 void store_load_evicted(struct store *self);
 
+/* blobs.c: returns the path where the blob is or would be. Owned text. */
+char *store_blob_path(const struct store *self, const struct hash *hash, const char *ext);
+
 /* blob_check.c: starts and stops the threads that verify blobs, while the disk thread runs. */
 int store_start_checks(struct store *self, struct event_base *base, struct err *err) ERR_CHECKED;
 void store_stop_checks(struct store *self);

@@ -1,4 +1,5 @@
 /* Blobs that are taken away by name. */
+#include "node/store/store_inner.h"
 #include "tests/it/store/world.h"
 
 #include <stdlib.h>

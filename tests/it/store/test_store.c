@@ -2,6 +2,7 @@
 #include "node/store/id_set.h"
 #include "node/store/store_docs.h"
 #include "node/store/store_sweep.h"
+#include "node/store/store_inner.h"
 #include "tests/it/store/world.h"
 
 #include <dirent.h>
