@@ -242,6 +242,14 @@ void members_tell_free(struct mesh *self, uint32_t free_mib)
     members_tell_self(self);
 }
 
+void members_tell_losses(struct mesh *self, uint32_t losses)
+{
+    if (losses == self->config.self.caps.losses)
+        return;
+    self->config.self.caps.losses = losses;
+    members_tell_self(self);
+}
+
 uint64_t members_deadline(const struct mesh *self)
 {
     uint32_t slots = agent_load(self->agent, self->now_ms).slots;

@@ -27,4 +27,7 @@ void members_tell_self(struct mesh *self);
  * each announcement is a rumor for the whole mesh. */
 void members_tell_free(struct mesh *self, uint32_t free_mib);
 
+/* Announces the number of losses if it has changed. */
+void members_tell_losses(struct mesh *self, uint32_t losses);
+
 #endif

@@ -296,6 +296,9 @@ static void take(struct mesh *self, const struct mesh_event *event)
         self->config.self.caps.slots = (uint16_t)(event->is_ok ? self->slots : 0);
         members_tell_self(self);
         break;
+    case MESH_LOSSES:
+        members_tell_losses(self, event->losses);
+        break;
     case MESH_FREE:
         members_tell_free(self, event->free_mib);
         break;

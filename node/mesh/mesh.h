@@ -125,6 +125,7 @@ enum mesh_event_kind {
     MESH_SLOTS, /* slots: so many modules may run here from now on */
     MESH_ROOM,  /* is_ok: the disk has room for new work; else it takes none until it has */
     MESH_FREE,  /* free_mib: the free space of the disk has been measured */
+    MESH_LOSSES, /* losses: the losses of the store have been counted */
     MESH_DRAIN, /* takes no new work; hands over what it owns */
     MESH_LEAVE, /* after MESH_DRAIN has come to its end, or instead */
 };
@@ -172,7 +173,7 @@ struct mesh_event {
     uint32_t start_ms;
     struct mesh_clone clone;
     unsigned slots;
-    uint32_t free_mib;
+    uint32_t free_mib, losses;
 };
 
 enum mesh_effect_kind {

@@ -75,6 +75,7 @@ struct wire_caps {
     uint64_t pythons;     /* a bit for each minor version */
     uint32_t release;     /* of testmesh, three digits for each part: 0.2.0 is 2000 */
     uint32_t free_mib;    /* on the disk of the data folder, within about a tenth */
+    uint32_t losses;      /* open entries of its list of losses */
 };
 
 /* Texts are NUL-terminated UTF-8 without control characters, never NULL on what was decoded; NULL

@@ -107,10 +107,10 @@
 
 PART_SHAPE(fence, ballot, U32(ballot, epoch), ID(ballot, owner));
 PART_SHAPE(versions, wire_versions, U8(wire_versions, min), U8(wire_versions, max));
-GROWN_SHAPE(caps, wire_caps, 8, U16(wire_caps, slots), GONE, GONE, U64(wire_caps, pythons),
+GROWN_SHAPE(caps, wire_caps, 9, U16(wire_caps, slots), GONE, GONE, U64(wire_caps, pythons),
             U8(wire_caps, python), U8(wire_caps, architecture), U32(wire_caps, compilers),
             U8(wire_caps, tier), U32(wire_caps, services), U32(wire_caps, release),
-            U32(wire_caps, free_mib));
+            U32(wire_caps, free_mib), U32(wire_caps, losses));
 PART_SHAPE(member, wire_member, NODE(wire_member, node), U64(wire_member, gen),
            U32(wire_member, ver), ENUM(wire_member, st, WIRE_STATE_COUNT - 1),
            ADDR(wire_member, addr), U16(wire_member, http), PART(wire_member, pv, versions),

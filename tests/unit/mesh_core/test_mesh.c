@@ -519,6 +519,21 @@ static void test_free_space_is_announced_when_it_changes_by_a_tenth(void **state
     meshes_free(world);
 }
 
+static void test_losses_are_announced_until_they_end(void **state)
+{
+    (void)state;
+    struct meshes *world = meshes_new(2, 2);
+    pass(world, 2000);
+    for (uint32_t losses = 3; losses-- > 0;) {
+        struct swim_view view;
+        tell(&world->nodes[0], (struct mesh_event){.kind = MESH_LOSSES, .losses = losses});
+        pass(world, 2000);
+        assert_true(swim_member(mesh_members(world->nodes[1].mesh), world->nodes[0].id, &view));
+        assert_int_equal(view.member.caps.losses, losses);
+    }
+    meshes_free(world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -540,6 +555,7 @@ int main(void)
         cmocka_unit_test(test_the_others_hear_of_slots),
         cmocka_unit_test(test_a_full_disk_is_told_and_so_is_its_end),
         cmocka_unit_test(test_free_space_is_announced_when_it_changes_by_a_tenth),
+        cmocka_unit_test(test_losses_are_announced_until_they_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
