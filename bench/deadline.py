@@ -95,6 +95,7 @@ def copy_attempts(mesh: Mesh, evaluation: str, each: int) -> None:
         node.stop()
     subprocess.run([COPY_ATTEMPT, first, *first.glob(f"evals/*/{evaluation}.*.json"), str(each)], check=True)
     for node in mesh.nodes[1:]:
+        shutil.copy(first / "log.end", node.data)
         for name in ("log", "snap", "evals", "blobs"):
             shutil.rmtree(Path(node.data, name))
             shutil.copytree(first / name, Path(node.data, name))

@@ -1,5 +1,6 @@
 #include "node/repair.h"
 
+#include "node/store/losses.h"
 #include "node/store/store.h"
 #include "proto/base/log.h"
 
@@ -40,6 +41,6 @@ void repair_step(struct repair *self, struct store *store)
     if (is_unfinished)
         return;
     self->is_rerunning = false;
-    store_repaired(store);
-    log_warn("store_repaired", "the repair is complete; damaged files are in quarantine/");
+    store_unblock(store);
+    log_warn("store_repaired", "the node accepts work again; testmesh mesh lists its losses");
 }

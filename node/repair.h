@@ -3,7 +3,7 @@
  * What a damaged record said nobody can tell it. Where that was a part of an evaluation which is
  * not over, the work is done again: a plan or a result that is absent is one that is still to come.
  * An evaluation whose request is lost is named in the log. When all that can be finished is
- * finished, the store counts as repaired; until then the node takes nothing new (api.h). With peers
+ * finished, the node takes new work again (api.h), but the loss stays listed. With peers
  * this is not for it: they have the records, and the mesh calls store_repaired() when it has asked
  * all of them. */
 #ifndef NODE_REPAIR_H

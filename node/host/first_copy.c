@@ -2,6 +2,7 @@
  * of an empty node until it serves, so that a restart does not mistake half a copy for data. */
 #include "node/host/host_inner.h"
 
+#include "node/store/losses.h"
 #include "proto/base/file.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
@@ -19,6 +20,8 @@ int host_plan_catch_up(const struct host *self, bool remembers_peers, struct cat
     const struct host_config *config = &self->config;
     *out = (struct catch_up_config){.remembers_peers = remembers_peers && !config->is_worker,
                                     .allow_single = config->allow_single};
+    if (!remembers_peers && config->join_count == 0)
+        store_had_no_peers(config->store);
     if (config->is_worker || config->allow_single)
         return 0;
     owned_mem char *path = marker_path(self);

@@ -73,6 +73,10 @@ static void finish(const struct request *request, uint64_t id, request_doc_fn *t
             then(&found, doc);
         return;
     }
+    if (err.code == ERR_CORRUPT)
+        err_refuse(&err, ERR_UNAVAILABLE, "evaluation-lost",
+                   "the file of evaluation %s is damaged or missing on this node",
+                   id_eval_format(id, text));
     if (err.code == ERR_NOT_FOUND)
         err_refuse(&err, ERR_NOT_FOUND, not_found(request), "%s %s does not exist",
                    lookup_is_search(request) ? "stress test" : "evaluation",

@@ -19,21 +19,46 @@ static void quarantine(struct store *self, const char *path, const char *file)
     const char *name = strrchr(file, '/');
     owned_mem char *to = mem_printf("%s/quarantine/%s", self->dir, name ? name + 1 : file);
     (void)self->ops->rename(self->ops->self, path, to);
-    store_note_damage(self);
+}
+
+/* A file ends with a checksum of its bytes, unless an earlier release wrote it. The digest alone
+ * cannot tell a changed key from a new one, and does not cover the summary of an expired result. */
+#define SUM_KEY   ",\"crc32c\":\""
+#define SUM_BYTES (sizeof SUM_KEY "01234567\"}\n" - 1)
+
+enum sum { SUM_ABSENT, SUM_RIGHT, SUM_WRONG };
+
+static void put_sum(const char *body, size_t len, struct buf *out)
+{
+    buf_printf(out, SUM_KEY "%08" PRIx32 "\"}\n", hash_crc32c(0, body, len));
+}
+
+static enum sum check_sum(const struct buf *text)
+{
+    size_t len = text->len > SUM_BYTES ? text->len - SUM_BYTES : 0;
+    owned_buf right = BUF_INIT;
+    if (len == 0 || memcmp(text->data + len, SUM_KEY, strlen(SUM_KEY)) != 0)
+        return SUM_ABSENT;
+    put_sum(text->data, len, &right);
+    return memcmp(text->data + len, right.data, SUM_BYTES) == 0 ? SUM_RIGHT : SUM_WRONG;
 }
 
 struct doc *store_read_document(const char *path, struct err *err)
 {
     owned_buf text = BUF_INIT;
     uint64_t id = 0, digest = 0;
-    if (file_read(path, SEALED_MAX_BYTES, &text, err))
+    if (disk_read(path, SEALED_MAX_BYTES, &text, err))
         return NULL;
-    struct doc *doc = doc_decode(buf_str(&text), text.len, err);
+    enum sum sum = check_sum(&text);
+    struct doc *doc = sum == SUM_WRONG ? NULL : doc_decode(buf_str(&text), text.len, NULL);
     if (doc && entry_file_parse(strrchr(path, '/') + 1, &id, &digest) && doc->id == id &&
         doc->digest == digest)
         return doc;
+    if (!doc && sum == SUM_RIGHT)
+        err_set(err, ERR_UNAVAILABLE, "%s is sound, but has the format of a later release", path);
+    else
+        err_set(err, ERR_CORRUPT, "the content of %s does not match its name", path);
     doc_free(doc);
-    err_set(err, ERR_CORRUPT, "the content of %s does not match its name", path);
     return NULL;
 }
 
@@ -44,6 +69,8 @@ struct doc *store_read_sealed(struct store *self, const char *file, struct err *
     if (!doc && err->code == ERR_CORRUPT) {
         log_error("store_sealed_damaged", "file=%s", file);
         quarantine(self, path, file);
+    } else if (!doc && err->code == ERR_UNAVAILABLE) {
+        log_warn("store_sealed_unread", "%s", err->text);
     }
     return doc;
 }
@@ -51,7 +78,7 @@ struct doc *store_read_sealed(struct store *self, const char *file, struct err *
 char *store_document_path(const struct store *self, uint64_t id)
 {
     const struct entry *entry = entries_find(&self->entries, id);
-    return entry && !entry->doc && entry->file && !entry->is_gone
+    return entry && !entry->doc && entry->file && !entry->is_gone && !entry->lost
                ? mem_printf("%s/evals/%s", self->dir, entry->file)
                : NULL;
 }
@@ -71,11 +98,14 @@ void store_take_document(struct store *self, const char *path, struct doc *doc)
 
 struct doc *store_load(struct store *self, struct entry *entry, struct err *err)
 {
-    if (entry->doc)
-        return entry->doc;
-    entry->doc = store_read_sealed(self, entry->file, err);
-    if (!entry->doc)
+    struct err why = ERR_INIT;
+    if (!entry->doc && !entry->lost)
+        entry->doc = store_read_sealed(self, entry->file, &why);
+    if (why.code == ERR_CORRUPT || why.code == ERR_NOT_FOUND)
         store_lose(self, entry);
+    if (!entry->doc)
+        err_set(err, entry->lost ? ERR_CORRUPT : ERR_UNAVAILABLE, "evals/%s %s", entry->file,
+                entry->lost ? "is damaged or missing" : "cannot be read; the node's log has the cause");
     return entry->doc;
 }
 
@@ -189,7 +219,8 @@ void store_seal(struct store *self, struct entry *entry)
     job->old[0] = replaced(self, entry->file, job->file);
     job->old[1] = replaced(self, entry->stale, job->file);
     doc_encode(entry->doc, &job->text);
-    buf_putc(&job->text, '\n');
+    job->text.len--; /* The checksum goes before the closing brace. */
+    put_sum(job->text.data, job->text.len, &job->text);
     entry->bytes = job->text.len;
     entry_derive(entry);
     owned_buf json = BUF_INIT;

@@ -2,6 +2,8 @@
 
 #include "node/store/entry.h"
 #include "node/store/line.h"
+#include "node/store/loss.h"
+#include "node/store/segments.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
 
@@ -137,11 +139,36 @@ static int run_rounds(struct rounds *self, struct err *err)
     return err_set(err, ERR_BUSY, "the files in %s keep changing: try again", self->audit->root);
 }
 
+static void report_gap(void *arg, const char *file)
+{
+    struct audit *self = arg;
+    self->faults++;
+    buf_printf(self->said, "missing: records of %s/%s\n", self->root, file);
+}
+
+/* Lost records, and results without a line in the index, leave no other trace after a start. */
+static void report_losses(struct audit *self)
+{
+    owned_mem char *path = mem_printf("%s/" LOSS_LIST_FILE, self->root);
+    owned_buf text = BUF_INIT;
+    struct line_scan scan;
+    struct store_loss loss;
+    const char *json;
+    size_t len;
+    (void)!file_read(path, INDEX_MAX_BYTES, &text, NULL);
+    line_scan_init(&scan, text.data, text.len);
+    while (line_scan_next(&scan, &json, &len))
+        if (loss_decode(json, len, &loss) && loss.assignment == LOSS_ANY_ASSIGNMENT)
+            report_gap(self, loss.file);
+}
+
 int audit_run(struct audit *self, struct err *err)
 {
     struct rounds rounds = {.audit = self, .total = count_files(self)};
     owned_id_set indexed = {0};
     read_index(self->root, &indexed);
+    report_losses(self);
+    segments_find_gaps(self->root, report_gap, self);
     int rc = run_rounds(&rounds, err);
     id_set_sort(&self->results);
     id_set_sort(&self->blobs);

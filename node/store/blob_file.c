@@ -1,5 +1,6 @@
 #include "node/store/blob_file.h"
 
+#include "node/store/disk_ops.h"
 #include "proto/base/mem.h"
 
 #include <errno.h>
@@ -9,15 +10,6 @@
 #include <unistd.h>
 
 #define PIECE_BYTES 65536
-
-/* File systems report their own failed checks as EBADMSG or EUCLEAN. */
-static int fail_with_errno(const char *path, struct err *err)
-{
-    if (errno == ENOENT)
-        return err_set(err, ERR_NOT_FOUND, "%s is missing", path);
-    bool is_damage = errno == EIO || errno == EBADMSG || errno == EUCLEAN || errno == EISDIR;
-    return err_set(err, is_damage ? ERR_CORRUPT : ERR_UNAVAILABLE, "%s cannot be read: %m", path);
-}
 
 static int open_for(const char *path, enum blob_access access)
 {
@@ -31,7 +23,7 @@ int blob_file_open(const char *path, const struct hash *hash, enum blob_access a
 {
     owned_fd int fd = open_for(path, access);
     if (fd < 0)
-        return fail_with_errno(path, err);
+        return disk_fail_to_read(path, err);
     struct hash_state state;
     struct hash found;
     char piece[PIECE_BYTES];
@@ -41,7 +33,7 @@ int blob_file_open(const char *path, const struct hash *hash, enum blob_access a
          at += got)
         hash_update(&state, piece, (size_t)got);
     if (got < 0)
-        return fail_with_errno(path, err);
+        return disk_fail_to_read(path, err);
     hash_final(&state, &found);
     if (memcmp(&found, hash, sizeof found) != 0)
         return err_set(err, ERR_CORRUPT, "%s does not match its hash", path);

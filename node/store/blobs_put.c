@@ -115,6 +115,8 @@ static void done_blob(struct disk_job *job)
         store->log_bytes += job->line.len;
     else if (job->line.len > 0 && !self->is_in_log)
         store_give_up(store, job->err.text); /* as for any other line that the log did not take */
+    if (job->err.code == ERR_NONE)
+        store_end_blob_loss(store, &self->hash);
     if (self->found.code == ERR_CORRUPT)
         log_error("blob_damaged", "%s", self->found.text);
     if (self->done)

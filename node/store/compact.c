@@ -56,8 +56,7 @@ static void done_snapshot(struct disk_job *job)
 static void run_rotate(struct disk_job *job, struct segments *log)
 {
     struct compact_job *self = (struct compact_job *)job;
-    segments_rotate(log);
-    self->number = log->number;
+    self->number = segments_close(log);
 }
 
 static void done_rotate(struct disk_job *job)

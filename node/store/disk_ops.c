@@ -1,5 +1,6 @@
 #include "node/store/disk_ops.h"
 
+#include "proto/base/file.h"
 #include "proto/base/mem.h"
 
 #include <errno.h>
@@ -84,6 +85,23 @@ const struct disk_ops disk_ops_system = {
     .sync_dir = sys_sync_dir,
     .sync_all = sys_sync_all,
 };
+
+/* File systems report their own failed checks as EBADMSG or EUCLEAN. */
+int disk_fail_to_read(const char *path, struct err *err)
+{
+    if (errno == ENOENT)
+        return err_set(err, ERR_NOT_FOUND, "%s is missing", path);
+    bool is_damage = errno == EIO || errno == EBADMSG || errno == EUCLEAN || errno == EISDIR;
+    return err_set(err, is_damage ? ERR_CORRUPT : ERR_UNAVAILABLE, "%s cannot be read: %m", path);
+}
+
+int disk_read(const char *path, size_t max, struct buf *out, struct err *err)
+{
+    int rc = file_read(path, max, out, NULL);
+    if (rc == ERR_TOO_LARGE)
+        return err_set(err, ERR_CORRUPT, "%s is larger than %zu bytes", path, max);
+    return rc ? disk_fail_to_read(path, err) : 0;
+}
 
 int disk_write(const struct disk_ops *ops, int fd, const void *bytes, size_t len, struct err *err)
 {

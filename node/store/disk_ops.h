@@ -3,6 +3,7 @@
 #ifndef NODE_STORE_DISK_OPS_H
 #define NODE_STORE_DISK_OPS_H
 
+#include "proto/base/buf.h"
 #include "proto/base/err.h"
 
 #include <stddef.h>
@@ -22,6 +23,13 @@ struct disk_ops {
 };
 
 extern const struct disk_ops disk_ops_system;
+
+/* Judges errno after a failed read of `path`. Returns ERR_NOT_FOUND; ERR_CORRUPT if the disk is at
+ * fault; ERR_UNAVAILABLE if the process lacks descriptors, memory or rights. */
+int disk_fail_to_read(const char *path, struct err *err);
+
+/* As file_read(), with the errors above. A file beyond `max` bytes is damaged. */
+int disk_read(const char *path, size_t max, struct buf *out, struct err *err) ERR_CHECKED;
 
 /* Writes all bytes; errors are ERR_UNAVAILABLE, as are those of the functions below. */
 int disk_write(const struct disk_ops *ops, int fd, const void *bytes, size_t len,

@@ -378,11 +378,28 @@ void entries_add(struct entries *self, struct entry *entry)
     put_in_order(self, entry);
 }
 
-void entries_move(struct entries *self, struct entry *entry, uint64_t created_ms)
+static void take_from_order(struct entries *self, const struct entry *entry)
 {
     size_t at = entries_place(self, entry->shown.created_ms, entry->shown.id);
     self->count--;
     memmove(&self->order[at], &self->order[at + 1], (self->count - at) * sizeof *self->order);
+}
+
+/* The entries behind its slot may have been pushed there by it, so they are placed again. */
+void entries_remove(struct entries *self, struct entry *entry)
+{
+    for (size_t at = slot_of(self, entry->shown.id); self->slots[at]; at = (at + 1) % self->room) {
+        struct entry *other = steal_ptr(&self->slots[at]);
+        if (other != entry)
+            self->slots[slot_of(self, other->shown.id)] = other;
+    }
+    take_from_order(self, entry);
+    entry_free(entry);
+}
+
+void entries_move(struct entries *self, struct entry *entry, uint64_t created_ms)
+{
+    take_from_order(self, entry);
     entry->shown.created_ms = created_ms;
     put_in_order(self, entry);
 }

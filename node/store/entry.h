@@ -83,6 +83,9 @@ struct entry *entries_find(const struct entries *self, uint64_t id);
 /* Takes an entry whose id is new. */
 void entries_add(struct entries *self, struct entry *entry_owned);
 
+/* Takes an entry out of the table, and frees it. */
+void entries_remove(struct entries *self, struct entry *entry);
+
 /* Puts an entry where its new created_ms belongs. */
 void entries_move(struct entries *self, struct entry *entry, uint64_t created_ms);
 

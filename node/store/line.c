@@ -74,3 +74,11 @@ bool line_scan_next(struct line_scan *self, const char **json, size_t *len)
     }
     return false;
 }
+
+bool line_scan_is_damaged(const struct line_scan *self, bool may_be_torn)
+{
+    assert(self->at == self->len);
+    size_t tail = self->len - self->good_end;
+    return self->bad_bytes > 0 || (tail > 0 && (!may_be_torn || self->bytes[0] == '\0' ||
+                                                memchr(self->bytes + self->good_end, '\n', tail)));
+}

@@ -33,4 +33,8 @@ void line_scan_init(struct line_scan *self, const char *bytes, size_t len);
  * that do not check: in the newest segment a torn tail, that was never acknowledged; else rot. */
 bool line_scan_next(struct line_scan *self, const char **json, size_t *len);
 
+/* Judges a finished scan. In a file that `may_be_torn`, an incomplete last line is no damage. A
+ * complete one is, and so is a file of zeros. */
+bool line_scan_is_damaged(const struct line_scan *self, bool may_be_torn);
+
 #endif

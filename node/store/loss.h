@@ -14,6 +14,7 @@ enum loss_kind {
     LOSS_KINDS,
 };
 
+#define LOSS_LIST_FILE      "losses.jsonl"
 #define LOSS_ANY_ASSIGNMENT UINT64_MAX
 #define LOSS_FILE_MAX       96
 
@@ -26,6 +27,7 @@ struct store_loss {
     uint64_t found_ms;        /* wall time */
     char file[LOSS_FILE_MAX]; /* below the data folder; for a blob, without the extension */
     bool is_blocking;         /* see store_repairing() */
+    bool was_only_copy;       /* of records: no peer can repair them */
     bool is_acknowledged;
 };
 

@@ -17,7 +17,14 @@ const struct store_loss *store_losses(const struct store *self, size_t *count);
 void store_lose_blob(struct store *self, const struct hash *blob, uint64_t eval);
 
 /* Ends the loss `id`, or all losses if it is 0. A lost evaluation then leaves lists and totals.
- * Blocks for a sync. Errors: ERR_NOT_FOUND, ERR_UNAVAILABLE. */
+ * A crash right afterwards may bring the entry back. Errors: ERR_NOT_FOUND, ERR_UNAVAILABLE. */
 int store_acknowledge(struct store *self, uint64_t id, struct err *err) ERR_CHECKED;
+
+/* Call at the start of a node that knows no peer. Peers that join later have only what it gives
+ * them, so store_repaired() will not end the present losses. */
+void store_had_no_peers(struct store *self);
+
+/* Ends store_repairing(), and leaves the losses listed. */
+void store_unblock(struct store *self);
 
 #endif

@@ -11,6 +11,7 @@
 
 #include <dirent.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -48,6 +49,7 @@ static void join_files(struct store *self, struct entry *entry, const char *file
         entry->stale = mem_strdup(file);
     } else {
         entry->doc = other;
+        entry->lost = false;
         free(entry->file);
         entry->file = mem_strdup(file);
     }
@@ -74,6 +76,16 @@ static void tell_progress(struct store *self)
         self->progress(self->progress_arg, self->read_count);
 }
 
+/* Moves an entry of the index into an empty one. */
+static void take_indexed(struct entry *entry, struct entry *known)
+{
+    struct entry empty = *entry;
+    *entry = *known;
+    *known = empty;
+    known->shown = entry->shown; /* stays in its place in the order */
+    known->shown.name = "";
+}
+
 static void found_file(struct store *self, struct entries *indexed, const char *file)
 {
     uint64_t id, digest;
@@ -87,11 +99,7 @@ static void found_file(struct store *self, struct entries *indexed, const char *
     struct entry *known = entries_find(indexed, id);
     entry = entry_new(id);
     if (known && known->shown.digest == digest && strcmp(known->file, file) == 0) {
-        struct entry empty = *entry;
-        *entry = *known;
-        *known = empty;
-        known->shown = entry->shown; /* stays in its place in the order */
-        known->shown.name = "";
+        take_indexed(entry, known);
     } else {
         entry->file = mem_strdup(file);
         entry->final = true;
@@ -158,7 +166,7 @@ static size_t read_index(const struct store *self, struct entries *indexed)
     return scan.good_count;
 }
 
-static void write_index(struct store *self)
+void store_write_index(struct store *self)
 {
     owned_buf text = BUF_INIT;
     for (size_t i = 0; i < self->entries.count; i++) {
@@ -176,6 +184,20 @@ static void write_index(struct store *self)
         log_warn("store_index", "why=%s", err.text);
 }
 
+/* A line without its file keeps its entry, so that lists and totals do not change in silence. */
+static void keep_absent(struct store *self, const struct entries *indexed)
+{
+    for (size_t i = 0; i < indexed->count; i++) {
+        uint64_t id = indexed->order[i]->shown.id;
+        if (entries_find(&self->entries, id))
+            continue;
+        struct entry *entry = entry_new(id);
+        take_indexed(entry, indexed->order[i]);
+        entries_add(&self->entries, entry);
+        store_load(self, entry, NULL);
+    }
+}
+
 static void recover_sealed(struct store *self)
 {
     struct entries indexed = {0};
@@ -188,9 +210,10 @@ static void recover_sealed(struct store *self)
             found_month(self, &indexed, at->d_name);
     if (folder)
         closedir(folder);
+    keep_absent(self, &indexed);
     entries_fini(&indexed);
     if (lines != self->entries.count)
-        write_index(self);
+        store_write_index(self);
 }
 
 /* ---- the log --------------------------------------------------------------------------------- */
@@ -216,9 +239,11 @@ int store_join(struct store *self, const struct delta *delta, unsigned *changed,
     }
     *out = entry;
     struct err why = ERR_INIT;
-    if (!entry->doc && entry->final)
-        store_load(self, entry, &why);
+    if (entry->final && !store_load(self, entry, &why) && !entry->lost)
+        return err_set(err, ERR_IO, "%s", why.text); /* The file may be sound, so it stays. */
     if (!entry->doc) {
+        store_uncount(self, entry);
+        store_uncache(self, entry);
         entry->doc = doc_new(delta->id);
         entry->final = entry->lost = false;
     }
@@ -266,27 +291,40 @@ static int replay_blob(struct store *self, const char *json, size_t len, bool *i
     return 0;
 }
 
-static int keep_damaged(struct store *self, const char *path, const struct buf *bytes,
-                        struct err *err)
+static const char *name_of(const struct store *self, const char *path)
 {
-    const char *folder = strstr(path, "/snap/") ? "snap" : "log";
+    return path + strlen(self->dir) + 1;
+}
+
+static int keep_aside(struct store *self, const char *path, const struct buf *text, size_t from,
+                      struct err *err)
+{
     owned_mem char *copy =
-        mem_printf("%s/quarantine/%s-%s", self->dir, folder, strrchr(path, '/') + 1);
+        mem_printf("%s/quarantine/%s%s", self->dir, name_of(self, path), from ? ".tail" : "");
+    *strrchr(copy, '/') = '-';
+    if (from == 0 && link(path, copy) == 0) /* That also keeps the bytes behind a read error. */
+        return disk_sync_parent(self->ops, copy, err);
     owned_mem char *tmp = mem_printf("%s.tmp", copy);
-    store_note_damage(self);
-    log_error("store_damaged", "file=%s copy=%s", path, copy);
-    return disk_place_file(self->ops, tmp, copy, bytes->data, bytes->len, err);
+    return disk_place_file(self->ops, tmp, copy, buf_str(text) + from, text->len - from, err);
+}
+
+/* Says whether the extent shows that more than `bytes` of a segment were synced. */
+static bool was_longer(const struct store *self, const char *path, size_t bytes)
+{
+    struct extent_file end = segments_extent(self->dir).segment;
+    return end.number == segments_number_of(strrchr(path, '/') + 1) && end.bytes > bytes;
 }
 
 static int replay_file(struct store *self, const char *path, bool newest, struct err *err)
 {
     owned_buf text = BUF_INIT;
-    if (file_read(path, LOG_FILE_MAX_BYTES, &text, err))
-        return err->code;
+    struct err why = ERR_INIT;
+    if (disk_read(path, LOG_FILE_MAX_BYTES, &text, &why) && why.code != ERR_CORRUPT)
+        return err_set(err, ERR_IO, "%s", why.text);
     struct line_scan scan;
     const char *json;
     size_t len;
-    bool readable = true;
+    bool readable = why.code == ERR_NONE;
     line_scan_init(&scan, text.data, text.len);
     while (line_scan_next(&scan, &json, &len)) {
         bool is_readable;
@@ -297,10 +335,15 @@ static int replay_file(struct store *self, const char *path, bool newest, struct
         readable = readable && is_readable;
     }
     size_t tail = text.len - scan.good_end;
-    if (newest && tail > 0)
-        log_info("store_torn_tail", "file=%s bytes=%zu", path, tail);
-    if (scan.bad_bytes > 0 || !readable || (tail > 0 && !newest))
-        return keep_damaged(self, path, &text, err);
+    if (!readable || line_scan_is_damaged(&scan, newest && !was_longer(self, path, scan.good_end))) {
+        log_error("store_damaged", "file=%s", path);
+        store_lose_records(self, name_of(self, path), scan.bad_bytes > 0 || !readable || !newest);
+        return keep_aside(self, path, &text, 0, err);
+    }
+    if (tail > 0) { /* A full disk tears a line too, and must not prevent the start. */
+        bool is_kept = keep_aside(self, path, &text, scan.good_end, &why) == 0;
+        log_info("store_torn_tail", "file=%s bytes=%zu kept=%d", path, tail, is_kept);
+    }
     return 0;
 }
 
@@ -352,10 +395,14 @@ static void drop_unchanged(struct store *self)
     }
 }
 
+static void lose_file(void *self, const char *file) { store_lose_records(self, file, false); }
+
 int store_recover(struct store *self, uint64_t *number, bool *compact, struct err *err)
 {
     size_t snaps, segments;
-    *number = 0;
+    const struct extent extent = segments_extent(self->dir);
+    *number = MAX(extent.snapshot.number, extent.segment.number);
+    segments_find_gaps(self->dir, lose_file, self);
     store_load_deletions(self);
     recover_sealed(self);
     if (replay_dir(self, "snap", false, number, &snaps, err) ||
@@ -364,6 +411,7 @@ int store_recover(struct store *self, uint64_t *number, bool *compact, struct er
     for (size_t i = 0; i < self->entries.count; i++)
         store_count_digest(self, self->entries.order[i]);
     drop_unchanged(self);
-    *compact = segments > 0 || snaps > 1 || self->repairing;
+    store_review_losses(self, 0);
+    *compact = segments > 0 || snaps > 1 || *number != extent.snapshot.number || self->losses.has_changed;
     return 0;
 }

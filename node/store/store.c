@@ -18,8 +18,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define DAMAGE_FILE "DAMAGED"
-
 /* ---- opening --------------------------------------------------------------------------------- */
 
 static int take_lock(struct store *self, struct err *err)
@@ -75,28 +73,17 @@ static void stop_writing(struct store *self, const struct err *why)
 
 /* Whatever of the log was read is written anew, into files whose syncs this process has seen: after
  * a crash or a failed sync nobody knows which of the old bytes are more than the page cache's. */
-static void compact_at_start(struct store *self, uint64_t number)
+static void compact_at_start(struct store *self)
 {
     owned_buf text = BUF_INIT;
     struct err err = ERR_INIT;
     store_encode_snapshot(self, &text);
-    if (segments_snapshot(&self->log, number, text.data, text.len, &err) == 0)
+    if (store_save_losses(self, &err) == 0 && /* The snapshot removes their traces. */
+        segments_snapshot(&self->log, segments_close(&self->log), text.data, text.len, &err) == 0)
         return;
     self->log.failed = true;
     self->log.why = err;
     stop_writing(self, &err);
-}
-
-static char *damage_path(const struct store *self)
-{
-    return mem_printf("%s/" DAMAGE_FILE, self->dir);
-}
-
-static int recover(struct store *self, uint64_t *number, bool *compact, struct err *err)
-{
-    owned_mem char *damage = damage_path(self);
-    self->repairing = file_exists(damage); /* in an earlier life, and nobody has said otherwise */
-    return store_recover(self, number, compact, err);
 }
 
 static int open_store(struct store *self, const struct store_options *options, struct err *err)
@@ -109,13 +96,14 @@ static int open_store(struct store *self, const struct store_options *options, s
     if (file_make_dirs(self->dir, 0700, err) || take_lock(self, err) ||
         nodefile_start(self->ops, self->dir, cluster, clock_wall_ms() / 1000, &self->identity,
                        err) ||
-        make_layout(self, err) || recover(self, &number, &compact, err))
+        make_layout(self, err) || store_load_losses(self, err) ||
+        store_recover(self, &number, &compact, err))
         return err->code;
     segments_init(&self->log, self->ops, self->dir, number,
                   options->segment_bytes ? options->segment_bytes : 16u << 20);
     self->log.has_blobs = self->has_replayed_blobs;
     if (compact)
-        compact_at_start(self, number);
+        compact_at_start(self);
     durations_load(self);
     store_load_evicted(self);
     self->disk = disk_start(options->base, &self->log, err);
@@ -132,6 +120,8 @@ static void free_store(struct store *self)
     totals_fini(&self->totals);
     entries_fini(&self->entries);
     durations_fini(&self->durations);
+    free(self->losses.open.items);
+    free(self->losses.acknowledged.items);
     free(self->pins);
     free(self->going);
     store_free_deletions(self);
@@ -223,34 +213,6 @@ bool store_writable(const struct store *self, const char **why)
     return !self->failed;
 }
 
-/* ---- damage ---------------------------------------------------------------------------------- */
-
-void store_note_damage(struct store *self)
-{
-    static const char text[] = "Acknowledged records were damaged: see quarantine/.\n";
-    if (self->repairing)
-        return;
-    owned_mem char *path = damage_path(self);
-    owned_mem char *tmp = mem_printf("%s.tmp", path);
-    struct err err = ERR_INIT;
-    self->repairing = true;
-    if (disk_place_file(self->ops, tmp, path, text, sizeof text - 1, &err))
-        log_warn("store_damage_note", "why=%s", err.text);
-}
-
-bool store_repairing(const struct store *self) { return self->repairing; }
-
-void store_repaired(struct store *self)
-{
-    owned_mem char *path = damage_path(self);
-    if (!self->repairing)
-        return;
-    self->repairing = false;
-    if ((self->ops->unlink(self->ops->self, path) && errno != ENOENT) ||
-        self->ops->sync_dir(self->ops->self, self->dir))
-        log_warn("store_damage_note", "why=remove %s: %m", path);
-}
-
 /* ---- appending ------------------------------------------------------------------------------- */
 
 struct apply_job {
@@ -280,6 +242,8 @@ static void finish_apply(struct store *store, struct apply_job *self)
         store->log_bytes += job->line.len;
         histogram_add(&store->append, clock_mono_us() - self->began_us);
         (void)!store_join(store, &self->delta, &changed, &entry, &job->err);
+        if (changed && doc_is_final(entry->doc))
+            store_review_losses(store, self->delta.id);
         if (changed)
             delta_each_blob(&self->delta, name_blob, &store->unnamed);
     } else if (job->err.code == ERR_UNAVAILABLE) {
@@ -366,6 +330,10 @@ const struct doc *store_find(struct store *self, uint64_t id, struct err *err)
 const struct doc *store_find_any(struct store *self, uint64_t id, struct err *err)
 {
     struct entry *entry = entries_find(&self->entries, id);
+    if (!entry && store_has_lost(self, id)) {
+        err_set(err, ERR_CORRUPT, "the file of evaluation %llu is lost", (unsigned long long)id);
+        return NULL;
+    }
     if (!entry) {
         err_set(err, ERR_NOT_FOUND, "evaluation %llu does not exist", (unsigned long long)id);
         return NULL;

@@ -11,7 +11,8 @@
  *   DIR/deleted/<id>                  an unfinished deletion (store_sweep.h)
  *   DIR/durations.txt                 how long modules take; not worth a sync
  *   DIR/quarantine/                   what did not check; never deleted by us
- *   DIR/DAMAGED                       there while store_repairing()
+ *   DIR/log.end                       how far the log had reached (extent.h)
+ *   DIR/losses.jsonl                  see losses.h
  *
  * One thread writes: it takes all lines that wait, writes them, syncs once, and reports to the
  * loop.
@@ -93,9 +94,8 @@ int store_raise_generation(struct store *self, uint64_t gen, struct err *err) ER
 /* False after the log failed; then `why` (if not NULL) gets a static or store-owned reason. */
 bool store_writable(const struct store *self, const char **why);
 
-/* True from when damaged records were met that had been acknowledged once, over restarts, until
- * store_repaired() says that what could be had again has been. Meanwhile no new work may be
- * accepted: what is known of the old is not all that was promised. */
+/* True while a blocking loss is listed (losses.h): records in the middle of the log are damaged, and
+ * no new work may be accepted. store_repaired() says that the records of all peers are here. */
 bool store_repairing(const struct store *self);
 void store_repaired(struct store *self);
 
@@ -127,8 +127,8 @@ struct store_entry {
 /* Says whether the store has an evaluation. One that was deleted it has not, nor one that it let go. */
 bool store_has(const struct store *self, uint64_t id);
 
-/* Returns the document; NULL if there is none (ERR_NOT_FOUND) or its file does not check
- * (ERR_CORRUPT: moved to quarantine).
+/* Returns the document; NULL if there is none (ERR_NOT_FOUND) or it is lost (ERR_CORRUPT, see
+ * losses.h) or cannot be read now (ERR_UNAVAILABLE). `err` may be NULL.
  *
  * Borrowed, and unchanged, until the caller returns to the loop, whatever else it asks of the store
  * meanwhile: deltas are joined from the loop alone (or in store_flush() and store_close()). But a
@@ -140,8 +140,8 @@ const struct doc *store_find(struct store *self, uint64_t id, struct err *err);
  * where store_find() need not read. */
 char *store_document_path(const struct store *self, uint64_t id);
 
-/* In any thread: returns owned. Errors: ERR_CORRUPT, ERR_IO …; then store_find() finds the same,
- * and does what is to be done about it. */
+/* In any thread: returns owned. Errors: those of disk_read(); ERR_CORRUPT; ERR_UNAVAILABLE for a later
+ * release's file. Then store_find() finds the same, and does what is to be done about it. */
 struct doc *store_read_document(const char *path, struct err *err);
 
 /* Takes it for the next store_find(), unless the document has changed since. */

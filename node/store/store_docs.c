@@ -15,7 +15,8 @@ static void count_as(struct store *self, struct entry *entry, uint64_t digest)
         docs_count(&self->digests, entry->shown.id, entry->counted_version, entry->counted);
     entry->counted = digest;
     entry->counted_version = version_of(entry);
-    docs_count(&self->digests, entry->shown.id, entry->counted_version, digest);
+    if (digest) /* An entry that was never read has no version. */
+        docs_count(&self->digests, entry->shown.id, entry->counted_version, digest);
 }
 
 void store_count_digest(struct store *self, struct entry *entry)
@@ -27,6 +28,7 @@ void store_lose(struct store *self, struct entry *entry)
 {
     entry->lost = true;
     count_as(self, entry, 0);
+    store_lose_result(self, entry);
 }
 
 static const struct doc *find(void *arg, uint64_t id)
@@ -83,14 +85,16 @@ static const uint64_t *buckets(void *arg, unsigned version)
     return ((const struct store *)arg)->digests.known[version - 1];
 }
 
-static bool has_blob(void *arg, const struct hash *blob)
+bool store_has_any_blob(const struct store *self, const struct hash *blob)
 {
     static const char *const exts[] = {STORE_EXTS};
     for (size_t i = 0; i < countof(exts); i++)
-        if (store_has_blob(arg, blob, exts[i]))
+        if (store_has_blob(self, blob, exts[i]))
             return true;
     return false;
 }
+
+static bool has_blob(void *arg, const struct hash *blob) { return store_has_any_blob(arg, blob); }
 
 /* A request is dated a moment after its sources were stored, and files have whole seconds. */
 static uint64_t evicted_ms(void *arg)

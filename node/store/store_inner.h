@@ -6,6 +6,7 @@
 #include "node/store/disk.h"
 #include "node/doc/docs.h"
 #include "node/store/entry.h"
+#include "node/store/losses.h"
 #include "node/store/store.h"
 #include "node/store/store_sweep.h"
 
@@ -31,6 +32,18 @@ struct durations {
     bool is_writing;    /* others */
 };
 
+struct loss_list {
+    struct store_loss *items;
+    size_t count, room;
+};
+
+struct losses {
+    struct loss_list open;
+    struct loss_list acknowledged; /* blobs only */
+    bool has_changed;              /* since the file was last encoded */
+    bool is_saving;
+};
+
 struct store {
     char *dir;
     char *tmp_dir;
@@ -46,7 +59,7 @@ struct store {
     struct totals totals;               /* of the entries that are summed */
     store_watch_fn *watch;
     void *watch_arg;
-    bool repairing;
+    struct losses losses;
     bool failed;
     struct err why;
     uint64_t log_bytes; /* since the last snapshot */
@@ -100,9 +113,22 @@ void store_stop_checks(struct store *self);
 int store_replay_blob(struct store *self, const struct blob_line *blob,
                       struct err *err) ERR_CHECKED;
 
-/* store.c: says, for this and later lives until store_repaired(), that acknowledged records are
- * gone. */
-void store_note_damage(struct store *self);
+/* recover.c: replaces the index. Blocks for a sync. */
+void store_write_index(struct store *self);
+
+/* losses.c. The first three are for store_open(). `file` is below the data folder. */
+int store_load_losses(struct store *self, struct err *err) ERR_CHECKED;
+int store_save_losses(struct store *self, struct err *err) ERR_CHECKED;
+void store_lose_records(struct store *self, const char *file, bool is_blocking);
+void store_lose_result(struct store *self, const struct entry *entry);
+bool store_has_lost(const struct store *self, uint64_t eval);
+void store_end_blob_loss(struct store *self, const struct hash *blob);
+
+/* Ends the losses of an evaluation (0: of all) whose objects are back or deleted. */
+void store_review_losses(struct store *self, uint64_t eval);
+
+/* store_docs.c: as store_has_blob(), with any extension. */
+bool store_has_any_blob(const struct store *self, const struct hash *blob);
 
 /* store_docs.c: brings the buckets up to date with a document that changed, or whose file did not
  * check. */

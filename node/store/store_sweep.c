@@ -22,10 +22,10 @@ bool store_discard_blob(struct store *self, const struct hash *hash, const char 
 
 bool store_knows_all(const struct store *self)
 {
-    for (size_t i = 0; i < self->entries.count; i++)
-        if (self->entries.order[i]->lost)
+    for (size_t i = 0; i < self->losses.open.count; i++)
+        if (self->losses.open.items[i].kind != LOSS_OF_BLOB)
             return false;
-    return !self->repairing && !self->has_unread_results && !self->failed;
+    return !self->has_unread_results && !self->failed;
 }
 
 const struct unnamed *store_unnamed(const struct store *self) { return &self->unnamed; }

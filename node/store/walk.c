@@ -163,14 +163,12 @@ static bool is_damaged(const struct buf *text, bool may_be_torn)
     line_scan_init(&scan, text->data, text->len);
     while (line_scan_next(&scan, &json, &len))
         ;
-    size_t tail = text->len - scan.good_end;
-    return scan.bad_bytes > 0 || (tail > 0 && (!may_be_torn || text->data[0] == '\0' ||
-                                               memchr(text->data + scan.good_end, '\n', tail)));
+    return line_scan_is_damaged(&scan, may_be_torn);
 }
 
 static int verify_records(const struct walk_file *file, struct buf *text, struct err *err)
 {
-    if (file_read(file->path, RECORDS_MAX_BYTES, text, err))
+    if (disk_read(file->path, RECORDS_MAX_BYTES, text, err))
         return err->code;
     if (is_damaged(text, file->may_be_torn))
         return err_set(err, ERR_CORRUPT, "%s has damaged records", file->path);

@@ -3,7 +3,9 @@
  * nothing. */
 #include "node/store/blob_line.h"
 #include "node/doc/doc_json.h"
+#include "node/store/extent.h"
 #include "node/store/line.h"
+#include "node/store/loss.h"
 #include "proto/base/mem.h"
 
 #include <stdint.h>
@@ -34,6 +36,10 @@ static void replay(const char *bytes, size_t size, struct doc **docs, size_t cou
     while (line_scan_next(&scan, &json, &len)) {
         owned_delta delta = {0};
         unsigned changed;
+        struct store_loss loss;
+        if (loss_decode(json, len, &loss))
+            (void)loss_kind_name(loss.kind);
+        (void)extent_decode(json - LINE_HEAD, LINE_HEAD + len + 1);
         if (blob_line_is(json, len)) {
             read_blob(json, len);
             continue;

@@ -1,6 +1,7 @@
 /* Each system call of the disk thread fails once, or is the last one before the power goes. A model
  * keeps what a disk would surely have kept: bytes that were synced, under names whose folder was
  * synced. Whatever was acknowledged must be in a store that is opened on that. */
+#include "node/store/losses.h"
 #include "tests/it/store/world.h"
 #include "tests/lib/rounds.h"
 
@@ -304,7 +305,9 @@ static void nothing_acknowledged_is_lost(int at)
         assert_int_equal(store_read_blob(store, &hash, "", 100, &bytes, NULL), 0);
         assert_string_equal(buf_str(&bytes), "cases");
     }
-    assert_false(store_repairing(store));
+    size_t losses;
+    store_losses(store, &losses);
+    assert_int_equal(losses, 0);
     said_up_to(3, WORLD_STEPS); /* and it can go on */
     closed();
 }

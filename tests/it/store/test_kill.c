@@ -1,4 +1,5 @@
 /* kill -9 of a writer at random moments, and how long a start takes after many records. */
+#include "node/store/losses.h"
 #include "tests/it/store/world.h"
 #include "tests/lib/rounds.h"
 
@@ -91,7 +92,9 @@ static void a_killed_writer_loses_nothing_that_it_acknowledged(void **unused)
                 fail_msg("round %d: step %u of %u is lost", round, ack.step, (unsigned)ack.id);
             next = ack.id + 2000; /* beyond whatever was written and not acknowledged */
         }
-        assert_false(store_repairing(store));
+        size_t losses;
+        store_losses(store, &losses);
+        assert_int_equal(losses, 0);
         closed();
     }
     print_message("%zu acknowledgements\n", acks.len / sizeof(struct ack));

@@ -1,7 +1,9 @@
+#include "node/store/losses.h"
 #include "tests/it/store/world.h"
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 
 /* A log as a node left it that was killed: one segment, taken before the store is closed. */
@@ -20,12 +22,27 @@ static void a_log_was_left(void)
     closed();
 }
 
+static void in_folder(const char *script)
+{
+    owned_mem char *command = mem_printf("cd %s && %s", dir, script);
+    assert_int_equal(system(command), 0);
+}
+
+static size_t losses(void)
+{
+    size_t count;
+    store_losses(store, &count);
+    return count;
+}
+
+/* The crash came before the sync of these bytes. */
 static void found_at_start(const void *bytes, size_t len)
 {
     struct err err = ERR_INIT;
     owned_mem char *snap = mem_printf("%s/snap", dir), *log = mem_printf("%s/log", dir);
     closed();
     assert_int_equal(file_remove_tree(snap, &err) | file_remove_tree(log, &err), 0);
+    in_folder("rm -r log.end quarantine");
     assert_int_equal(file_make_dirs(log, 0700, &err), 0);
     assert_int_equal(file_replace(segment, bytes, len, 0600, &err), 0);
     opened();
@@ -67,8 +84,8 @@ static void every_cut_log_gives_the_lines_before_the_cut(void **unused)
             continue;
         found_at_start(recorded.data, len);
         assert_int_equal(known_in_order(), lines);
-        assert_false(store_repairing(store));
-        assert_int_equal(files_in("quarantine"), 0);
+        assert_int_equal(losses(), 0);
+        assert_int_equal(files_in("quarantine"), len > 0 && recorded.data[len - 1] != '\n');
     }
 }
 
@@ -109,8 +126,10 @@ static void a_lost_rename_of_the_snapshot_loses_nothing(void **unused)
     a_log_was_left();
     struct err err = ERR_INIT;
     owned_mem char *tmp = mem_printf("%s/snap/snap.tmp", dir);
+    in_folder("cp log.end before");
     opened();
     closed();
+    in_folder("cp before log.end");
     /* as if neither the rename nor the removals had happened */
     owned_mem char *snap = mem_printf("%s/snap/000001.jsonl", dir);
     assert_int_equal(rename(snap, tmp), 0);
@@ -124,6 +143,7 @@ static void a_lost_rename_of_the_snapshot_loses_nothing(void **unused)
     opened();
     assert_int_equal(known_in_order(), 9);
     assert_int_equal(files_in("log"), 0);
+    assert_int_equal(losses(), 0);
 }
 
 static char *the_sealed_file(void)
@@ -154,10 +174,133 @@ static void a_sealed_document_that_does_not_match_its_name_is_put_aside(void **u
     assert_int_equal(file_replace(path, text.data, text.len, 0600, &err), 0);
     assert_null(store_find(store, 4, &err));
     assert_int_equal(err.code, ERR_CORRUPT);
-    assert_true(store_repairing(store));
+    assert_false(store_repairing(store));
     assert_int_equal(files_in("quarantine"), 1);
     reopened();
+    assert_true(store_has(store, 4) && losses() == 1);
+    assert_int_equal(store_acknowledge(store, 5, &err), ERR_NOT_FOUND);
+    assert_int_equal(store_acknowledge(store, 4, &err), 0);
     assert_false(store_has(store, 4));
+    reopened();
+    assert_true(!store_has(store, 4) && losses() == 0);
+}
+
+static void a_lost_result_is_listed_until_it_is_back(void **unused)
+{
+    (void)unused;
+    static const char *const damages[] = {
+        "truncate -s 200 evals/2*/*", "truncate -s 200 evals/2*/* && rm evals/index.jsonl",
+        "rm evals/2*/*", "ln -sf /proc/self/mem evals/2*/*", "sed -i s/passed/pasted/ evals/2*/*"};
+    opened();
+    said_up_to(4, WORLD_STEPS);
+    for (size_t i = 0; i < countof(damages); i++) {
+        struct err err = ERR_INIT;
+        reopened();
+        closed();
+        in_folder(damages[i]);
+        opened();
+        assert_null(store_find(store, 4, NULL));
+        reopened();
+        assert_true(!store_find(store, 4, &err) && err.code == ERR_CORRUPT);
+        said_up_to(4, 2);
+        assert_int_equal(losses(), 1);
+        said_up_to(4, WORLD_STEPS);
+        assert_int_equal(losses(), 0);
+    }
+}
+
+static void acknowledging_leaves_the_other_evaluations(void **unused)
+{
+    (void)unused;
+    opened();
+    for (uint64_t i = 1; i <= 40; i++)
+        said_up_to(i * i, WORLD_STEPS);
+    reopened();
+    in_folder("rm evals/2*/*[13579].*.json");
+    reopened();
+    assert_int_equal(losses(), 20);
+    assert_int_equal(store_acknowledge(store, 0, NULL), 0);
+    for (uint64_t i = 1; i <= 40; i++)
+        assert_int_equal(store_find(store, i * i, NULL) != NULL, i % 2 == 0);
+    assert_int_equal(store_count(store), 20);
+}
+
+static void a_later_format_and_a_lack_of_descriptors_are_no_damage(void **unused)
+{
+    (void)unused;
+    struct rlimit limit;
+    struct err err = ERR_INIT;
+    opened();
+    said_up_to(4, WORLD_STEPS);
+    reopened();
+    assert_int_equal(getrlimit(RLIMIT_NOFILE, &limit), 0);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){0, limit.rlim_max}), 0);
+    const struct doc *doc = store_find(store, 4, &err);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &limit), 0);
+    assert_true(!doc && err.code == ERR_UNAVAILABLE);
+    assert_non_null(store_find(store, 4, &err));
+    static const char body[] = "{\"id\":4,\"digest\":\"0123456789abcdef\",\"later\":1";
+    owned_mem char *path = the_sealed_file();
+    owned_mem char *text =
+        mem_printf("%s,\"crc32c\":\"%08x\"}\n", body, hash_crc32c(0, body, strlen(body)));
+    assert_int_equal(file_replace(path, text, strlen(text), 0600, &err), 0);
+    reopened();
+    assert_true(!store_find(store, 4, &err) && err.code == ERR_UNAVAILABLE);
+    assert_true(losses() == 0 && file_exists(path));
+}
+
+static void synced_records_never_vanish_in_silence(void **unused)
+{
+    (void)unused;
+    static const struct {
+        const char *damage;
+        bool is_blocking;
+    } rows[] = {{"rm log/*", false},
+                {"rm snap/*", false},
+                {"sed -i '$d' log/*", false},
+                {"sed -i '$d' snap/*", false},
+                {"truncate -s -9 log/* && truncate -s +9 log/*", false},
+                {"rm log.end && sed -i '$s/id/di/' log/*", false},
+                {"rm log.end && truncate -s 0 log/* && truncate -s 999 log/*", false},
+                {"echo rot >losses.jsonl", false},
+                {"ln -sf /proc/self/mem snap/*", true},
+                {"touch DAMAGED", true}};
+    opened();
+    for (size_t i = 0; i < countof(rows); i++) {
+        said_up_to(3, 3);
+        reopened();
+        assert_int_equal(losses(), 0);
+        said_up_to(4, 3);
+        closed();
+        in_folder(rows[i].damage);
+        opened();
+        store_had_no_peers(store);
+        reopened();
+        assert_int_equal(store_repairing(store), rows[i].is_blocking);
+        store_repaired(store);
+        assert_true(losses() == 1 && !store_repairing(store));
+        assert_int_equal(store_acknowledge(store, 0, NULL), 0);
+    }
+}
+
+static void a_lost_blob_ends_when_it_is_stored_or_acknowledged(void **unused)
+{
+    (void)unused;
+    const struct hash one = hash_of("1", 1), two = hash_of("2", 1);
+    opened();
+    said_up_to(4, WORLD_STEPS);
+    store_lose_blob(store, &one, 4);
+    store_lose_blob(store, &two, 4);
+    reopened();
+    store_lose_blob(store, &two, 4);
+    assert_int_equal(losses(), 2);
+    store_put_blob(store, "1", 1, STORE_EXT_CASES, NULL, NULL);
+    store_flush(store);
+    assert_int_equal(losses(), 1);
+    assert_int_equal(store_acknowledge(store, 0, NULL), 0);
+    reopened();
+    store_lose_blob(store, &two, 4);
+    assert_int_equal(losses(), 0);
 }
 
 static void the_index_is_made_again(void **unused)
@@ -185,7 +328,7 @@ static void the_index_is_made_again(void **unused)
     file = the_sealed_file();
     assert_int_equal(unlink(file), 0); /* an operator's hand */
     reopened();
-    assert_int_equal(store_count(store), 1);
+    assert_true(store_count(store) == 2 && losses() == 1);
 }
 
 static void a_late_statement_about_a_sealed_evaluation_is_sealed_again(void **unused)
@@ -223,6 +366,11 @@ int main(void)
         STORY(rot_in_the_middle_is_kept_reported_and_stepped_over),
         STORY(a_lost_rename_of_the_snapshot_loses_nothing),
         STORY(a_sealed_document_that_does_not_match_its_name_is_put_aside),
+        STORY(a_lost_result_is_listed_until_it_is_back),
+        STORY(acknowledging_leaves_the_other_evaluations),
+        STORY(a_later_format_and_a_lack_of_descriptors_are_no_damage),
+        STORY(synced_records_never_vanish_in_silence),
+        STORY(a_lost_blob_ends_when_it_is_stored_or_acknowledged),
         STORY(the_index_is_made_again),
         STORY(a_late_statement_about_a_sealed_evaluation_is_sealed_again),
     };

@@ -173,7 +173,7 @@ static void what_is_damaged_differs_until_it_is_brought_back(void **unused)
     assert_null(docs.find(docs.arg, 1));
     assert_true(docs_root(&docs, DOC_VERSION) == 0);
     assert_false(docs.info(docs.arg, 1, &info));
-    assert_true(store_repairing(store));
+    assert_false(store_repairing(store));
     said_up_to(1, WORLD_STEPS);
     assert_true(checked_root(1, 1) == before);
     reopened();

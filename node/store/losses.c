@@ -1,0 +1,320 @@
+#include "node/store/losses.h"
+
+#include "node/store/line.h"
+#include "node/store/store_inner.h"
+#include "proto/base/clock.h"
+#include "proto/base/file.h"
+#include "proto/base/log.h"
+#include "proto/base/mem.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#define FLAG_FILE      "DAMAGED" /* of earlier releases */
+#define LIST_MAX_BYTES (1u << 30)
+
+typedef bool is_over_fn(const struct store *self, const struct store_loss *loss, const void *arg);
+
+static struct store_loss *find(const struct loss_list *list, uint64_t id)
+{
+    for (size_t i = 0; i < list->count; i++)
+        if (list->items[i].id == id)
+            return &list->items[i];
+    return NULL;
+}
+
+static void append(struct loss_list *list, const struct store_loss *loss)
+{
+    list->items = mem_grow(list->items, &list->room, list->count + 1, sizeof *list->items);
+    list->items[list->count++] = *loss;
+}
+
+const struct store_loss *store_losses(const struct store *self, size_t *count)
+{
+    *count = self->losses.open.count;
+    return self->losses.open.items;
+}
+
+bool store_has_lost(const struct store *self, uint64_t eval)
+{
+    const struct store_loss *loss = find(&self->losses.open, eval);
+    return loss && loss->kind == LOSS_OF_EVALUATION;
+}
+
+bool store_repairing(const struct store *self)
+{
+    for (size_t i = 0; i < self->losses.open.count; i++)
+        if (self->losses.open.items[i].is_blocking)
+            return true;
+    return false;
+}
+
+/* ---- the file -------------------------------------------------------------------------------- */
+
+static void encode_list(const struct loss_list *list, struct buf *out)
+{
+    for (size_t i = 0; i < list->count; i++) {
+        owned_buf json = BUF_INIT;
+        loss_encode(&list->items[i], &json);
+        line_encode(json.data, json.len, out);
+    }
+}
+
+static void encode(struct losses *losses, struct buf *out)
+{
+    encode_list(&losses->open, out);
+    encode_list(&losses->acknowledged, out);
+    losses->has_changed = false;
+}
+
+static int write_file(const struct store *self, const struct buf *text, struct err *err)
+{
+    owned_mem char *path = mem_printf("%s/" LOSS_LIST_FILE, self->dir);
+    owned_mem char *tmp = mem_printf("%s/" LOSS_LIST_FILE, self->tmp_dir);
+    owned_mem char *flag = mem_printf("%s/" FLAG_FILE, self->dir);
+    if (disk_place_file(self->ops, tmp, path, buf_str(text), text->len, err))
+        return err->code;
+    (void)self->ops->unlink(self->ops->self, flag);
+    return 0;
+}
+
+int store_save_losses(struct store *self, struct err *err)
+{
+    owned_buf text = BUF_INIT;
+    assert(!self->disk);
+    if (!self->losses.has_changed)
+        return 0;
+    encode(&self->losses, &text);
+    return write_file(self, &text, err);
+}
+
+struct save_job {
+    struct disk_job job;
+    struct store *store;
+    struct buf text;
+};
+
+static void save_soon(struct store *self);
+
+static void run_save(struct disk_job *job, struct segments *log)
+{
+    const struct save_job *self = (struct save_job *)job;
+    (void)log;
+    (void)!write_file(self->store, &self->text, &job->err);
+}
+
+static void done_save(struct disk_job *job)
+{
+    owned_mem struct save_job *self = (struct save_job *)job;
+    if (job->err.code != ERR_NONE)
+        log_warn("store_damage_note", "why=%s", job->err.text);
+    buf_fini(&self->text);
+    self->store->losses.is_saving = false;
+    if (self->store->losses.has_changed)
+        save_soon(self->store);
+}
+
+/* All changes that happen during one write share the next one. */
+static void save_soon(struct store *self)
+{
+    self->losses.has_changed = true;
+    if (!self->disk || self->losses.is_saving)
+        return;
+    struct save_job *job = mem_new(sizeof *job);
+    *job = (struct save_job){.job = {.run = run_save, .done = done_save}, .store = self};
+    encode(&self->losses, &job->text);
+    self->losses.is_saving = true;
+    disk_submit(self->disk, &job->job);
+}
+
+int store_load_losses(struct store *self, struct err *err)
+{
+    owned_mem char *path = mem_printf("%s/" LOSS_LIST_FILE, self->dir);
+    owned_mem char *flag = mem_printf("%s/" FLAG_FILE, self->dir);
+    owned_buf text = BUF_INIT;
+    struct err why = ERR_INIT;
+    if (disk_read(path, LIST_MAX_BYTES, &text, &why) == ERR_UNAVAILABLE)
+        return err_set(err, ERR_IO, "%s", why.text);
+    struct line_scan scan;
+    struct store_loss loss;
+    const char *json;
+    size_t len;
+    bool is_damaged = why.code == ERR_CORRUPT;
+    line_scan_init(&scan, text.data, text.len);
+    while (line_scan_next(&scan, &json, &len)) {
+        if (loss_decode(json, len, &loss))
+            append(loss.is_acknowledged ? &self->losses.acknowledged : &self->losses.open, &loss);
+        else
+            is_damaged = true;
+    }
+    if (is_damaged || line_scan_is_damaged(&scan, false))
+        store_lose_records(self, LOSS_LIST_FILE, false);
+    if (file_exists(flag))
+        store_lose_records(self, FLAG_FILE, true);
+    return 0;
+}
+
+/* ---- new losses ------------------------------------------------------------------------------ */
+
+/* Returns the entry, which may have been listed before; NULL if it was acknowledged. */
+static struct store_loss *add(struct store *self, struct store_loss loss, const char *file)
+{
+    struct losses *losses = &self->losses;
+    if (loss.id == 0)
+        loss.id = (hash_u64(file, strlen(file)) ^ loss.eval) % ID_EVAL_MAX + 1;
+    struct store_loss *known = find(&losses->open, loss.id);
+    if (known || find(&losses->acknowledged, loss.id))
+        return known;
+    struct entry *entry = entries_find(&self->entries, loss.eval);
+    if (entry)
+        entry_derive(entry);
+    loss.assignment = entry ? entry->shown.marking.of.assignment : LOSS_ANY_ASSIGNMENT;
+    loss.found_ms = clock_wall_ms();
+    (void)snprintf(loss.file, sizeof loss.file, "%s", file);
+    log_error("loss_found", "id=%" PRIu64 " kind=%s file=%s", loss.id, loss_kind_name(loss.kind),
+              file);
+    append(&losses->open, &loss);
+    save_soon(self);
+    return &losses->open.items[losses->open.count - 1];
+}
+
+void store_lose_result(struct store *self, const struct entry *entry)
+{
+    owned_mem char *file = mem_printf("evals/%s", entry->file);
+    uint64_t id = entry->shown.id;
+    add(self, (struct store_loss){.id = id, .kind = LOSS_OF_EVALUATION, .eval = id}, file);
+}
+
+void store_lose_blob(struct store *self, const struct hash *blob, uint64_t eval)
+{
+    char hex[HASH_HEX];
+    hash_hex(blob, hex);
+    owned_mem char *file = mem_printf("blobs/%.2s/%s", hex, hex);
+    if (store_has(self, eval) && !store_has_any_blob(self, blob))
+        add(self, (struct store_loss){.kind = LOSS_OF_BLOB, .eval = eval, .blob = *blob}, file);
+}
+
+void store_lose_records(struct store *self, const char *file, bool is_blocking)
+{
+    assert(!self->disk);
+    struct store_loss *loss = add(self, (struct store_loss){.kind = LOSS_OF_RECORDS}, file);
+    if (loss)
+        loss->is_blocking |= is_blocking;
+    save_soon(self);
+}
+
+/* ---- the end of losses ----------------------------------------------------------------------- */
+
+static void end_in(struct store *self, struct loss_list *list, is_over_fn *is_over, const void *arg)
+{
+    size_t count = list->count, kept = 0;
+    for (size_t i = 0; i < count; i++) {
+        const struct store_loss loss = list->items[i];
+        if (is_over(self, &loss, arg))
+            log_info("loss_ended", "id=%" PRIu64 " acknowledged=%d", loss.id, loss.is_acknowledged);
+        else
+            list->items[kept++] = loss;
+    }
+    list->count = kept;
+    if (kept < count)
+        save_soon(self);
+}
+
+static void end_where(struct store *self, is_over_fn *is_over, const void *arg)
+{
+    end_in(self, &self->losses.open, is_over, arg);
+    end_in(self, &self->losses.acknowledged, is_over, arg);
+}
+
+/* `arg` is the id of an evaluation, or 0 for all. */
+static bool is_back(const struct store *self, const struct store_loss *loss, const void *arg)
+{
+    uint64_t eval = *(const uint64_t *)arg;
+    if (loss->kind == LOSS_OF_RECORDS || (eval != 0 && loss->eval != eval))
+        return false;
+    const struct entry *entry = entries_find(&self->entries, loss->eval);
+    if (loss->kind == LOSS_OF_BLOB)
+        return !entry || entry->is_gone || store_has_any_blob(self, &loss->blob);
+    return entry && !entry->lost && (!entry->doc || doc_is_final(entry->doc));
+}
+
+void store_review_losses(struct store *self, uint64_t eval) { end_where(self, is_back, &eval); }
+
+static bool is_of_blob(const struct store *self, const struct store_loss *loss, const void *blob)
+{
+    (void)self;
+    return loss->kind == LOSS_OF_BLOB && memcmp(&loss->blob, blob, sizeof loss->blob) == 0;
+}
+
+void store_end_blob_loss(struct store *self, const struct hash *blob)
+{
+    end_where(self, is_of_blob, blob);
+}
+
+void store_had_no_peers(struct store *self)
+{
+    for (size_t i = 0; i < self->losses.open.count; i++) {
+        struct store_loss *loss = &self->losses.open.items[i];
+        if (loss->kind == LOSS_OF_RECORDS && !loss->was_only_copy) {
+            loss->was_only_copy = true;
+            save_soon(self);
+        }
+    }
+}
+
+void store_unblock(struct store *self)
+{
+    if (!store_repairing(self))
+        return;
+    for (size_t i = 0; i < self->losses.open.count; i++)
+        self->losses.open.items[i].is_blocking = false;
+    save_soon(self);
+}
+
+static bool is_with_peers(const struct store *self, const struct store_loss *loss, const void *arg)
+{
+    (void)self;
+    (void)arg;
+    return loss->kind == LOSS_OF_RECORDS && !loss->was_only_copy;
+}
+
+void store_repaired(struct store *self)
+{
+    end_where(self, is_with_peers, NULL);
+    store_unblock(self);
+}
+
+static bool is_acknowledged(const struct store *self, const struct store_loss *loss,
+                            const void *arg)
+{
+    (void)self;
+    (void)arg;
+    return loss->is_acknowledged;
+}
+
+/* The mesh reports a blob again after each start, and the index would report an evaluation. */
+int store_acknowledge(struct store *self, uint64_t id, struct err *err)
+{
+    struct loss_list *open = &self->losses.open;
+    if (id != 0 && !find(open, id))
+        return err_set(err, ERR_NOT_FOUND, "this node has no loss %" PRIu64, id);
+    if (self->failed)
+        return err_set(err, ERR_UNAVAILABLE, "%s", self->why.text);
+    for (size_t i = 0; i < open->count; i++) {
+        struct store_loss *loss = &open->items[i];
+        struct entry *entry = entries_find(&self->entries, loss->eval);
+        loss->is_acknowledged = id == 0 || loss->id == id;
+        if (loss->is_acknowledged && loss->kind == LOSS_OF_BLOB) {
+            append(&self->losses.acknowledged, loss);
+        } else if (loss->is_acknowledged && entry && entry->lost) {
+            store_uncount(self, entry);
+            store_uncache(self, entry);
+            entries_remove(&self->entries, entry);
+        }
+    }
+    store_write_index(self);
+    end_in(self, open, is_acknowledged, NULL);
+    return 0;
+}
