@@ -30,15 +30,19 @@ SEMVER = {
 }
 
 
+def fetch_projects() -> list[corpus.Project]:
+    semver = corpus.Project(SEMVER)
+    fetch.download([semver])
+    fetch.unpack(semver)
+    return [semver, *rivals.corpus_projects(OTHERS)]
+
+
 def run(arguments: list[str]) -> dict[str, tuple[float, float]]:
     parser = argparse.ArgumentParser(prog="bench/run again", description=__doc__)
     parser.add_argument("--uploads", type=int, default=10)
     parser.add_argument("--python", default=sys.executable)
     options = parser.parse_args(arguments)
-    semver = corpus.Project(SEMVER)
-    fetch.download([semver])
-    fetch.unpack(semver)
-    projects = [semver, *rivals.corpus_projects(OTHERS)]
+    projects = fetch_projects()
     ours, theirs = [], []
     with rivals.Scratch() as folder, Node(f"{folder}/node", "--python", options.python, "--slots", "2") as node:
         plain = [rivals.Rival(project, options.python, f"{folder}/plain") for project in projects]

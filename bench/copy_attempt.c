@@ -1,7 +1,8 @@
 /* copy-attempt: fills the store of a stopped node with copies of one marked attempt, so that a
  * large class needs no hour of tests. Each student gets the same number. The copies differ from the
- * original in their id, student and time, and share its blobs. They go through the store as a
- * node's own do, so its log, files and index are real; only the syncs are left out. */
+ * original in their id, student, time and bundle, which is a filler that cannot be unpacked. They
+ * go through the store as a node's own do, so its log, files and index are real; only the syncs are
+ * left out. */
 #include "node/assignments/assignment.h"
 #include "node/store/disk_ops.h"
 #include "node/store/store.h"
@@ -49,6 +50,9 @@ static void copy_for(struct store *store, const struct doc *original,
         projects[p] = copy.req.projects[p];
     projects[0].name = student->project;
     projects[0].student = assignee_project(student).student;
+    const uint64_t filler[256] = {at_ms};
+    projects[0].bundle = hash_of(filler, sizeof filler);
+    store_put_blob(store, filler, sizeof filler, STORE_EXT_BUNDLE, NULL, NULL);
     copy.id = hash_u64(&at_ms, sizeof at_ms) % ID_EVAL_MAX + 1;
     copy.req.projects = projects;
     copy.req.user.id = assignment_user(copy.req.hand_in.assignment, student->id);

@@ -87,6 +87,11 @@ def rush(nodes: list[Node], options: argparse.Namespace) -> dict[str, tuple[floa
             "feedback": (statistics.median(feedback or [float("inf")]) / FEEDBACK_S, GOAL)}
 
 
+def require_copy_attempt() -> None:
+    if not COPY_ATTEMPT.exists():
+        sys.exit(f"first: cmake --build {COPY_ATTEMPT.parent} --target copy-attempt")
+
+
 def copy_attempts(mesh: Mesh, evaluation: str, each: int) -> None:
     """Stops the nodes, gives each student copies of one attempt in all stores, and starts the nodes again."""
     first = Path(mesh[0].data)
@@ -136,8 +141,8 @@ def run(arguments: list[str]) -> dict[str, tuple[float, float]]:
     parser.add_argument("--attempts", type=int, default=10, help="of each student of the large class")
     parser.add_argument("--nodes", type=int, default=3)
     options = parser.parse_args(arguments)
-    if options.class_size and not COPY_ATTEMPT.exists():
-        sys.exit(f"first: cmake --build {COPY_ATTEMPT.parent} --target copy-attempt")
+    if options.class_size:
+        require_copy_attempt()
     with tempfile.TemporaryDirectory(prefix="testmesh-deadline-") as folder:
         shared = ["--machine-nodes", str(options.nodes), "--shared-envs", f"{folder}/envs"]  # as ./boot.sh
         with mesh_with_tokens(Path(folder), options.nodes, *shared) as mesh:
