@@ -131,6 +131,16 @@ def test_an_upload_replaces_damaged_sources(single: Graded) -> None:
     assert all(file.read_bytes() == single.files[file] for file in files)
 
 
+@pytest.mark.ci
+def test_deleted_sources_leave_the_quarantine(own_node: Node) -> None:
+    id = damage.grade(own_node)
+    quarantine = Path(own_node.data, "quarantine")
+    spoil(own_node, "zst", "changed")
+    assert own_node.get(f"/evaluation/{id}/sources/ida").status == 410 and any(quarantine.iterdir())
+    assert own_node.request("DELETE", f"/evaluation/{id}?purge=1").status < 300
+    own_node.wait_until(lambda: not any(quarantine.iterdir()), "an empty quarantine", 120)
+
+
 def test_a_rerun_fetches_or_names_the_file(single: Graded, member: Graded) -> None:
     spoil(member.restore().node, "zst", "changed")
     assert marks(member.node.wait_done(rerun(member.node, member.id).json()["id"])) == damage.MARKS
