@@ -170,8 +170,7 @@ static void rate(struct survey *self)
         uint64_t name = hash_short(&found->hash);
         bool is_secret = strcmp(found->ext, STORE_EXT_SECRET) == 0; /* forget.c looks after those */
         store->blob_bytes += found->thing.bytes;
-        if (is_secret || id_set_has(&needed, name) ||
-            unnamed_has(&store->unnamed, &found->hash))
+        if (is_secret || id_set_has(&needed, name) || unnamed_has(&store->unnamed, &found->hash))
             found->thing.use = KEEP_NEEDED;
         else
             found->thing.use = id_set_has(&latest, name) ? KEEP_LATEST : KEEP_ENDED;
