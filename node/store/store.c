@@ -123,7 +123,6 @@ static void free_store(struct store *self)
     free(self->losses.open.items);
     free(self->losses.acknowledged.items);
     free(self->pins);
-    free(self->going);
     store_free_deletions(self);
     unnamed_fini(&self->unnamed);
     if (self->lock_fd >= 0)

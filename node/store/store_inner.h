@@ -81,9 +81,7 @@ struct store {
     struct store_deletion *deletions;
     LIST_HEAD(, apply_job) arriving; /* the records on their way to the disk */
     bool has_unread_results;         /* a file in evals/ has no entry */
-    uint64_t *going; /* hash_short() of blobs that are being removed, sorted */
-    size_t going_count;
-    unsigned drops; /* under way */
+    LIST_HEAD(, drop_job) drops;     /* the blobs that are being removed */
     int64_t evicted_s; /* the latest last use of an evicted file of an evaluation; 0: none */
     struct durations durations;
 };

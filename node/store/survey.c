@@ -113,12 +113,6 @@ static void run_survey(struct disk_job *job, struct segments *log)
 /* ---- on the loop: who needs a blob ------------------------------------------------------------
  */
 
-static int by_value(const void *a, const void *b)
-{
-    uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
-    return (x > y) - (x < y);
-}
-
 static bool add_doc(void *names, const struct doc *doc)
 {
     doc_each_blob(doc, id_set_add_hash, names);
@@ -208,6 +202,8 @@ void store_survey(struct store *self, const char *trees, store_found_fn *done, v
 struct drop_job {
     struct disk_job job;
     struct store *store;
+    LIST_ENTRY(drop_job) links;
+    struct id_set names;
     char **paths;
     size_t count;
     uint64_t bytes;
@@ -248,8 +244,8 @@ static void done_drop(struct disk_job *job)
     struct store *store = self->store;
     store->blobs_gone_bytes += self->bytes;
     store->blob_bytes -= self->bytes < store->blob_bytes ? self->bytes : store->blob_bytes;
-    if (--store->drops == 0)
-        store->going_count = 0;
+    LIST_REMOVE(self, links);
+    id_set_fini(&self->names);
     for (size_t i = 0; i < self->count; i++)
         free(self->paths[i]);
     free(self->paths);
@@ -259,9 +255,10 @@ static void done_drop(struct disk_job *job)
 /* Who asks for it before it is gone must not rely on it. */
 bool store_is_going(const struct store *self, const struct hash *hash)
 {
-    uint64_t id = hash_short(hash);
-    return self->going_count > 0 &&
-           bsearch(&id, self->going, self->going_count, sizeof id, by_value);
+    for (const struct drop_job *at = LIST_FIRST(&self->drops); at; at = LIST_NEXT(at, links))
+        if (id_set_has(&at->names, hash_short(hash)))
+            return true;
+    return false;
 }
 
 void store_drop_blobs(struct store *self, const struct store_found *found, size_t count)
@@ -269,18 +266,16 @@ void store_drop_blobs(struct store *self, const struct store_found *found, size_
     struct drop_job *job = mem_new(sizeof *job);
     *job = (struct drop_job){.job = {.run = run_drop, .done = done_drop}, .store = self};
     job->paths = mem_new_array(count + 1, sizeof *job->paths);
-    self->going = mem_resize(self->going, self->going_count + count + 1, sizeof *self->going);
     for (size_t i = 0; i < count; i++) {
         if (!found[i].thing.goes || !found[i].ext)
             continue;
         job->paths[job->count++] = store_blob_path(self, &found[i].hash, found[i].ext);
         job->bytes += found[i].thing.bytes;
-        self->going[self->going_count++] = hash_short(&found[i].hash);
+        id_set_add_hash(&job->names, &found[i].hash);
         if (found[i].thing.used_s > self->evicted_s && strcmp(found[i].ext, STORE_EXT_PARCEL) != 0)
             job->evicted_s = self->evicted_s = found[i].thing.used_s;
     }
-    if (self->going_count > 0)
-        qsort(self->going, self->going_count, sizeof *self->going, by_value);
-    self->drops++;
+    id_set_sort(&job->names);
+    LIST_INSERT_HEAD(&self->drops, job, links);
     disk_submit(self->disk, &job->job);
 }

@@ -303,6 +303,25 @@ static void a_lost_blob_ends_when_it_is_stored_or_acknowledged(void **unused)
     assert_int_equal(losses(), 0);
 }
 
+static void note_presence(void *is_here, const struct err *err, const struct hash *blob)
+{
+    *(bool *)is_here = err->code == ERR_NONE && store_has_blob(store, blob, STORE_EXT_CASES);
+}
+
+static void a_blob_that_is_stored_again_is_here_while_others_go(void **unused)
+{
+    (void)unused;
+    bool is_here = false;
+    struct store_found blob = {.thing.goes = true, .hash = hash_of("1", 1), .ext = STORE_EXT_CASES};
+    opened();
+    store_drop_blobs(store, &blob, 1);
+    store_put_blob(store, "1", 1, STORE_EXT_CASES, note_presence, &is_here);
+    blob.hash = hash_of("2", 1);
+    store_drop_blobs(store, &blob, 1);
+    store_flush(store);
+    assert_true(is_here);
+}
+
 static void the_index_is_made_again(void **unused)
 {
     (void)unused;
@@ -371,6 +390,7 @@ int main(void)
         STORY(a_later_format_and_a_lack_of_descriptors_are_no_damage),
         STORY(synced_records_never_vanish_in_silence),
         STORY(a_lost_blob_ends_when_it_is_stored_or_acknowledged),
+        STORY(a_blob_that_is_stored_again_is_here_while_others_go),
         STORY(the_index_is_made_again),
         STORY(a_late_statement_about_a_sealed_evaluation_is_sealed_again),
     };
