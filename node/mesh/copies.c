@@ -11,7 +11,7 @@
 #define NEVER UINT64_MAX
 
 #define GRACE_MS      2000 /* before a sweep: replicas are still copying, or a node restarts */
-#define REST_LEAST_MS 20
+#define REST_LEAST_MS 5
 #define REST_MOST_MS  10000
 #define ANSWER_MS     30000 /* a longer fetch goes on, and the next offer joins it */
 #define RETRY_MS      250   /* after a sweep with failures; doubles unless the node leaves */
@@ -20,6 +20,7 @@
 #define QUICK_MS      100 /* a batch that takes longer makes the next one smaller */
 
 #define OFFERS_MAX 64 /* in a batch */
+#define LISTED_MAX 12 /* files of an evaluation whose list stays in memory */
 
 #define BUNDLE_WEIGHT 16 /* in a KEEP; bundles are large, and uploads wait behind them */
 #define REPLICAS_MAX  (COPIES_WANTED + 1)
@@ -46,8 +47,11 @@ struct nodes {
 struct holding {
     uint64_t id; /* first: see byid.h */
     struct nodes replicas;
-    struct nodes kept;  /* keepers that have confirmed */
-    struct nodes fresh; /* the part of `kept` that need not confirm again */
+    struct wire_file *files; /* owned; or NULL */
+    size_t file_count;
+    uint64_t listed_digest; /* of the document that `files` is from */
+    struct nodes kept;      /* keepers that have confirmed */
+    struct nodes fresh;     /* the part of `kept` that need not confirm again */
     bool is_final;
     bool is_read; /* `replicas` and `has_files` are known */
     bool has_files;
@@ -293,8 +297,9 @@ static void end_batch(struct mesh *self)
     if (took_ms > QUICK_MS)
         width = copies->width * QUICK_MS / took_ms;
     copies->width = clamp(width, 1, OFFERS_MAX);
+    uint64_t rest_ms = copies->width >= OFFERS_MAX / 2 ? took_ms / 8 : took_ms;
     copies->next_ms =
-        self->now_ms + (self->is_draining ? 0 : clamp(took_ms, REST_LEAST_MS, REST_MOST_MS));
+        self->now_ms + (self->is_draining ? 0 : clamp(rest_ms, REST_LEAST_MS, REST_MOST_MS));
 }
 
 /* Ends an offer, unless it awaits an answer or has more to send. */
@@ -369,14 +374,36 @@ static void send_keep(struct mesh *self, struct offer *offer)
     try_end_offer(self, offer);
 }
 
+/* Returns false if the document is damaged or empty. Decoding it is most of an offer's cost, and
+ * every restart of a peer repeats the offer, so short lists are remembered. */
+static bool list_files(struct mesh *self, struct offer *offer)
+{
+    struct holding *holding = offer->holding;
+    struct docs_info info;
+    if (holding->files && self->config.docs->info(self->config.docs->arg, holding->id, &info) &&
+        !info.is_gone && info.digest == holding->listed_digest) {
+        offer->count = holding->file_count;
+        offer->files = mem_dup(holding->files, offer->count * sizeof *offer->files);
+        return true;
+    }
+    const struct doc *doc = mesh_doc(self, holding->id);
+    holding->replicas = replicas_of(doc);
+    mem_free_at(&holding->files);
+    if (!doc || doc->digest == 0)
+        return false;
+    offer->count = keeper_list_files(doc, &offer->files);
+    if (offer->count > 0 && offer->count <= LISTED_MAX) {
+        holding->files = mem_dup(offer->files, offer->count * sizeof *offer->files);
+        holding->file_count = offer->count;
+        holding->listed_digest = doc->digest;
+    }
+    return true;
+}
+
 static void begin_offer(struct mesh *self, struct offer *offer, struct holding *holding)
 {
-    const struct doc *doc = mesh_doc(self, holding->id);
     *offer = (struct offer){.holding = holding};
-    holding->replicas = replicas_of(doc);
-    if (doc && doc->digest != 0)
-        offer->count = keeper_list_files(doc, &offer->files);
-    else /* it is damaged or empty, and no keeper could get it from here */
+    if (!list_files(self, offer)) /* No keeper could get it from here. */
         holding->fresh = keepers_of(self, holding);
     struct nodes missing = judge(self, holding);
     for (size_t i = 0; i < missing.count; i++)
@@ -560,8 +587,10 @@ void copies_free(struct mesh *self)
     struct copies *copies = self->copies;
     if (!copies)
         return;
-    for (size_t i = 0; i < copies->count; i++)
+    for (size_t i = 0; i < copies->count; i++) {
+        free(copies->holdings[i]->files);
         free(copies->holdings[i]);
+    }
     for (size_t i = 0; i < copies->peer_count; i++)
         free(copies->peers[i]);
     for (size_t i = 0; i < OFFERS_MAX; i++)

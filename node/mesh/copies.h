@@ -7,8 +7,8 @@
  * its files over. A confirmation lasts for COPIES_RENEW_MS, or until the keeper restarts.
  *
  * One batch is under way at a time, with a KEEP for each of several evaluations. Unless the node
- * leaves, it then rests for as long as the batch took. Workers, and nodes without
- * WIRE_FEATURE_COPIES, take no part. */
+ * leaves, it then rests for as long as the batch took, or for an eighth of that if batches are wide
+ * and quick. Workers, and nodes without WIRE_FEATURE_COPIES, take no part. */
 #ifndef NODE_MESH_COPIES_H
 #define NODE_MESH_COPIES_H
 

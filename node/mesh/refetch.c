@@ -10,7 +10,8 @@
 #include <stdlib.h>
 
 #define STEP_DOCS     32
-#define REST_MS       20 /* between steps, and one more for each FILES_PER_MS files */
+#define REST_MS       20   /* between steps, and one more for each FILES_PER_MS files */
+#define YIELD_MS      1000 /* instead, while copies are being confirmed and nothing is absent */
 #define FILES_PER_MS  16
 #define RETRY_MS      500 /* between passes; doubles */
 #define RETRY_MOST_MS 300000
@@ -152,7 +153,9 @@ void refetch_tick(struct mesh *self)
         if (refetch->is_fetching || files >= KEEPER_STEP_FILES)
             break;
     }
-    refetch->next_ms = self->now_ms + REST_MS + files / FILES_PER_MS;
+    bool yields =
+        refetch->pass.count > 0 && refetch->sought_count == 0 && mesh_unconfirmed(self) > 0;
+    refetch->next_ms = self->now_ms + (yields ? YIELD_MS : REST_MS) + files / FILES_PER_MS;
 }
 
 /* ---- events ---------------------------------------------------------------------------------- */
