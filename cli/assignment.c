@@ -361,6 +361,7 @@ static int list(struct call *self, struct err *err)
     owned_buf out = BUF_INIT;
     if (all == NULL)
         return err->code;
+    verb_warn(all);
     assignment_put_list(json_object_get(all, "items"), verb_width(), &out);
     if (self->options->shared.json)
         verb_print_json(all);

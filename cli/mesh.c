@@ -9,6 +9,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#define PATH_SHOWN  200
 #define FIELD_SHOWN 300
 
 struct mesh_options {
@@ -116,6 +117,42 @@ static void warn_of_copies(json_t *warnings, const json_t *node)
     warn(warnings, name_of(node), buf_str(&text));
 }
 
+static void put_loss(const json_t *loss, struct buf *out)
+{
+    static const struct {
+        const char *lead, *key;
+    } parts[] = {{" has loss ", "id"},
+                 {": ", "kind"},
+                 {" in ", "file"},
+                 {", of evaluation ", "evaluation"},
+                 {", of assignment ", "assignment"},
+                 {", found ", "found_at"}};
+    for (size_t i = 0; i < countof(parts); i++) {
+        const char *value = json_in_str(loss, parts[i].key, "");
+        buf_puts(out, *value ? parts[i].lead : "");
+        text_safe(value, PATH_SHOWN, out);
+    }
+}
+
+static void warn_of_losses(json_t *warnings, const json_t *node)
+{
+    const json_t *losses = json_object_get(node, "losses");
+    const json_t *items = json_object_get(losses, "items");
+    int64_t count = json_in_int(losses, "count", 0);
+    owned_buf text = BUF_INIT;
+    if (count <= 0)
+        return;
+    buf_printf(&text, " has %" PRId64 " loss%s of stored data: %s", count, count == 1 ? "" : "es",
+               json_array_size(items) > 0 ? "restore a backup, or use `testmesh acknowledge`"
+                                          : "ask that node with --node for the list");
+    warn(warnings, name_of(node), buf_str(&text));
+    for (size_t i = 0; i < json_array_size(items); i++) {
+        owned_buf line = BUF_INIT;
+        put_loss(json_array_get(items, i), &line);
+        warn(warnings, name_of(node), buf_str(&line));
+    }
+}
+
 static void warn_of_refusals(json_t *warnings, const json_t *counters)
 {
     const json_t *net = json_object_get(counters, "net");
@@ -157,6 +194,7 @@ static json_t *find_warnings(const json_t *nodes)
     {
         warn_of_node(warnings, node);
         warn_of_copies(warnings, node);
+        warn_of_losses(warnings, node);
         if (json_object_get(node, "counters"))
             warn_of_refusals(warnings, json_object_get(node, "counters"));
     }

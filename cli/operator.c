@@ -66,6 +66,17 @@ static const struct opt_table leave_table = {
     .row_count = countof(rows),
 };
 
+static const struct opt_table acknowledge_table = {
+    .program = "testmesh acknowledge",
+    .usage = "[options] LOSS|all",
+    .examples = "all --data my-node\n",
+    .about = "Accepts that data of the node is lost, and ends the warnings about it. `testmesh "
+             "mesh` lists the losses. A lost attempt then no longer counts, so another attempt of "
+             "the student takes its place.",
+    .rows = rows,
+    .row_count = countof(rows),
+};
+
 static int keep_first(void *arg, const char *token, struct err *err)
 {
     char **kept = arg;
@@ -122,18 +133,23 @@ static int post(const struct operator_options *self, const struct cli_parts *par
     return CLI_PASSED;
 }
 
-static int run_join(const void *options, const struct opt_list *operands,
-                    const struct cli_parts *parts)
+static int post_field(const struct operator_options *self, const struct cli_parts *parts,
+                      const char *path, const char *key, const char *value)
 {
-    const struct operator_options *self = options;
     owned_buf body = BUF_INIT;
-    owned_buf shown = BUF_INIT;
     struct json_out out;
     json_out_init(&out, &body);
     json_out_open_object(&out);
-    json_out_key_str(&out, "address", operands->items[0]);
+    json_out_key_str(&out, key, value);
     json_out_close_object(&out);
-    int code = post(self, parts, "/join", buf_str(&body));
+    return post(self, parts, path, buf_str(&body));
+}
+
+static int run_join(const void *options, const struct opt_list *operands,
+                    const struct cli_parts *parts)
+{
+    owned_buf shown = BUF_INIT;
+    int code = post_field(options, parts, "/join", "address", operands->items[0]);
     text_safe(operands->items[0], 200, &shown);
     if (code == CLI_PASSED)
         printf("the node tries to join %s; `testmesh mesh` shows the members\n", buf_str(&shown));
@@ -160,6 +176,22 @@ static int run_leave(const void *options, const struct opt_list *operands,
     return code;
 }
 
+static int run_acknowledge(const void *options, const struct opt_list *operands,
+                           const struct cli_parts *parts)
+{
+    int code = post_field(options, parts, "/acknowledge", "loss", operands->items[0]);
+    if (code == CLI_PASSED)
+        puts("acknowledged; marks now follow from the remaining data");
+    return code;
+}
+
+const struct cli_verb acknowledge_verb = {.name = "acknowledge",
+                                          .summary = "Accept that a node has lost data",
+                                          .table = &acknowledge_table,
+                                          .target_size = sizeof(struct operator_options),
+                                          .operands_min = 1,
+                                          .operands_max = 1,
+                                          .run = run_acknowledge};
 const struct cli_verb join_verb = {.name = "join",
                                    .summary = "Make a node join a mesh",
                                    .table = &join_table,

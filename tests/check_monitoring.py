@@ -207,6 +207,8 @@ CASES = {
                          [series("testmesh_ready", "0x60"), series("testmesh_draining", "1x60")]),
     "TestmeshStoreStopped": ([series("testmesh_store_writable", "0x60")],
                              [series("testmesh_store_writable", "1x60")]),
+    "TestmeshDataLost": ([series("testmesh_store_losses", "1x60")],
+                         [series("testmesh_store_losses", "1x30 0x30")]),
     "TestmeshStoreRepairing": ([series("testmesh_store_repairing", "1x60")],
                                [series("testmesh_store_repairing", "0x30 1x30")]),
     "TestmeshStoresDiffer": ([series("testmesh_mesh_store_differs_seconds", "0+60x60")],

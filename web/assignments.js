@@ -1,5 +1,5 @@
 // The list of assignments, and the form for a new one.
-import { address, choice, fill, isolated, link, make, quiet, table } from './text.js';
+import { address, choice, fill, isolated, link, make, quiet, table, warningsOf } from './text.js';
 import { repeat } from './data.js';
 import { may } from './account.js';
 import { field, Form, sides } from './form.js';
@@ -97,9 +97,10 @@ export function assignments(main, below) {
     ),
     list,
   );
-  return repeat('/assignments', ({ items }) =>
+  return repeat('/assignments', ({ items, warnings }) =>
     fill(
       list,
+      warningsOf({ warnings }),
       items.length
         ? table(['Name', 'Deadline', 'Handed in', 'Marks'], make('tbody', {}, items.map(row)))
         : quiet(

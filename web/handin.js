@@ -154,6 +154,7 @@ export function handin(main) {
     fill(about, rules(it));
     fill(
       final,
+      warningsOf(it),
       it.mark !== null &&
         make(
           'p',

@@ -20,7 +20,9 @@ import { ask, repeat } from './data.js';
 const RUNS_MAX = 5; // whose work is shown
 const isUp = node => !['dead', 'left'].includes(node.state);
 const trouble = node =>
-  node.state === 'alive' ? node.reachable === false && 'unreachable' : node.state !== 'left' && node.state;
+  node.state === 'alive'
+    ? (node.reachable === false && 'unreachable') || (node.losses && 'missing data')
+    : node.state !== 'left' && node.state;
 const troubles = {
   full: 'out of disk space',
   suspect: 'not responding',
@@ -58,10 +60,11 @@ const work = (node, runs) =>
     ', ',
   );
 
-const disk = ({ state: word, free_bytes, underreplicated }) =>
+const disk = ({ state: word, free_bytes, underreplicated, losses }) =>
   joined([
     word === 'full' ? state('error', 'full') : free_bytes ? `${size(free_bytes)} free` : 'unknown',
     underreplicated && state('error', `${plural(underreplicated.count, 'evaluation')} with too few copies`),
+    losses && state('error', `losses: ${losses.count}`),
   ]);
 
 function row(node, runs) {
@@ -85,6 +88,20 @@ function row(node, runs) {
     ].map(cell => make('td', {}, cell)),
   );
 }
+
+const lossRow = ({ id, kind, file, evaluation, found_at }) =>
+  make(
+    'tr',
+    {},
+    [id, kind, file, evaluation, found_at].map(cell => make('td', {}, cell)),
+  );
+
+const lossList = ({ name, losses }) =>
+  losses && [
+    make('h2', {}, 'Losses of ', isolated(name)),
+    quiet('Restore a backup, or accept a loss with "testmesh acknowledge".'),
+    table(['Loss', 'Kind', 'File', 'Evaluation', 'Found'], make('tbody', {}, losses.items.map(lossRow))),
+  ];
 
 // The command for one more node of this mesh: beside the others if they listen on the loopback interface, else on
 // another machine.
@@ -124,6 +141,7 @@ export async function mesh(main) {
   const headline = make('p', { className: 'big' });
   const load = quiet();
   const body = make('tbody');
+  const lost = make('div');
   const join = make('div', { className: 'result' });
   fill(
     main,
@@ -131,6 +149,7 @@ export async function mesh(main) {
     headline,
     load,
     table(['Node', 'State', 'Address', 'Version', 'Sandbox', 'Disk', 'Busy slots', 'Queue', 'Current work'], body),
+    lost,
     join,
   );
   return repeat('/nodes', async ({ nodes }) => {
@@ -156,6 +175,7 @@ export async function mesh(main) {
         .toSorted((a, b) => !trouble(a) - !trouble(b) || byName(a.name ?? '', b.name ?? '') || byName(a.mesh, b.mesh))
         .map(node => row(node, runs)),
     );
+    fill(lost, lossList(self));
     if (!join.childNodes.length) fill(join, joining(nodes, self, stranger.scopes.length > 0));
   });
 }

@@ -63,6 +63,14 @@ groups:
           summary: "{{ $labels.instance }} has damaged records and cannot repair them"
           description: "Check its disk, quarantine/ and the log events store_damaged and eval_lost."
 
+      - alert: TestmeshDataLost
+        expr: testmesh_store_losses > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has lost stored data"
+          description: "`testmesh mesh` lists the losses. Restore a backup, or acknowledge them."
+
       - alert: TestmeshStoresDiffer
         expr: testmesh_mesh_store_differs_seconds > 300
         for: 1m

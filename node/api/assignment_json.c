@@ -35,7 +35,7 @@ static void put_attempt(const struct ledger *ledger, const struct ledger_row *ro
     bool shows_mark = attempt->run && has_mark(attempt) && !is_hidden;
     char hash[HASH_HEX];
     json_out_key_uint(out, "number", attempt->number);
-    put_id(out, "evaluation", attempt->run ? attempt->run->id : files->id);
+    put_id(out, "evaluation", ledger_evaluation(attempt));
     document_put_time(out, "received_at", files->of.at_ms);
     json_out_key_str(out, "hash",
                      doc_hash_is_set(&files->tree) ? hash_hex(&files->tree, hash) : NULL);
@@ -147,6 +147,7 @@ void assignment_json_students(const struct assignment_shown *self, const struct 
 {
     const struct ledger *ledger = self->ledger;
     struct opt_list warnings = {0};
+    troubles_of_node(ledger, self->causes, &warnings);
     troubles_of_class(ledger, &warnings);
     json_out_key(out, "warnings");
     json_out_open_array(out);
@@ -200,6 +201,8 @@ void assignment_json_page(const struct assignment_shown *self, const struct ledg
     else
         document_put_mark(out, "mark", shows_mark, shows_mark ? row->counted->mark_e5 : 0);
     json_out_key_str(out, "comment", is_adjusted ? adjustment.comment : NULL);
+    document_put_gaps(out, gaps_of_assignment(self->causes, ledger->assignment->id,
+                                              ledger->assignment->created_ms));
     json_out_key(out, "history");
     json_out_open_array(out);
     for (size_t a = 0; a < row->attempt_count; a++) {

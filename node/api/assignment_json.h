@@ -3,11 +3,13 @@
 #define NODE_API_ASSIGNMENT_JSON_H
 
 #include "node/assignments/ledger.h"
+#include "node/marks/gaps.h"
 
 struct assignment_shown {
     const struct ledger *ledger;
     const struct doc *review; /* node/marks/review.h; or NULL */
     enum summary_status tests_status;
+    struct gap_causes causes;
 };
 
 /* Each writes fields of an open object. */

@@ -31,6 +31,9 @@ const struct ledger *assignment_of_id(const struct backend *backend, uint64_t id
     if (assignment_is_one(doc) && !assignment_is_deleted(doc))
         err_refuse(err, ERR_UNAVAILABLE, "assignment-on-its-way",
                    "this node has not received all of the assignment yet");
+    else if (!ledger && !doc && gaps_of_node(backend_gap_causes(backend)).has[GAP_RECORDS])
+        err_refuse(err, ERR_NOT_FOUND, "assignment-not-found", "assignment %s was not found. %s",
+                   id_eval_format(id, text), gap_why(GAP_RECORDS));
     else if (!ledger)
         err_refuse(err, ERR_NOT_FOUND, "assignment-not-found", "assignment %s does not exist",
                    id_eval_format(id, text));
@@ -55,7 +58,8 @@ struct assignment_shown assignment_shown_of(const struct backend *backend,
     bool has_check = store_entry(backend->config.store, ledger->assignment->tests.id, &check);
     return (struct assignment_shown){.ledger = ledger,
                                      .review = reviews_find(backend, ledger->assignment->id),
-                                     .tests_status = has_check ? check.status : SUMMARY_SUBMITTED};
+                                     .tests_status = has_check ? check.status : SUMMARY_SUBMITTED,
+                                     .causes = backend_gap_causes(backend)};
 }
 
 /* ---- life ------------------------------------------------------------------------------------ */

@@ -3,6 +3,7 @@
 #include "node/api/handlers.h"
 #include "node/assignments/student_link.h"
 #include "node/marks/csv.h"
+#include "node/report/document.h"
 #include "node/report/reviews.h"
 #include "node/request/auth.h"
 #include "node/request/classes.h"
@@ -70,6 +71,7 @@ void assignments_list(struct http_exchange *x, void *arg)
         json_out_close_object(&out);
     }
     json_out_close_array(&out);
+    document_put_gaps(&out, gaps_of_node(backend_gap_causes(arg)));
     json_out_close_object(&out);
     reply(x, &text);
 }

@@ -33,7 +33,7 @@ http_handler_fn assignments_new, assignments_set_tests, assignments_enrol, assig
 http_handler_fn student_page_show, student_page_hand_in;
 
 /* operator.c */
-http_handler_fn operator_join, operator_drain, operator_kill;
+http_handler_fn operator_join, operator_drain, operator_kill, operator_acknowledge;
 
 /* network.c */
 http_handler_fn network_stats, network_network, network_peers, network_nodes, network_load;

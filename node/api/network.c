@@ -1,6 +1,8 @@
 /* network: what the network is and has done, and whether this node is well. /stats and /network
  * have exactly the keys that their users know. */
 #include "node/api/handlers.h"
+#include "node/report/document.h"
+#include "node/store/losses.h"
 #include "node/submit/submitter.h"
 
 #include "proto/base/clock.h"
@@ -12,6 +14,8 @@
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
+
+#define LOSSES_LISTED 100
 
 extern const unsigned char openapi_json[]; /* docs/openapi.json */
 extern const size_t openapi_json_len;
@@ -342,6 +346,40 @@ static void put_underreplicated(struct json_out *out, const struct backend *self
     json_out_close_object(out);
 }
 
+static void put_loss(struct json_out *out, const struct store_loss *loss)
+{
+    char id[ID_EVAL_TEXT];
+    json_out_open_object(out);
+    json_out_key_str(out, "id", id_eval_format(loss->id, id));
+    json_out_key_str(out, "kind", loss_kind_name(loss->kind));
+    if (loss->eval)
+        json_out_key_str(out, "evaluation", id_eval_format(loss->eval, id));
+    if (loss->assignment && loss->assignment != LOSS_ANY_ASSIGNMENT)
+        json_out_key_str(out, "assignment", id_eval_format(loss->assignment, id));
+    json_out_key_str(out, "file", loss->file);
+    document_put_time(out, "found_at", loss->found_ms);
+    json_out_close_object(out);
+}
+
+/* A peer announces only the number of its losses. */
+static void put_losses(struct json_out *out, const struct backend *self,
+                       const struct swim_view *view)
+{
+    size_t count = view->member.caps.losses;
+    const struct store_loss *own = view->is_self ? store_losses(self->config.store, &count) : NULL;
+    if (count == 0 || view->member.st == WIRE_STATE_LEFT)
+        return;
+    json_out_key(out, "losses");
+    json_out_open_object(out);
+    json_out_key_uint(out, "count", count);
+    json_out_key(out, "items");
+    json_out_open_array(out);
+    for (size_t i = 0; own && i < count && i < LOSSES_LISTED; i++)
+        put_loss(out, &own[i]);
+    json_out_close_array(out);
+    json_out_close_object(out);
+}
+
 /* Those that are gone, too, for as long as they are remembered. */
 static void put_node(struct json_out *out, const struct backend *self, const struct swim_view *view)
 {
@@ -361,6 +399,7 @@ static void put_node(struct json_out *out, const struct backend *self, const str
     put_tools(out, &view->member.caps);
     put_release_and_disk(out, &view->member.caps);
     put_underreplicated(out, self, id_node_short(&view->member.node));
+    put_losses(out, self, view);
     if (view->is_self)
         put_self(out, self);
     else

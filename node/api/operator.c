@@ -1,13 +1,15 @@
 /* operator: what only who runs the node may ask: to join a mesh, to take no more work, to end. */
 #include "node/api/api.h"
 #include "node/api/handlers.h"
+#include "node/request/classes.h"
+#include "node/store/losses.h"
 
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
 
 #include <string.h>
 
-static void answer(struct http_exchange *x, const char *status)
+static void answer(struct http_exchange *x, int code, const char *status)
 {
     owned_buf text = BUF_INIT;
     struct json_out out;
@@ -16,7 +18,7 @@ static void answer(struct http_exchange *x, const char *status)
     json_out_key_str(&out, "status", status);
     json_out_close_object(&out);
     buf_putc(&text, '\n');
-    http_reply_json(x, 202, &text);
+    http_reply_json(x, code, &text);
 }
 
 void operator_join(struct http_exchange *x, void *arg)
@@ -33,7 +35,26 @@ void operator_join(struct http_exchange *x, void *arg)
     if (err.code != ERR_NONE)
         http_reply_problem(x, &err);
     else
-        answer(x, "joining");
+        answer(x, 202, "joining");
+}
+
+void operator_acknowledge(struct http_exchange *x, void *arg)
+{
+    struct backend *self = arg;
+    const struct buf *body = http_body(x);
+    struct err err = ERR_INIT;
+    owned_json *json = json_in_saved(buf_str(body), body->len, &err);
+    const char *loss = json ? json_in_str(json, "loss", "") : "";
+    uint64_t id = 0;
+    if (strcmp(loss, "all") != 0 && (!id_eval_parse(loss, &id) || id == 0))
+        err_refuse(&err, ERR_INVALID, "bad-loss", "loss: expected the id of a loss, or \"all\"");
+    else if (store_acknowledge(self->config.store, id, &err) == ERR_NOT_FOUND)
+        err_refuse(&err, ERR_NOT_FOUND, "loss-not-found", "this node has no such loss");
+    classes_refresh(self);
+    if (err.code != ERR_NONE)
+        http_reply_problem(x, &err);
+    else
+        answer(x, 200, "acknowledged");
 }
 
 void operator_drain(struct http_exchange *x, void *arg)
@@ -42,12 +63,12 @@ void operator_drain(struct http_exchange *x, void *arg)
     log_info("node_draining", "why=operator");
     api_drain(self);
     host_drain(self->config.host);
-    answer(x, "draining");
+    answer(x, 202, "draining");
 }
 
 void operator_kill(struct http_exchange *x, void *arg)
 {
     const struct backend *self = arg;
-    answer(x, "leaving");
+    answer(x, 202, "leaving");
     self->config.leave(self->config.leave_arg);
 }

@@ -119,6 +119,7 @@ const struct route api_routes[] = {
     ROUTE("POST",   "/join",           ACCESS_OPERATE, EARLY, CALL(operator_join), BODY(4096)),
     ROUTE("POST",   "/drain",          ACCESS_OPERATE, EARLY, CALL(operator_drain)),
     ROUTE("POST",   "/kill",           ACCESS_OPERATE, EARLY, CALL(operator_kill)),
+    ROUTE("POST",   "/acknowledge",    ACCESS_OPERATE, EARLY, CALL(operator_acknowledge), BODY(4096)),
     ROUTE("GET",    "/ping",           ACCESS_PUBLIC,  ALWAYS, CALL(network_ping)),
     ROUTE("GET",    "/healthz",        ACCESS_PUBLIC,  ALWAYS, CALL(network_healthz)),
     ROUTE("GET",    "/readyz",         ACCESS_PUBLIC,  ALWAYS, CALL(network_readyz)),

@@ -19,8 +19,10 @@ static const struct ledger_row *find_row(const struct request *request,
     *ledger = classes_find(request->backend, request->viewer.assignment);
     const struct ledger_row *row = *ledger ? ledger_find(*ledger, request->viewer.student) : NULL;
     if (!row)
-        err_refuse(err, ERR_UNAVAILABLE, "assignment-on-its-way",
-                   "this node has not received the assignment yet");
+        err_refuse(err, ERR_UNAVAILABLE, "assignment-on-its-way", "%s",
+                   gaps_of_node(backend_gap_causes(request->backend)).has[GAP_RECORDS]
+                       ? gap_why(GAP_RECORDS)
+                       : "this node has not received the assignment yet");
     return row;
 }
 

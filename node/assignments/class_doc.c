@@ -38,7 +38,7 @@ static uint64_t mix(uint64_t signature, uint64_t a, uint64_t b)
 }
 
 void class_draft_init(struct class_draft *out, const struct ledger *ledger,
-                      const struct doc *review, uint64_t check_digest)
+                      const struct doc *review, uint64_t check_digest, struct gap_causes causes)
 {
     const struct assignment *assignment = ledger->assignment;
     struct arena *arena = arena_new(4096);
@@ -66,7 +66,12 @@ void class_draft_init(struct class_draft *out, const struct ledger *ledger,
         out->signature = mix(out->signature, i, p);
         if (!attempt)
             continue;
-        out->sources[p] = attempt->run ? attempt->run->id : attempt->files->id;
+        if (gaps_is_lost(causes, ledger_evaluation(attempt))) {
+            out->projects[p].failure = "this node has lost the result of the attempt that counts";
+            out->projects[p].is_clusters = true;
+            continue;
+        }
+        out->sources[p] = ledger_evaluation(attempt);
         out->has_results[p] = attempt->state != MARKING_RUNNING;
         out->signature = mix(out->signature, out->sources[p], attempt->state);
     }

@@ -8,6 +8,7 @@
 #define NODE_ASSIGNMENTS_CLASS_DOC_H
 
 #include "node/assignments/ledger.h"
+#include "node/marks/gaps.h"
 
 struct class_draft {
     uint64_t signature; /* equal drafts give equal documents */
@@ -24,9 +25,10 @@ struct class_draft {
     bool has_controls;
 };
 
-/* `check_digest` is that of the document of the assignment's check. `review` may be NULL. */
+/* `check_digest` is that of the document of the assignment's check. `review` may be NULL. A
+ * student whose counted attempt is lost has no mark, unless it was adjusted. */
 void class_draft_init(struct class_draft *out, const struct ledger *ledger,
-                      const struct doc *review, uint64_t check_digest);
+                      const struct doc *review, uint64_t check_digest, struct gap_causes causes);
 void class_draft_fini(struct class_draft *self);
 
 /* Adds the document `sources[added]`. Returns false if `doc` is not what the ledger said; it is

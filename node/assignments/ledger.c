@@ -186,6 +186,11 @@ const struct ledger_row *ledger_find(const struct ledger *self, uint64_t student
     return found ? &self->rows[found - self->assignment->students] : NULL;
 }
 
+uint64_t ledger_evaluation(const struct ledger_attempt *attempt)
+{
+    return attempt->run ? attempt->run->id : attempt->files->id;
+}
+
 int ledger_admit(const struct ledger *self, const struct ledger_row *row, uint64_t now_ms,
                  struct err *err)
 {

@@ -59,6 +59,9 @@ void ledger_fini(struct ledger *self);
 /* Returns borrowed, NULL if the roster lacks the student. */
 const struct ledger_row *ledger_find(const struct ledger *self, uint64_t student);
 
+/* Returns the id of the evaluation that shows an attempt. */
+uint64_t ledger_evaluation(const struct ledger_attempt *attempt);
+
 /* Says whether a hand-in that arrives now would be permitted. `err` may be NULL. Errors:
  * ERR_CONFLICT deadline-passed or no-attempts-left. */
 int ledger_admit(const struct ledger *self, const struct ledger_row *row, uint64_t now_ms,

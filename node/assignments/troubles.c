@@ -66,6 +66,37 @@ static void add_students(const struct ledger *ledger, enum marking_state state, 
     opt_list_fini(&names);
 }
 
+static void add_lost_attempts(const struct ledger *ledger, struct gap_causes causes,
+                              struct opt_list *out)
+{
+    struct opt_list names = {0};
+    for (size_t i = 0; i < ledger->assignment->student_count; i++) {
+        const struct ledger_row *row = &ledger->rows[i];
+        for (size_t a = 0; a < row->attempt_count; a++) {
+            if (!gaps_is_lost(causes, ledger_evaluation(&row->attempts[a])))
+                continue;
+            owned_mem char *name =
+                mem_printf("%s (attempt %u)", row->student->name, row->attempts[a].number);
+            opt_list_add(&names, name);
+        }
+    }
+    add_list("These attempts are lost; they have no mark in exports, and cannot run again", &names,
+             out);
+    opt_list_fini(&names);
+}
+
+void troubles_of_node(const struct ledger *ledger, struct gap_causes causes, struct opt_list *out)
+{
+    const struct assignment *assignment = ledger->assignment;
+    struct gaps gaps = gaps_of_assignment(causes, assignment->id, assignment->created_ms);
+    for (enum gap gap = 0; gap < GAP_KINDS; gap++)
+        if (gaps.has[gap])
+            opt_list_add(out, gap_why(gap));
+    add_lost_attempts(ledger, causes, out);
+    if (gaps_is_lost(causes, assignment->tests.id))
+        opt_list_add(out, TROUBLES_LOST_TESTS);
+}
+
 void troubles_of_class(const struct ledger *ledger, struct opt_list *out)
 {
     add_students(ledger, MARKING_NOT_CLONED,

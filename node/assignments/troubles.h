@@ -3,11 +3,18 @@
 #define NODE_ASSIGNMENTS_TROUBLES_H
 
 #include "node/assignments/ledger.h"
+#include "node/marks/gaps.h"
+
+#define TROUBLES_LOST_TESTS                                                                        \
+    "This node has lost the tests of the assignment; restore them or upload them again"
 
 /* Says whose fault it is, and what the student can do. Static; NULL if nothing is wrong. */
 const char *troubles_of_attempt(const struct ledger_attempt *attempt);
 
 /* Adds a warning to `out` for each kind of trouble that the staff must know of. */
 void troubles_of_class(const struct ledger *ledger, struct opt_list *out);
+
+/* Adds the warnings of gaps.h, and names the lost parts of the assignment for the staff. */
+void troubles_of_node(const struct ledger *ledger, struct gap_causes causes, struct opt_list *out);
 
 #endif

@@ -2,6 +2,7 @@
 
 #include "node/store/store_docs.h"
 #include "node/store/blob_check.h"
+#include "node/store/losses.h"
 #include "proto/base/byid.h"
 #include "proto/base/clock.h"
 #include "proto/base/log.h"
@@ -240,6 +241,9 @@ static void on_watch(evutil_socket_t fd, short what, void *arg)
     (void)fd;
     (void)what;
     struct host *self = arg;
+    size_t losses;
+    (void)store_losses(self->config.store, &losses);
+    host_feed(self, (struct mesh_event){.kind = MESH_LOSSES, .losses = (uint32_t)losses});
     host_tell_refusals(self);
     if (host_catch_up(self) == CATCH_UP_WAITING) /* the name of a new container appears late */
         host_resolve_joins(self);

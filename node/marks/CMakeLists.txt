@@ -10,6 +10,7 @@ testmesh_room(marks_core
         faults.c
         feedback.c
         flaky.c
+        gaps.c
         gradebook.c
         gradescope.c
         groups.c

@@ -187,6 +187,9 @@ void worksheet_fill(struct sheet *sheet, const struct columns *columns,
                                                : columns->out_of      ? columns->out_of
                                                                       : summary->scale * 100};
     roster_init(&self.roster, sheet, columns, summary, spec->groups);
+    for (enum gap gap = 0; gap < GAP_KINDS; gap++)
+        if (spec->gaps.has[gap])
+            warn(&self, gap_why(gap));
     if (no_sandbox_find(summary))
         warn(&self, NO_SANDBOX_WHY);
     warn_of_ids(&self);

@@ -4,13 +4,15 @@
 #define NODE_MARKS_WORKSHEET_H
 
 #include "node/marks/columns.h"
+#include "node/marks/gaps.h"
 #include "node/marks/gradebook.h"
 #include "node/marks/groups.h"
 
 struct worksheet_spec {
     struct gradebook gradebook; /* `out_of` 0: the worksheet's maximum, else the evaluation's */
     struct groups *groups;      /* only with Canvas's gradebook; or NULL */
-    bool keeps_marks;           /* fills only empty cells */
+    struct gaps gaps;
+    bool keeps_marks; /* fills only empty cells */
 };
 
 enum worksheet_kind {

@@ -2,6 +2,7 @@
 #include "node/metrics/metrics.h"
 #include "node/request/backend.h"
 
+#include "node/store/losses.h"
 #include "proto/base/clock.h"
 
 /* ---- evaluations and the store --------------------------------------------------------------- */
@@ -29,6 +30,11 @@ static void put_store(struct exposition *out, const struct store *store,
                      store_writable(store, NULL));
     exposition_gauge(out, "testmesh_store_repairing", "Whether the store is being repaired.",
                      store_repairing(store));
+    size_t losses;
+    (void)store_losses(store, &losses);
+    exposition_gauge(out, "testmesh_store_losses",
+                     "Losses of stored data that are neither repaired nor acknowledged.",
+                     (double)losses);
     exposition_family(out, EXPOSITION_COUNTER, "testmesh_store_appends_total",
                       "Records that were stored, or could not be stored.");
     exposition_uint(out, EXPOSITION_LABEL("outcome", "durable"), stats->records);

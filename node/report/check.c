@@ -22,7 +22,7 @@ static void answer(struct reader *reader, struct http_exchange *x)
     json_out_open_object(&out);
     json_out_key_str(&out, "status", summary_status_name(summary->status));
     json_out_key_uint(&out, "scale", summary->scale);
-    document_put_warnings(&out, summary);
+    document_put_warnings(&out, &reader->view);
     checkup_put(&out, summary);
     json_out_close_object(&out);
     buf_putc(&text, '\n');

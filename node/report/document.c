@@ -390,17 +390,37 @@ static void put_all_rows(struct json_out *out, const struct view *view, bool rem
     json_out_close_array(out);
 }
 
-void document_put_warnings(struct json_out *out, const struct summary *summary)
+static void put_warning(struct json_out *out, const char *kind, const char *path, const char *why)
+{
+    json_out_open_object(out);
+    json_out_key_str(out, "kind", kind);
+    json_out_key_str(out, "path", path);
+    json_out_key_str(out, "why", why);
+    json_out_close_object(out);
+}
+
+static void open_warnings(struct json_out *out, struct gaps gaps)
 {
     json_out_key(out, "warnings");
     json_out_open_array(out);
-    for (size_t i = 0; i < summary->warning_count; i++) {
-        json_out_open_object(out);
-        json_out_key_str(out, "kind", summary->warnings[i].kind);
-        json_out_key_str(out, "path", summary->warnings[i].path);
-        json_out_key_str(out, "why", summary->warnings[i].why);
-        json_out_close_object(out);
-    }
+    for (enum gap gap = 0; gap < GAP_KINDS; gap++)
+        if (gaps.has[gap])
+            put_warning(out, gap_kind(gap), "", gap_why(gap));
+}
+
+void document_put_gaps(struct json_out *out, struct gaps gaps)
+{
+    open_warnings(out, gaps);
+    json_out_close_array(out);
+}
+
+void document_put_warnings(struct json_out *out, const struct view *view)
+{
+    const struct summary *summary = &view->summary;
+    open_warnings(out, view->gaps);
+    for (size_t i = 0; i < summary->warning_count; i++)
+        put_warning(out, summary->warnings[i].kind, summary->warnings[i].path,
+                    summary->warnings[i].why);
     json_out_close_array(out);
     json_out_key_str(out, "withheld", summary->withheld);
 }
@@ -450,7 +470,7 @@ void document_put(struct buf *text, const struct view *view, const struct host_l
     json_out_key_uint(&out, "pending", summary->pending);
     put_module_results(&out, summary, only);
     put_projects(&out, view, live, only);
-    document_put_warnings(&out, summary);
+    document_put_warnings(&out, view);
     if (!only || only->rest) {
         put_all_rows(&out, view, false);
         put_all_rows(&out, view, true);
@@ -473,10 +493,11 @@ void document_put_project(struct buf *text, const struct view *view, const struc
 }
 
 char *document_tag(const struct doc *doc, const struct doc *review, const struct host_live *live,
-                   enum audience audience)
+                   struct gaps gaps, enum audience audience)
 {
     return mem_printf("%" PRIu64 "-%" PRIx64 "-%" PRIx64 "-%d", doc->id,
-                      doc->digest ^ (review ? review->digest : 0),
+                      doc->digest ^ (review ? review->digest : 0) ^
+                          hash_u64(gaps.has, sizeof gaps.has),
                       doc_is_final(doc) ? 0 : live->revision, (int)audience);
 }
 
@@ -527,7 +548,7 @@ static uint64_t rest_text(struct buf *scratch, const struct view *view)
     buf_clear(scratch);
     json_out_init(&out, scratch);
     json_out_open_object(&out);
-    document_put_warnings(&out, &view->summary);
+    document_put_warnings(&out, view);
     put_all_rows(&out, view, false);
     put_all_rows(&out, view, true);
     json_out_close_object(&out);

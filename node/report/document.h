@@ -21,7 +21,7 @@ void document_picture(struct changes_picture *picture, const struct view *view,
 /* Text for an ETag; owned. It changes with all progress, but not with the clocks of running
  * modules. `review` may be NULL. */
 char *document_tag(const struct doc *doc, const struct doc *review, const struct host_live *live,
-                   enum audience audience);
+                   struct gaps gaps, enum audience audience);
 
 void document_put_mark(struct json_out *out, const char *key, bool is_known, uint32_t nota_e5);
 void document_put_time(struct json_out *out, const char *key, uint64_t wall_ms);
@@ -37,7 +37,10 @@ void document_put_student(struct json_out *out, const char *project,
 bool document_shows_remark(const struct doc_grading *grading, const char *why);
 
 /* "warnings" and "withheld". */
-void document_put_warnings(struct json_out *out, const struct summary *summary);
+void document_put_warnings(struct json_out *out, const struct view *view);
+
+/* "warnings", for a response that is not about one evaluation. */
+void document_put_gaps(struct json_out *out, struct gaps gaps);
 
 /* "by", "owner", "by_staff" and "rerun_of". */
 void document_put_origin(struct json_out *out, const char *by, const struct doc_user *user,

@@ -21,6 +21,7 @@ struct snapshot {
     struct pending pending;
     const struct doc *doc, *review; /* doc_view.h */
     struct host_live live;
+    struct gaps gaps;
     char *tag;
 };
 
@@ -49,7 +50,8 @@ static int put_document(const struct snapshot *self, struct buf *text, struct er
         return 0;
     }
     owned_view view;
-    view_init(&view, self->doc, self->review, &self->live.live, request_audience(request));
+    view_init(&view, self->doc, self->review, &self->live.live, self->gaps,
+              request_audience(request));
     const struct summary_project *project = name ? names_project(&view.summary, name, err) : NULL;
     if (name && !project && must_match)
         return err->code;
@@ -88,7 +90,8 @@ static void respond(const struct request *request, const struct doc *doc)
     struct host_live live;
     host_live(request->backend->config.host, doc->id, &live);
     const struct doc *review = reviews_find(request->backend, doc_origin(doc));
-    owned_mem char *tag = document_tag(doc, review, &live, request_audience(request));
+    struct gaps gaps = gaps_of_evaluation(backend_gap_causes(request->backend), doc);
+    owned_mem char *tag = document_tag(doc, review, &live, gaps, request_audience(request));
     if (http_not_modified(request->x, tag)) {
         host_live_fini(&live);
         return;
@@ -97,6 +100,7 @@ static void respond(const struct request *request, const struct doc *doc)
     self->doc = doc_view_new(doc);
     self->review = reviews_snapshot(request->backend, doc);
     self->live = live;
+    self->gaps = gaps;
     self->tag = steal_ptr(&tag);
     pending_work(&self->pending, QUEUE_DOCUMENTS, respond_in_pool, NULL);
 }

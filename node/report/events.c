@@ -110,6 +110,7 @@ struct look {
     struct watched *watched;
     const struct doc *doc, *review; /* doc_view.h */
     struct host_live live;
+    struct gaps gaps;
     struct view view;
     bool is_search;
     bool is_new;       /* it looks otherwise than at the last look */
@@ -281,7 +282,8 @@ static struct http_piece *find_change(const struct look *look)
 static bool note_look(struct watched *self, const struct look *look, uint64_t stale_ms)
 {
     char etag[HTTP_ETAG];
-    owned_mem char *tag = document_tag(look->doc, look->review, &look->live, self->audience);
+    owned_mem char *tag =
+        document_tag(look->doc, look->review, &look->live, look->gaps, self->audience);
     http_etag(tag, etag);
     if (strcmp(etag, self->etag) == 0 && stale_ms / 1000 == self->stale_ms / 1000)
         return false;
@@ -306,7 +308,8 @@ static void begin_round(struct watched *self)
 static bool make_texts(struct pool_job *work)
 {
     struct look *look = (struct look *)work;
-    view_init(&look->view, look->doc, look->review, &look->live.live, look->watched->audience);
+    view_init(&look->view, look->doc, look->review, &look->live.live, look->gaps,
+              look->watched->audience);
     if (look->is_new)
         look->news = find_change(look);
     if (look->is_state_due)
@@ -340,6 +343,7 @@ static void look(struct watched *self, const struct doc *doc, uint64_t stale_ms)
                           .watched = self,
                           .doc = doc,
                           .review = reviews_find(self->backend, doc_origin(doc)),
+                          .gaps = gaps_of_evaluation(backend_gap_causes(self->backend), doc),
                           .is_search = doc->req && doc->req->search};
     host_live(self->backend->config.host, doc->id, &look->live);
     look->is_new = note_look(self, look, stale_ms);

@@ -36,6 +36,7 @@ void *reader_new(const struct request *request, const struct doc *doc,
     self->kind = kind;
     self->doc = doc_view_new(doc);
     self->review = reviews_snapshot(request->backend, doc);
+    self->gaps = gaps_of_evaluation(backend_gap_causes(request->backend), doc);
     self->fd = -1;
     return self;
 }
@@ -230,7 +231,8 @@ static void begin_module(struct reader *self)
 static bool open_report(struct reader *self)
 {
     struct err err = ERR_INIT;
-    view_init(&self->view, self->doc, self->review, NULL, request_audience(&self->pending.request));
+    view_init(&self->view, self->doc, self->review, NULL, self->gaps,
+              request_audience(&self->pending.request));
     if (self->kind->open && self->kind->open(self, &err)) {
         http_reply_problem(self->pending.request.x, &err);
         return false;

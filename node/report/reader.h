@@ -58,6 +58,7 @@ struct reader {
     /* private */
     const struct reader_kind *kind;
     const struct doc *doc, *review;
+    struct gaps gaps;
     const struct summary_module **modules;
     size_t count, capacity;
     size_t part;    /* of the current module: the one that is read */

@@ -137,11 +137,11 @@ static bool may_hide(const struct summary *summary, enum audience audience)
 }
 
 void view_init(struct view *out, const struct doc *doc, const struct doc *review,
-               const struct summary_live *live, enum audience audience)
+               const struct summary_live *live, struct gaps gaps, enum audience audience)
 {
     struct summary *shown = &out->summary;
-    *out =
-        (struct view){.doc = doc, .is_student = audience != AUDIENCE_STAFF, .audience = audience};
+    *out = (struct view){
+        .doc = doc, .gaps = gaps, .is_student = audience != AUDIENCE_STAFF, .audience = audience};
     summary_init(&out->full, doc, live);
     review_apply(&out->review, review, &out->full);
     *shown = out->full;

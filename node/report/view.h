@@ -11,6 +11,7 @@
 #define NODE_REPORT_VIEW_H
 
 #include "node/marks/explain.h"
+#include "node/marks/gaps.h"
 #include "node/marks/review.h"
 #include "node/marks/scores.h"
 #include "node/marks/sight.h"
@@ -18,6 +19,7 @@
 struct view {
     const struct doc *doc;  /* borrowed */
     struct summary summary; /* what the viewer sees */
+    struct gaps gaps;
     bool is_student;
 
     /* private */
@@ -32,7 +34,7 @@ struct view {
 /* Borrows `doc`, its `review` and `live`; the last two may be NULL. `out` must not move afterwards.
  */
 void view_init(struct view *out, const struct doc *doc, const struct doc *review,
-               const struct summary_live *live, enum audience audience);
+               const struct summary_live *live, struct gaps gaps, enum audience audience);
 void view_fini(struct view *self); /* a zeroed view is fine */
 #define owned_view __attribute__((cleanup(view_fini))) struct view
 

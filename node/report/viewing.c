@@ -26,7 +26,7 @@ static bool make_in_pool(struct pending *pending)
 {
     struct viewing_work *work = ((struct viewing *)pending)->work;
     assert(!work->view.doc);
-    view_init(&work->view, work->doc, NULL, NULL, work->audience);
+    view_init(&work->view, work->doc, NULL, NULL, (struct gaps){0}, work->audience);
     return false;
 }
 

@@ -166,6 +166,7 @@ static int fill(const struct sheet_request *request, const char *column, struct 
                                                       .scores = view_scores(view),
                                                       .out_of = request->out_of},
                                         .groups = request->has_groups ? &groups : NULL,
+                                        .gaps = view->gaps,
                                         .keeps_marks = request->keeps_marks};
     if (sheet_read(&sheet, buf_str(&request->table), request->table.len, err) ||
         columns_find(&columns, &sheet, column, err) || read_groups(request, &columns, &groups, err))

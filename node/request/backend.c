@@ -1,5 +1,6 @@
 #include "node/request/backend.h"
 
+#include "node/store/losses.h"
 #include "proto/base/rand.h"
 
 int backend_check_ready(const struct backend *self, struct err *err)
@@ -29,6 +30,13 @@ int backend_check_caught_up(const struct backend *self, struct err *err)
                       host_count_full(self->config.host) > 1
                           ? "this node has started, and is catching up with the other nodes"
                           : "this node has started, and reaches no other node to catch up with");
+}
+
+struct gap_causes backend_gap_causes(const struct backend *self)
+{
+    struct gap_causes causes = {.is_stale = host_catch_up(self->config.host) == CATCH_UP_STALE};
+    causes.losses = store_losses(self->config.store, &causes.loss_count);
+    return causes;
 }
 
 uint64_t backend_draw_id(const struct backend *self)

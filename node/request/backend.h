@@ -6,6 +6,7 @@
 #include "node/host/host.h"
 #include "node/http/problem.h"
 #include "node/http/server.h"
+#include "node/marks/gaps.h"
 #include "node/space/space.h"
 #include "proto/base/json.h"
 #include "runner/intake/intake.h"
@@ -95,6 +96,9 @@ int backend_check_ready(const struct backend *self, struct err *err) ERR_CHECKED
 /* Returns 0 if the node may respond from its documents, though perhaps as a stale node. Errors:
  * ERR_UNAVAILABLE catching-up. */
 int backend_check_caught_up(const struct backend *self, struct err *err) ERR_CHECKED;
+
+/* The result borrows from the store, as store_losses() does. */
+struct gap_causes backend_gap_causes(const struct backend *self);
 
 /* Returns a random id that no document in the store has. */
 uint64_t backend_draw_id(const struct backend *self);

@@ -1,6 +1,7 @@
 #include "node/request/class_reader.h"
 
 #include "node/assignments/class_doc.h"
+#include "node/assignments/troubles.h"
 #include "node/doc/doc_view.h"
 #include "node/marks/review.h"
 #include "node/request/classes.h"
@@ -108,6 +109,13 @@ static void start(struct backend *backend, const struct class_draft *draft_owned
     pool_submit(backend->config.pool, QUEUE_FILES, &self->job);
 }
 
+/* During a repair, a refusal is better than a missing mark: another node may have the attempt. */
+static struct gap_causes lasting_causes(const struct backend *backend)
+{
+    return store_repairing(backend->config.store) ? (struct gap_causes){0}
+                                                  : backend_gap_causes(backend);
+}
+
 void class_read(const struct request *request, uint64_t assignment, request_doc_fn *then)
 {
     struct backend *backend = request->backend;
@@ -115,12 +123,16 @@ void class_read(const struct request *request, uint64_t assignment, request_doc_
     const struct ledger *ledger = classes_find(backend, assignment);
     struct store_entry check;
     struct class_draft draft;
+    if (ledger && gaps_is_lost(lasting_causes(backend), ledger->assignment->tests.id)) {
+        request_refuse(request, ERR_UNAVAILABLE, "tests-lost", TROUBLES_LOST_TESTS);
+        return;
+    }
     if (!ledger || !store_entry(backend->config.store, ledger->assignment->tests.id, &check)) {
         refuse_for_now(request);
         return;
     }
-    class_draft_init(&draft, ledger, store_find(backend->config.store, review_id(assignment), NULL),
-                     check.digest);
+    const struct doc *review = store_find(backend->config.store, review_id(assignment), NULL);
+    class_draft_init(&draft, ledger, review, check.digest, lasting_causes(backend));
     if (cache->doc && cache->signature == draft.signature) {
         class_draft_fini(&draft);
         then(request, cache->doc);

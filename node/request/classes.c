@@ -80,6 +80,12 @@ void classes_notice(const struct backend *backend, uint64_t evaluation)
         (void)learn_entry(backend->classes, &entry);
 }
 
+void classes_refresh(const struct backend *backend)
+{
+    for (size_t i = 0; i < backend->classes->count; i++)
+        backend->classes->all[i]->is_current = false;
+}
+
 void classes_open(struct backend *backend)
 {
     const struct backend_config *config = &backend->config;

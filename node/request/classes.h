@@ -13,6 +13,10 @@ void classes_close(struct backend *backend);
 /* Learns of an evaluation that has just been accepted; the store tells of it only later. */
 void classes_notice(const struct backend *backend, uint64_t evaluation);
 
+/* Has all ledgers made again, after evaluations have left the store without a change of a document.
+ */
+void classes_refresh(const struct backend *backend);
+
 /* Lists every assignment that a document here names, also deleted ones. Returns an owned array. */
 uint64_t *classes_list(const struct backend *backend, size_t *count);
 

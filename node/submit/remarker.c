@@ -79,7 +79,8 @@ static void add_due(struct remarker *self, const struct ledger *ledger)
             const struct ledger_attempt *attempt = &row->attempts[a];
             if (hand_ins_count(&self->batch) == BATCH_MAX || running >= RUNNING_MAX)
                 return;
-            if ((attempt == row->counted) != (i < students) || !ledger_is_due(attempt, now_ms))
+            if ((attempt == row->counted) != (i < students) || !ledger_is_due(attempt, now_ms) ||
+                gaps_is_lost(backend_gap_causes(self->backend), attempt->files->id))
                 continue;
             add_run(self, ledger, row, attempt->files);
             running++;

@@ -142,6 +142,8 @@ def test_a_restart_without_peers(pair: Mesh) -> None:
     half.start_waiting()
     whole.restart()
     assert is_stale(whole) and read(whole, course) == before
+    assert "could not compare its data" in course.read()["warnings"][0]
+    assert course.get(f"/evaluation/{course.id}")["warnings"][0]["kind"] == "stale"
     assert "out of date" in client(whole, "ls").communicate(timeout=WAIT_S)[1]
     assert "could not compare its data" in client(whole, "mesh").communicate(timeout=WAIT_S)[0]
     assert ask(half, STAFF, "GET", "/stats").status == 503
@@ -149,6 +151,7 @@ def test_a_restart_without_peers(pair: Mesh) -> None:
     del half.options[-2:]
     assert read(half.restart(), course) == before
     pair.wait(lambda: not is_stale(whole), "the warning to end", WAIT_S)
+    assert "stale" not in [warning["kind"] for warning in course.get(f"/evaluation/{course.id}")["warnings"]]
 
 
 @pytest.mark.ci

@@ -273,6 +273,7 @@ def test_a_body_flows_through_as_it_comes(tmp_path):
 
 @pytest.mark.parametrize("method, path", [
     ("POST", "/kill"), ("GET", "/kill"), ("POST", "/join"), ("POST", "/drain"), ("POST", "//kill"), ("POST", "/kill/"),
+    ("POST", "/acknowledge"),
     ("PUT", "/users/ana"), ("PUT", "/users/me/"), ("POST", "/%6bill"), ("POST", "/x/../kill"), ("POST", "/kill?x=1"), ("POST", "/./join")])
 def test_operators_routes_are_refused(mesh, front, method, path):
     problem(front.request(method, path, b"{}"), 403, "operator-route")

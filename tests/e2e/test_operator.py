@@ -11,7 +11,7 @@ from node import Node
 pytestmark = pytest.mark.harmless
 
 USER = "a-token-of-a-user-0001"
-ROUTES = ("/join", "/drain", "/kill")
+ROUTES = ("/join", "/drain", "/kill", "/acknowledge")
 
 
 @pytest.fixture
@@ -52,7 +52,7 @@ def test_nobody_else_may(node):
 def test_a_node_without_users_tokens_asks_too(tmp_path):
     with Node(tmp_path) as node:
         assert node.get("/stats").status == 200
-        assert [ask(node, path, None).status for path in ROUTES] == [401] * 3
+        assert [ask(node, path, None).status for path in ROUTES] == [401] * len(ROUTES)
         assert node.is_alive() and node.get("/readyz").status == 200
 
 

@@ -71,7 +71,7 @@ static json_t *shown(void)
     owned_view view;
     struct host_live live = {.revision = 1}; /* nothing runs */
     struct err err = ERR_INIT;
-    view_init(&view, doc, NULL, NULL, AUDIENCE_STAFF);
+    view_init(&view, doc, NULL, NULL, (struct gaps){0}, AUDIENCE_STAFF);
     document_put(&text, &view, &live, 0, NULL);
     json_t *json = json_in_parse(text.data, text.len, &err);
     if (!json)
