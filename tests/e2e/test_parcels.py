@@ -84,7 +84,7 @@ def check_passes(node: Member, id: str) -> None:
 def spread(mesh: Mesh, name: str) -> None:
     """Keeps all nodes busy with a class until each has its environment."""
     id = submit(mesh[0], name, count=30, wait_s=600)
-    mesh.wait(lambda: len(having(mesh, name)) == len(mesh.nodes), "all have the environment", 200)
+    mesh.wait(lambda: len(set(having(mesh, name))) == len(mesh.nodes), "all have the environment", 200)
     assert mesh[0].request("DELETE", f"/evaluation/{id}").status == 202
     check_passes(mesh[0], submit(mesh[0], name, count=6))
 
@@ -126,6 +126,23 @@ def test_a_parcel_that_cannot_be_unpacked_costs_a_download(mesh: Mesh, index: Sl
     (module.parent / "__pycache__" / "no\\bundle has this name").touch()  # elsewhere it would count as damage
     spread(mesh.start(), "xparcelodd")
     assert index.downloads("xparcelodd") > 1 and any(logged(node, "env_not_unpacked") for node in mesh.nodes)
+
+
+def test_a_damaged_environment_is_not_passed_on(mesh: Mesh, index: SlowIndex) -> None:
+    def modules() -> list[pathlib.Path]:
+        pattern = "envs/" + "?" * 64 + "/lib/*/site-packages/xparcelbad.py"
+        return [path for node in mesh.nodes for path in pathlib.Path(node.data).glob(pattern)]
+
+    index.add_wheel("xparcelbad")
+    for node in mesh.nodes[1:]:
+        node.stop()
+    check_passes(mesh.wait_agree()[0], submit(mesh[0], "xparcelbad"))
+    (module,) = modules()
+    module.write_text("")
+    spread(mesh.start(), "xparcelbad")
+    mesh.wait(lambda: logged(mesh[0], "env_evict"), "the damaged environment is removed", 60)
+    assert logged(mesh[0], "env_damaged") == 1
+    assert all(path.read_text() for path in modules() if not path.is_relative_to(mesh[0].data))
 
 
 def test_the_node_that_installs_for_all_is_killed(mesh: Mesh, index: SlowIndex) -> None:
