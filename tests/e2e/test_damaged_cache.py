@@ -113,6 +113,13 @@ def test_a_damaged_file_is_rebuilt(cold: Node, kind: str, way: str) -> None:
 
 
 @pytest.mark.ci
+def test_a_copied_environment_is_sound(tmp_path: Path) -> None:
+    with Node(tmp_path, is_warm=True) as node:
+        mark_class(node)
+        assert "env_built" not in node.tail()
+
+
+@pytest.mark.ci
 def test_an_environment_of_the_last_release_is_adopted(tmp_path: Path) -> None:
     try:
         program = released.program(released.LATEST)
