@@ -4,6 +4,7 @@
  * the mesh makes it a keeper (node/mesh/copies.h). */
 #include "node/host/host_inner.h"
 
+#include "node/store/losses.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
 
@@ -85,12 +86,13 @@ void host_copy_results(struct host *self, const struct delta *delta)
     next_copies(self);
 }
 
-/* ---- files that another node offers ---------------------------------------------------------- */
+/* ---- files that another node offers, or that this one has lost ------------------------------- */
 
 struct offered {
     struct host *host;
     uint64_t eval, token;
     size_t count, missing;
+    bool is_sought;
     bool has_failed;
     struct offered *next;
     uint64_t tickets[];
@@ -113,6 +115,9 @@ static void on_offered(void *arg, const struct hash *hash, const struct err *err
     struct offered *offered = arg;
     if (!err || err->code == ERR_NONE) {
         store_name_blob(offered->host->config.store, hash);
+    } else if (offered->is_sought && (err->code == ERR_NOT_FOUND || err->code == ERR_CORRUPT)) {
+        store_lose_blob(offered->host->config.store, hash, offered->eval);
+        offered->has_failed = true;
     } else if (!offered->has_failed) {
         log_info("copy_not_fetched", "id=%" PRIu64 " %s", offered->eval, err->text);
         offered->has_failed = true;
@@ -130,11 +135,21 @@ void host_fetch_offered(struct host *self, const struct mesh_effect *effect)
                                 .token = effect->token,
                                 .count = count,
                                 .missing = count,
+                                .is_sought = effect->is_sought,
                                 .next = self->offered};
     self->offered = offered;
     for (size_t i = 0; i < count; i++)
         offered->tickets[i] = blobs_fetch(self->blobs, &effect->blobs[i], effect->exts[i],
                                           effect->sources, effect->source_count, on_offered, offered);
+}
+
+void host_seek_lost_blobs(struct host *self)
+{
+    size_t count;
+    const struct store_loss *losses = store_losses(self->config.store, &count);
+    for (size_t i = 0; i < count; i++)
+        if (losses[i].kind == LOSS_OF_BLOB)
+            host_blob_damaged(self, &losses[i].blob);
 }
 
 /* A file that came after the deletion of its evaluation would stay. */

@@ -240,6 +240,7 @@ void host_do(struct host *self, const struct mesh_effect *effect)
         break;
     case MESH_CATCH_UP:
         host_note_catch_up(self);
+        host_seek_lost_blobs(self);
         break;
     case MESH_MEMBER:
         on_member(self, effect);

@@ -192,6 +192,9 @@ void host_copy_blobs(void *host, const struct doc *doc, unsigned changed);
 
 /* MESH_FETCH with an evaluation. */
 void host_fetch_offered(struct host *self, const struct mesh_effect *effect);
+
+/* Has the mesh look for the blobs that an earlier process has listed as lost. */
+void host_seek_lost_blobs(struct host *self);
 void host_free_copies(struct host *self);
 
 /* ---- wishes.c; host_blob() is in host.h -------------------------------------------------------
