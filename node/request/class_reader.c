@@ -6,7 +6,10 @@
 #include "node/marks/review.h"
 #include "node/request/classes.h"
 #include "node/request/pending.h"
+#include "proto/base/clock.h"
 #include "proto/base/mem.h"
+
+#define REPAIR_MS 60000 /* after a loss; a copy that has not come by then may not exist */
 
 #define SLICE_DOCUMENTS 16
 
@@ -112,8 +115,10 @@ static void start(struct backend *backend, const struct class_draft *draft_owned
 /* During a repair, a refusal is better than a missing mark: another node may have the attempt. */
 static struct gap_causes lasting_causes(const struct backend *backend)
 {
-    return store_repairing(backend->config.store) ? (struct gap_causes){0}
-                                                  : backend_gap_causes(backend);
+    struct gap_causes causes = backend_gap_causes(backend);
+    bool is_fetching = causes.loss_count > 0 && host_count_full(backend->config.host) > 1 &&
+                       clock_wall_ms() - causes.losses[causes.loss_count - 1].found_ms < REPAIR_MS;
+    return is_fetching || store_repairing(backend->config.store) ? (struct gap_causes){0} : causes;
 }
 
 void class_read(const struct request *request, uint64_t assignment, request_doc_fn *then)

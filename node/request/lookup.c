@@ -64,7 +64,11 @@ static void finish(const struct request *request, uint64_t id, request_doc_fn *t
     char text[ID_EVAL_TEXT];
     struct err err = ERR_INIT;
     const struct doc *doc = store_find(request->backend->config.store, id, &err);
-    if (doc && check_doc(request, doc, &err) == 0) {
+    if (gaps_is_lost(backend_gap_causes(request->backend), id)) { /* A part may be back already. */
+        err_refuse(&err, ERR_UNAVAILABLE, "evaluation-lost",
+                   "the file of evaluation %s is damaged or missing on this node",
+                   id_eval_format(id, text));
+    } else if (doc && check_doc(request, doc, &err) == 0) {
         struct request found = *request;
         found.students = students_of(request->backend, doc);
         if (doc->fact_count > 0)
@@ -73,10 +77,6 @@ static void finish(const struct request *request, uint64_t id, request_doc_fn *t
             then(&found, doc);
         return;
     }
-    if (err.code == ERR_CORRUPT)
-        err_refuse(&err, ERR_UNAVAILABLE, "evaluation-lost",
-                   "the file of evaluation %s is damaged or missing on this node",
-                   id_eval_format(id, text));
     if (err.code == ERR_NOT_FOUND)
         err_refuse(&err, ERR_NOT_FOUND, not_found(request), "%s %s does not exist",
                    lookup_is_search(request) ? "stress test" : "evaluation",
