@@ -235,8 +235,7 @@ void host_do(struct host *self, const struct mesh_effect *effect)
         host_note_final(self, effect->eval);
         break;
     case MESH_WHOLE:
-        if (store_repairing(self->config.store))
-            store_repaired(self->config.store);
+        store_repaired(self->config.store);
         break;
     case MESH_CATCH_UP:
         host_note_catch_up(self);
