@@ -191,6 +191,15 @@ def test_the_sweep_continues_at_its_cursor(node: Node, data: Path) -> None:
     assert not stored(data) and not contents(data / "quarantine")
 
 
+@pytest.mark.ci
+def test_the_sweep_finds_a_damaged_environment(tmp_path: Path) -> None:
+    with Node(tmp_path, is_warm=True) as node:
+        node.stop()
+        min(Path(node.data).glob("envs/*/lib/*/site-packages/_pytest/python.py")).unlink()
+        Path(node.data, "SWEEP").write_text("log\n")
+        wait_logged(node.start(), "env_damaged")
+
+
 @pytest.mark.parametrize("way", ["truncated", "removed"])
 def test_the_files_of_a_lost_result_stay(node: Node, data: Path, way: str) -> None:
     before = stored(data)

@@ -1,4 +1,5 @@
 #include "node/store/losses.h"
+#include "node/store/store_sweep.h"
 #include "tests/it/store/world.h"
 
 #include <dirent.h>
@@ -303,6 +304,22 @@ static void a_lost_blob_ends_when_it_is_stored_or_acknowledged(void **unused)
     assert_int_equal(losses(), 0);
 }
 
+static void damaged_files_are_written_again_from_memory(void **unused)
+{
+    (void)unused;
+    opened();
+    said_up_to(3, 3);
+    said_up_to(4, WORLD_STEPS);
+    reopened();
+    assert_non_null(store_find(store, 4, NULL));
+    in_folder("truncate -s 99 snap/* evals/2*/*");
+    store_mend_result(store, 4);
+    store_flush(store);
+    store_mend_records(store);
+    reopened();
+    assert_true(knows(3, 2) && knows(4, WORLD_STEPS - 1) && losses() == 0);
+}
+
 static void note_presence(void *is_here, const struct err *err, const struct hash *blob)
 {
     *(bool *)is_here = err->code == ERR_NONE && store_has_blob(store, blob, STORE_EXT_CASES);
@@ -391,6 +408,7 @@ int main(void)
         STORY(synced_records_never_vanish_in_silence),
         STORY(a_lost_blob_ends_when_it_is_stored_or_acknowledged),
         STORY(a_blob_that_is_stored_again_is_here_while_others_go),
+        STORY(damaged_files_are_written_again_from_memory),
         STORY(the_index_is_made_again),
         STORY(a_late_statement_about_a_sealed_evaluation_is_sealed_again),
     };
