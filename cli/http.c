@@ -427,7 +427,7 @@ static int refuse(const struct http_client *self, const struct http_request *req
 
 static bool is_catching_up(const struct http_answer *answer)
 {
-    if (answer->status != 503)
+    if (answer->status != 503 || answer->retry_after_s <= 0)
         return false;
     owned_json *problem = json_in_parse(buf_str(&answer->body), answer->body.len, NULL);
     return strcmp(json_in_str(problem, "code", ""), "catching-up") == 0;
