@@ -13,12 +13,15 @@ static const struct {
                      "marks may be missing. Ask the operator to restore them."},
     [GAP_STALE] = {"stale", "This node could not compare its data with the other nodes, so "
                             "assignments, attempts or adjusted marks may be missing."},
+    [GAP_PEER] = {"lost-elsewhere", "Another node has lost stored data. If it had the only copy, "
+                                    "attempts or adjusted marks may be missing."},
 };
 
 /* A loss of unknown content cannot belong to anything that was created after it was found. */
 static struct gaps find(struct gap_causes causes, uint64_t assignment, uint64_t created_ms)
 {
-    struct gaps gaps = {.has[GAP_STALE] = causes.is_stale};
+    struct gaps gaps = {.has[GAP_STALE] = causes.is_stale,
+                        .has[GAP_PEER] = causes.has_peer_lost && assignment};
     for (size_t i = 0; i < causes.loss_count; i++) {
         const struct store_loss *loss = &causes.losses[i];
         bool may_belong = loss->assignment == LOSS_ANY_ASSIGNMENT ? created_ms <= loss->found_ms

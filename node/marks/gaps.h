@@ -10,6 +10,7 @@ enum gap {
     GAP_EVALUATION,
     GAP_RECORDS,
     GAP_STALE,
+    GAP_PEER,
     GAP_KINDS,
 };
 
@@ -23,6 +24,7 @@ struct gap_causes {
     const struct store_loss *losses; /* the open ones; borrowed */
     size_t loss_count;
     bool is_stale;
+    bool has_peer_lost; /* A live peer announces losses, which this node may never have had. */
 };
 
 /* `created_ms` is wall time. */

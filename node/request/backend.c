@@ -36,6 +36,14 @@ struct gap_causes backend_gap_causes(const struct backend *self)
 {
     struct gap_causes causes = {.is_stale = host_catch_up(self->config.host) == CATCH_UP_STALE};
     causes.losses = store_losses(self->config.store, &causes.loss_count);
+    const struct swim *swim = host_members(self->config.host);
+    for (size_t i = 0; i < swim_count(swim); i++) {
+        struct swim_view view;
+        swim_at(swim, i, &view);
+        causes.has_peer_lost |= !view.is_self && view.member.caps.losses > 0 &&
+                                view.member.st <= WIRE_STATE_SUSPECT &&
+                                !wire_member_is_worker(&view.member);
+    }
     return causes;
 }
 

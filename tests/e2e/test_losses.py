@@ -193,6 +193,7 @@ def test_a_peer_counts_the_losses(course: Course, tmp_path: Path) -> None:
 
         peer.wait_until(lambda: seen() == [{"count": 1, "items": []}], "the loss to be announced")
         assert "has 1 loss of stored data: ask that node" in client(peer, "mesh")
+        assert gaps(ask(peer, STAFF, "GET", f"/evaluation/{course.id}").json()) == ["lost-elsewhere"]
         client(course.node, "acknowledge", "all")
         peer.wait_until(lambda: not seen(), "the loss to end")
 
