@@ -285,7 +285,7 @@ def test_a_build_reaches_nothing_and_replaces_nothing(installing_node):
 @pytest.mark.quick
 def test_a_project_with_setuptools_is_installed(node):
     files = {"tool/pyproject.toml": '[project]\nname = "tool"\nversion = "1.2"\n',
-             "tool/requirements.txt": "-e .\n",
+             "tool/testmesh.ini": INI,
              "tool/src/tool/__init__.py": "",
              "tool/tests/test_it.py": "from importlib.metadata import distribution\n\n\ndef test_it():\n"
                                       "    assert 'setuptools' in distribution('tool').read_text('WHEEL')\n"}
