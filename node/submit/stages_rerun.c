@@ -105,7 +105,7 @@ static int on_base(struct submit *self, const struct submit_event *event,
 {
     (void)self;
     (void)facts;
-    if (event->err)
+    if (event->err && !event->missing)
         return (*err = *event->err).code;
     return event->missing ? refuse_missing(err, "files that were changed", event->missing) : 0;
 }
@@ -188,7 +188,7 @@ static int on_kept(struct submit *self, const struct submit_event *event,
     const struct doc_req *req = self->delta.req;
     const char *whose = "the instructor's tests";
     (void)facts;
-    if (event->err)
+    if (event->err && !event->missing)
         return (*err = *event->err).code;
     if (!event->missing)
         return 0;

@@ -265,11 +265,10 @@ static bool has_bundle(const struct submit_job *self, size_t at)
 
 static void end_fetch(struct submit_job *self)
 {
-    struct submit_event event = {.kind = SUBMIT_RETURN};
+    struct submit_event event = {.kind = SUBMIT_RETURN, .err = failure_or_null(&self->failure)};
     for (size_t i = 0; i < self->effect.bundle_count && !event.missing; i++)
         if (!has_bundle(self, i))
             event.missing = &self->effect.bundles[i].hash;
-    event.err = event.missing ? NULL : failure_or_null(&self->failure);
     step(self, event);
 }
 
