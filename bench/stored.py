@@ -7,6 +7,7 @@ the node that is not measured is paused.
 from __future__ import annotations
 
 import argparse
+import os
 import re
 import signal
 import statistics
@@ -86,11 +87,11 @@ def share_of_core(node: Node) -> float:
 
 
 def upload(node: Node, paused: Node, data: bytes) -> float:
-    paused.process.send_signal(signal.SIGSTOP)
+    os.kill(paused.pid, signal.SIGSTOP)
     try:
         return float(warm_xdist.evaluate(node, data)[0])
     finally:
-        paused.process.send_signal(signal.SIGCONT)
+        os.kill(paused.pid, signal.SIGCONT)
 
 
 def during_sweep(quiet: Node, sweeping: Node, data: bytes, uploads: int) -> float:
