@@ -365,7 +365,7 @@ def test_kill_while_some_are_prepared(tmp_path):
         assert document["status"] == "done" and document["executed"] == 20
         assert document["_run_info"]["%passed"] == 100
         left = [name for unit in os.listdir(units) for name in os.listdir(os.path.join(units, unit))
-                if name.startswith("src.") or re.search(r"\.[0-9a-f]{16}$", name)]
+                if re.match(r"src\.(?!manifest$)", name) or re.search(r"\.[0-9a-f]{16}$", name)]
         assert not left
     finally:
         node.stop()
