@@ -31,6 +31,8 @@ def test_a_removed_environment_serves_nobody(tmp_path):
     (marker,) = markers(node)
     with open(marker) as file:
         said = json.load(file)
+    os.chmod(marker, 0o644)  # As an earlier release left it, so that the change is no damage.
+    os.unlink(os.path.dirname(marker) + ".manifest")
     with open(marker, "w") as file:
         json.dump({**said, "bytes": LARGE}, file)
     node.options += ["--envs-max-bytes", "64M"]
