@@ -25,7 +25,6 @@ struct assignment_request {
 
     /* of a form */
     struct submit_job *job;
-    struct receiver receiver;
     struct buf texts[ASSIGNMENT_TEXTS];
     bool has_text[ASSIGNMENT_TEXTS];
     const char *fields;   /* that the route takes, each with a space on both sides */
@@ -39,6 +38,8 @@ struct assignment_request {
     bool is_abandoned;
     size_t storing;
     bool has_failed;
+
+    struct receiver receiver; /* of a form; last, because of its alignment */
 };
 
 /* Finds the assignment in the path. Returns borrowed, as classes_find(). Errors (NULL):

@@ -34,8 +34,8 @@ enum route_gate {
 struct route {
     struct http_route http;
     enum access_action action;
-    request_doc_fn *with_doc; /* for the handlers of lookup.h */
     enum route_gate gate;
+    request_doc_fn *with_doc; /* for the handlers of lookup.h */
 };
 
 /* `x` must have matched a row of the route table. */
