@@ -472,7 +472,8 @@ API = ["test_access.py", "test_api.py", "test_bad_input.py", "test_diff.py", "te
 
 # With --full, these also run against the build with the thread sanitizer: the pool, the store and their users.
 THREADED = ["test_access.py", "test_api.py", "test_events.py", "test_export.py", "test_matrix.py", "test_delete.py",
-            "test_live_logs.py", "test_worksheet.py", "test_rerun.py", "test_review.py"]
+            "test_live_logs.py", "test_worksheet.py", "test_rerun.py", "test_review.py", "test_sweep.py",
+            "test_damaged_blobs.py", "test_losses.py"]
 
 
 def suite_pytest_side_by_side(name, pattern, chooses=lambda options, file: True, build=None):
