@@ -3,6 +3,7 @@
 #include "node/assignments/assignment.h"
 #include "node/request/class_reader.h"
 #include "node/request/pending.h"
+#include "node/store/losses.h"
 #include "proto/base/mem.h"
 
 #include <assert.h>
@@ -64,7 +65,7 @@ static void finish(const struct request *request, uint64_t id, request_doc_fn *t
     char text[ID_EVAL_TEXT];
     struct err err = ERR_INIT;
     const struct doc *doc = store_find(request->backend->config.store, id, &err);
-    if (gaps_is_lost(backend_gap_causes(request->backend), id)) { /* A part may be back already. */
+    if (store_has_lost(request->backend->config.store, id)) { /* A part may be back already. */
         err_refuse(&err, ERR_UNAVAILABLE, "evaluation-lost",
                    "the file of evaluation %s is damaged or missing on this node",
                    id_eval_format(id, text));

@@ -31,7 +31,8 @@ struct audit {
 
 void audit_fini(struct audit *self);
 
-/* A fault is no error here. Errors: those of `on_file`; ERR_BUSY the files keep changing. */
+/* Damaged files are counted in `faults`, and do not fail the call. Errors: any error of `on_file`;
+ * ERR_BUSY the files keep changing. */
 int audit_run(struct audit *self, struct err *err) ERR_CHECKED;
 
 /* Reports a file that is damaged (ERR_CORRUPT), or that cannot be verified. */

@@ -10,7 +10,7 @@
  *                                     .sealed: a repository's token, only while it is needed
  *   DIR/deleted/<id>                  an unfinished deletion (store_sweep.h)
  *   DIR/durations.txt                 how long modules take; not worth a sync
- *   DIR/quarantine/                   what did not check; never deleted by us
+ *   DIR/quarantine/                   damaged files; only blobs of deleted evaluations go
  *   DIR/log.end                       how far the log had reached (extent.h)
  *   DIR/losses.jsonl                  see losses.h
  *

@@ -119,7 +119,6 @@ int store_load_losses(struct store *self, struct err *err) ERR_CHECKED;
 int store_save_losses(struct store *self, struct err *err) ERR_CHECKED;
 void store_lose_records(struct store *self, const char *file, bool is_blocking);
 void store_lose_result(struct store *self, const struct entry *entry);
-bool store_has_lost(const struct store *self, uint64_t eval);
 void store_end_blob_loss(struct store *self, const struct hash *blob);
 
 /* Ends the losses of an evaluation (0: of all) whose objects are back or deleted. */

@@ -2,6 +2,7 @@
 
 #include "node/assignments/graft.h"
 #include "node/request/classes.h"
+#include "node/store/losses.h"
 #include "node/submit/hand_ins.h"
 #include "proto/base/clock.h"
 #include "proto/base/log.h"
@@ -80,7 +81,7 @@ static void add_due(struct remarker *self, const struct ledger *ledger)
             if (hand_ins_count(&self->batch) == BATCH_MAX || running >= RUNNING_MAX)
                 return;
             if ((attempt == row->counted) != (i < students) || !ledger_is_due(attempt, now_ms) ||
-                gaps_is_lost(backend_gap_causes(self->backend), attempt->files->id))
+                store_has_lost(self->backend->config.store, attempt->files->id))
                 continue;
             add_run(self, ledger, row, attempt->files);
             running++;
