@@ -26,6 +26,13 @@ struct docs_info {
     unsigned version;    /* doc_version() */
 };
 
+/* The part of a document that this node may have lost to a damaged disk. */
+enum docs_loss {
+    DOCS_LOST_NOTHING,
+    DOCS_LOST_RECORDS, /* any records from before the start of this process */
+    DOCS_LOST_RESULT,  /* it was final here */
+};
+
 typedef void docs_info_fn(void *arg, const struct docs_info *info);
 typedef void docs_doc_fn(void *arg, const struct doc *doc);
 
@@ -53,6 +60,9 @@ struct docs {
     /* This node has evicted files of evaluations that were created before this time of the wall
      * clock; 0: of none. May be NULL. */
     uint64_t (*evicted_ms)(void *arg);
+
+    /* `doc` is from find(), and is not final. May be NULL. */
+    enum docs_loss (*loss)(void *arg, const struct doc *doc);
 
     void *arg;
 };

@@ -14,9 +14,27 @@ static const struct doc *find(const struct own *self, uint64_t id)
 
 /* ---- answers --------------------------------------------------------------------------------- */
 
+bool acceptor_abstains(const struct own *self, const struct doc *doc)
+{
+    const struct docs *docs = self->config.docs;
+    if (!docs->loss || !doc->fence || doc_is_final(doc) || OWN_BREAKS(self, OWN_VOTE_AFTER_LOSS))
+        return false;
+    enum docs_loss loss = docs->loss(docs->arg, doc);
+    for (size_t i = 0; loss != DOCS_LOST_NOTHING && i < doc->fence->rep_count; i++) {
+        uint64_t rep = id_node_short(&doc->fence->reps[i]);
+        const struct peer *peer = peers_find(self, rep);
+        /* Lost records that counted in a majority are back after a round with each replica. */
+        if (rep != self->self && (loss == DOCS_LOST_RESULT || !peer || !peer->is_synced))
+            return true;
+    }
+    return false;
+}
+
 static void say_ok(struct own *self, const struct append *put)
 {
     const struct doc *doc = find(self, put->id);
+    if (doc && put->ballot.epoch > 0 && acceptor_abstains(self, doc))
+        return; /* The leader asks again. */
     struct wire_msg *msg = own_send(self, put->peer, WIRE_PUT_OK);
     msg->put_ok = (struct wire_put_ok){.rid = put->rid, .eid = put->id};
     if (doc && doc->seal)

@@ -117,13 +117,14 @@ bool round_has_majority(const struct own *self, const struct eval *eval, const s
 {
     if (ballot_compare(doc->fence->ballot, eval->mine) != 0)
         return false;
-    if (OWN_BREAKS(self, OWN_NO_QUORUM) || is_last_of_two(self, doc->fence))
+    bool abstains = fence_index(doc->fence, self->self) >= 0 && acceptor_abstains(self, doc);
+    if (OWN_BREAKS(self, OWN_NO_QUORUM) || (!abstains && is_last_of_two(self, doc->fence)))
         return true;
     /* A list that replaced another one, and that not all have acknowledged: a majority of it need
      * not meet one of the old list, which may have come to a result of its own. */
     if (eval->is_refused && eval->is_replaced && !OWN_BREAKS(self, OWN_REFUSE_BY_HALF))
         return round_has_all(self, eval, doc);
-    return votes(self, eval, doc) > doc->fence->rep_count / 2;
+    return votes(self, eval, doc) - abstains > doc->fence->rep_count / 2;
 }
 
 /* ---- answers --------------------------------------------------------------------------------- */

@@ -88,6 +88,7 @@ enum own_mutation {
     OWN_COUNT_LOST,          /* not here: the store's digest includes a lost document */
     OWN_NO_REFETCH,          /* not here: does not fetch a quarantined file */
     OWN_SYNCED_EARLY,        /* not here: ends a round of sync before its documents have come */
+    OWN_VOTE_AFTER_LOSS,     /* votes although it may have lost earlier votes */
     OWN_MUTATION_COUNT
 };
 

@@ -339,6 +339,10 @@ void seal_com_appended(struct own *self, struct eval *eval, enum err_code code);
 
 /* ---- acceptor.c ------------------------------------------------------------------------------ */
 
+/* Says whether this replica has no vote on `doc`, because it may have lost an earlier one. With a
+ * replica that lags, it could otherwise form a majority for a second result. */
+bool acceptor_abstains(const struct own *self, const struct doc *doc);
+
 void acceptor_put(struct own *self, uint64_t peer, const struct wire_put *put);
 void acceptor_read(struct own *self, uint64_t peer, const struct wire_read *read);
 void acceptor_fetched(struct own *self, uint64_t token, bool is_ok);

@@ -25,8 +25,11 @@ static struct store_loss *find(const struct loss_list *list, uint64_t id)
     return NULL;
 }
 
-static void append(struct loss_list *list, const struct store_loss *loss)
+static void append(struct losses *losses, const struct store_loss *loss)
 {
+    struct loss_list *list = loss->is_acknowledged ? &losses->acknowledged : &losses->open;
+    if (loss->kind == LOSS_OF_RECORDS && loss->found_ms > losses->records_ms)
+        losses->records_ms = loss->found_ms;
     list->items = mem_grow(list->items, &list->room, list->count + 1, sizeof *list->items);
     list->items[list->count++] = *loss;
 }
@@ -145,7 +148,7 @@ int store_load_losses(struct store *self, struct err *err)
     line_scan_init(&scan, text.data, text.len);
     while (line_scan_next(&scan, &json, &len)) {
         if (loss_decode(json, len, &loss))
-            append(loss.is_acknowledged ? &self->losses.acknowledged : &self->losses.open, &loss);
+            append(&self->losses, &loss);
         else
             is_damaged = true;
     }
@@ -175,7 +178,7 @@ static struct store_loss *add(struct store *self, struct store_loss loss, const 
     (void)snprintf(loss.file, sizeof loss.file, "%s", file);
     log_error("loss_found", "id=%" PRIu64 " kind=%s file=%s", loss.id, loss_kind_name(loss.kind),
               file);
-    append(&losses->open, &loss);
+    append(losses, &loss);
     save_soon(self);
     return &losses->open.items[losses->open.count - 1];
 }
@@ -307,7 +310,7 @@ int store_acknowledge(struct store *self, uint64_t id, struct err *err)
         struct entry *entry = entries_find(&self->entries, loss->eval);
         loss->is_acknowledged = id == 0 || loss->id == id;
         if (loss->is_acknowledged && loss->kind == LOSS_OF_BLOB) {
-            append(&self->losses.acknowledged, loss);
+            append(&self->losses, loss);
         } else if (loss->is_acknowledged && entry && entry->lost) {
             store_uncount(self, entry);
             store_uncache(self, entry);

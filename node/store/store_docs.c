@@ -1,6 +1,7 @@
 #include "node/store/store_docs.h"
 
 #include "node/doc/docs.h"
+#include "node/store/losses.h"
 #include "node/store/store_inner.h"
 #include "proto/base/mem.h"
 
@@ -103,6 +104,15 @@ static uint64_t evicted_ms(void *arg)
     return used_s > 0 ? (uint64_t)(used_s + 2) * 1000 : 0;
 }
 
+static enum docs_loss loss(void *arg, const struct doc *doc)
+{
+    const struct store *self = arg;
+    uint64_t created_ms = doc->req ? doc->req->created_ms : 0;
+    if (store_has_lost(self, doc->id))
+        return DOCS_LOST_RESULT;
+    return created_ms < self->losses.records_ms ? DOCS_LOST_RECORDS : DOCS_LOST_NOTHING;
+}
+
 void store_docs(struct store *self, struct docs *out)
 {
     *out = (struct docs){.find = find,
@@ -112,5 +122,6 @@ void store_docs(struct store *self, struct docs *out)
                          .buckets = buckets,
                          .has_blob = has_blob,
                          .evicted_ms = evicted_ms,
+                         .loss = loss,
                          .arg = self};
 }

@@ -94,7 +94,7 @@ bool check_majority(struct sim *self, const struct doc_fence *fence, uint64_t ev
     for (size_t i = 0; i < fence->rep_count; i++) {
         const struct sim_node *node = node_by_id(self, id_node_short(&fence->reps[i]));
         const struct doc *doc = node ? disk_find(&node->disk, eval) : NULL;
-        if (!node || (doc && fn(doc, ballot)))
+        if (!node || (doc && fn(doc, ballot)) || disk_loss(&node->disk, eval) == DOCS_LOST_RESULT)
             count++;
     }
     if (fence->rep_count == 2 && count == 1 && is_alone(self, fence, eval, ballot))

@@ -18,12 +18,27 @@ static void copy_without_results(void *to, const struct delta *piece)
         abort();
 }
 
+static void note_loss(struct sim_disk *disk, uint64_t eval, enum docs_loss kind)
+{
+    CHECK_ADD(disk, losses, loss_count, loss_room, (struct sim_loss){eval, kind});
+}
+
+void damage_log(struct sim *self, struct sim_node *node, uint64_t eval)
+{
+    assert(!node->is_up);
+    SIM_CHART(self, "%s loses all records of %" PRIu64, node->label, eval);
+    note_loss(&node->disk, eval, DOCS_LOST_RECORDS);
+    disk_replace(&node->disk, disk_find(&node->disk, eval), NULL);
+    check_forget(self, node);
+}
+
 void damage_records(struct sim *self, struct sim_node *node, uint64_t eval)
 {
     struct doc *doc = disk_find(&node->disk, eval), *rest = NULL;
     assert(doc_is_final(doc) || !node->is_up);
     SIM_CHART(self, "%s loses records of %" PRIu64, node->label, eval);
     some_count(doc_is_final(doc) ? SOME_LOST_RESULT : SOME_LOST_RECORDS);
+    note_loss(&node->disk, eval, doc_is_final(doc) ? DOCS_LOST_RESULT : DOCS_LOST_RECORDS);
     if (doc_is_final(doc)) {
         CHECK_ADD(self->check, losses, loss_count, loss_room,
                   (struct check_loss){.node = node->index, .eval = eval});
@@ -51,16 +66,6 @@ void damage_blob(struct sim *self, struct sim_node *node, uint64_t eval, const s
 }
 
 /* ---- by chance ------------------------------------------------------------------------------- */
-
-static bool is_final_everywhere(const struct sim *self, uint64_t eval)
-{
-    for (unsigned i = 0; i < self->node_count; i++) {
-        const struct doc *doc = disk_find(&self->nodes[i].disk, eval);
-        if (doc && !doc_is_final(doc))
-            return false;
-    }
-    return true;
-}
 
 static bool has_same(const struct sim_node *node, const struct doc *doc)
 {
@@ -97,8 +102,7 @@ void damage_strike(struct sim *self)
     const struct hash *blob = count > 0 ? &files[rand_below(rand, count)].hash : NULL;
     if (blob && (!disk_has_blob(&spared->disk, blob) || sim_chance(rand, 150000)))
         blob = NULL;
-    /* A replica must not forget its votes while they count: see "Known gaps" in the manual. */
-    if (doc->past || (!blob && doc_is_final(doc) && !is_final_everywhere(self, doc->id)))
+    if (doc->past)
         return;
     if (!doc_is_final(doc) && sim_chance(rand, 900000)) /* Too many restarts would let none end. */
         return;

@@ -11,6 +11,9 @@ void damage_strike(struct sim *self);
  * down, because a log is read only at the start. */
 void damage_records(struct sim *self, struct sim_node *node, uint64_t eval);
 
+/* A node that is down loses a document with its votes, and does not know that it had it. */
+void damage_log(struct sim *self, struct sim_node *node, uint64_t eval);
+
 /* The node loses a file of a final evaluation. With `is_noticed` it must be up, and is told. */
 void damage_blob(struct sim *self, struct sim_node *node, uint64_t eval, const struct hash *blob,
                  bool is_noticed);

@@ -32,6 +32,7 @@ void disk_fini(struct sim_disk *disk)
     free(disk->docs);
     free(disk->lines);
     free(disk->blobs);
+    free(disk->losses);
     *disk = (struct sim_disk){0};
 }
 
@@ -101,6 +102,12 @@ static bool docs_has_blob_fn(void *arg, const struct hash *blob)
     return disk_has_blob(&node->disk, blob);
 }
 
+static enum docs_loss docs_loss_fn(void *arg, const struct doc *doc)
+{
+    const struct sim_node *node = arg;
+    return disk_loss(&node->disk, doc->id);
+}
+
 struct docs disk_docs(struct sim_node *node)
 {
     return (struct docs){.find = docs_find_fn,
@@ -109,6 +116,7 @@ struct docs disk_docs(struct sim_node *node)
                          .each = docs_each_fn,
                          .buckets = docs_buckets_fn,
                          .has_blob = docs_has_blob_fn,
+                         .loss = docs_loss_fn,
                          .arg = node};
 }
 
@@ -171,6 +179,15 @@ void disk_append(struct sim *self, struct sim_node *node, const struct mesh_effe
     disk->lines[disk->line_count] = (struct sim_line){.token = effect->token, .len = line.len};
     disk->lines[disk->line_count++].bytes = buf_steal(&line);
     begin_sync(self, node);
+}
+
+enum docs_loss disk_loss(const struct sim_disk *disk, uint64_t eval)
+{
+    enum docs_loss worst = DOCS_LOST_NOTHING;
+    for (size_t i = 0; i < disk->loss_count; i++)
+        if (disk->losses[i].eval == eval && disk->losses[i].kind > worst)
+            worst = disk->losses[i].kind;
+    return worst;
 }
 
 void disk_replace(struct sim_disk *disk, struct doc *doc, struct doc *by_owned)

@@ -57,6 +57,8 @@ static const struct mutant {
     {"wait-for-bundle", .mutation = OWN_WAIT_FOR_BUNDLE, .scenario = "orphan"},
     {"hoard-upload", .mutation = OWN_HOARD_UPLOAD, .scenario = "late-upload"},
     {"count-lost", .mutation = OWN_COUNT_LOST, .scenario = "lost-result"},
+    {"vote-without-seal", .mutation = OWN_VOTE_AFTER_LOSS, .scenario = "lost-seal"},
+    {"vote-without-log", .mutation = OWN_VOTE_AFTER_LOSS, .scenario = "lost-log"},
     {"no-refetch", .mutation = OWN_NO_REFETCH, .scenario = "quarantined"},
     {"trust-restarted", .mutation = OWN_TRUST_RESTARTED, .scenario = "vanished-down"},
     {"trust-for-ever", .mutation = OWN_TRUST_FOR_EVER, .scenario = "vanished-up"},

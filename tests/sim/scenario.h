@@ -87,6 +87,8 @@ void play_borrowed(struct sim *sim);
 void play_orphan(struct sim *sim);
 void play_late_upload(struct sim *sim);
 void play_lost_result(struct sim *sim);
+void play_lost_seal(struct sim *sim);
+void play_lost_log(struct sim *sim);
 void play_quarantined(struct sim *sim);
 void play_vanished_down(struct sim *sim);
 void play_vanished_up(struct sim *sim);

@@ -1,5 +1,6 @@
 /* Scenarios of ownership: two who would lead one evaluation. */
 #include "tests/sim/check_inner.h"
+#include "tests/sim/damage.h"
 #include "tests/sim/scenario.h"
 
 static bool is_sealed(struct sim *sim, void *arg)
@@ -89,6 +90,39 @@ void play_adoption(struct sim *sim)
             bring_record(sim, eval, n, n == 1 ? 2 : 1);
     scenario_end(sim);
 }
+
+/* ---- lost votes ------------------------------------------------------------------------------ */
+
+static bool is_final_at_n1(struct sim *sim, void *arg)
+{
+    const struct doc *doc = scenario_doc(sim, 1, arg);
+    return doc && doc_is_final(doc);
+}
+
+/* n0 and n1 commit while n2 is down. Then n1 loses the result, and meets only n2. The two are no
+ * majority for another result (I8). */
+static void lose_votes(struct sim *sim, void (*damage)(struct sim *, struct sim_node *, uint64_t))
+{
+    struct sim_eval *eval = scenario_begin(sim, 0);
+    if (!scenario_until(sim, is_running, eval, 60 * SIM_S, "something runs"))
+        return;
+    node_crash(sim, 2, NODE_POWER);
+    if (!scenario_until(sim, is_final_at_n1, eval, 120 * SIM_S, "n0 and n1 commit"))
+        return;
+    node_crash(sim, 0, NODE_POWER);
+    node_crash(sim, 1, NODE_POWER);
+    damage(sim, &sim->nodes[1], eval->id);
+    node_boot(sim, 1);
+    node_boot(sim, 2);
+    if (!scenario_until(sim, is_final_at_n1, eval, 180 * SIM_S, "n1 and n2 end it"))
+        return;
+    node_boot(sim, 0);
+    scenario_end(sim);
+}
+
+void play_lost_seal(struct sim *sim) { lose_votes(sim, damage_records); }
+
+void play_lost_log(struct sim *sim) { lose_votes(sim, damage_log); }
 
 /* ---- reading before claiming ----------------------------------------------------------------- */
 

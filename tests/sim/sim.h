@@ -131,6 +131,11 @@ struct sim_disk {
     bool has_failed;
     struct hash *blobs;
     size_t blob_count, blob_room;
+    struct sim_loss {
+        uint64_t eval;
+        enum docs_loss kind;
+    } *losses; /* see damage.h */
+    size_t loss_count, loss_room;
 };
 
 /* What really runs on a node. */
@@ -381,6 +386,7 @@ void disk_let_go(struct sim *self, struct sim_node *node, struct doc *doc); /* b
 void disk_replace(struct sim_disk *disk, struct doc *doc, struct doc *by_owned);
 uint64_t disk_sync_us(struct sim *self, struct sim_node *node);
 struct doc *disk_find(const struct sim_disk *disk, uint64_t eval); /* NULL: none */
+enum docs_loss disk_loss(const struct sim_disk *disk, uint64_t eval);
 bool disk_has_blob(const struct sim_disk *disk, const struct hash *hash);
 void disk_add_blob(struct sim_disk *disk, const struct hash *hash);
 void disk_remove_blob(struct sim_disk *disk, const struct hash *hash);
