@@ -264,7 +264,11 @@ static bool is_good(struct build *self, const struct child_result *result, const
         return true;
     if (self->step == BUILD_TAKE || self->step == BUILD_UNPACK) /* it is installed, then */
         return true;
-    if (!build_is_ours(self) && verdict->kind == SUPERVISE_EXITED && verdict->code < 125) {
+    if (self->spec.as_of != NULL && verdict->kind == SUPERVISE_EXITED &&
+        verdict->code == BUILD_EXIT_NO_DATES) {
+        buf_puts(&self->message, output);
+        fail(self, BLAME_CLUSTER, ENV_NO_DATES);
+    } else if (!build_is_ours(self) && verdict->kind == SUPERVISE_EXITED && verdict->code < 125) {
         fail_by_words(self, output);
     } else if (verdict->kind == SUPERVISE_LIMITED) {
         fail_by_limit(self, result, output);

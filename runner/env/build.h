@@ -38,6 +38,7 @@ struct build_spec {
     const char *content; /* of the entry; "" where what there will be has no name: see `chosen` */
     bool is_strict;      /* else what cannot be installed is left out */
     const char *leave_out; /* as in env_request; NULL: the build decides */
+    const char *as_of;     /* as in env_request; only with uv */
     /* Called with the lines of all packages that there will be, once they are known; with NULL when
      * that is over, and others may be chosen. Updates `content`. True: an environment with just
      * these is there, or is about to be; the build ends with is_elsewhere. */

@@ -19,6 +19,7 @@
 #define OUT_JAIL   "/out"
 #define UV_JAIL    "/opt/uv/uv"
 
+extern const unsigned char dated_py[];
 extern const unsigned char pip_hook_py[];
 extern const unsigned char plugins_py[];
 extern const unsigned char sift_py[];
@@ -174,6 +175,14 @@ static void take_sift(struct build_command *self, const struct build *build,
 {
     args(self, (const char *const[]){build->spec.python->executable, "-I", "-S", "-c",
                                      (const char *)sift_py, seen->in, seen->temp, NULL});
+}
+
+static void take_date(struct build_command *self, const struct build *build,
+                      const struct seen *seen)
+{
+    args(self, (const char *const[]){build->spec.python->executable, "-I", "-S", "-c",
+                                     (const char *)dated_py, build->spec.as_of,
+                                     list_path(self, build, seen, ""), seen->temp, NULL});
 }
 
 /* A silent index must show in the installer's output before the time of the build is over. */
@@ -335,6 +344,8 @@ int build_command_init(struct build_command *self, const struct build *build, st
         take_sift(self, build, &seen);
     if (build->step == BUILD_COMPILE)
         return 0;
+    if (build->spec.as_of != NULL && build->pins.len == 0) /* pins leave nothing to choose */
+        take_date(self, build, &seen);
     if (build->spec.uv == NULL)
         take_pip(self, build, &seen);
     else

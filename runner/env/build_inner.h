@@ -77,7 +77,9 @@ struct build {
 
 #define BUILD_INDEX_TRIES 3
 
-#define BUILD_ARGS_MAX  40
+#define BUILD_EXIT_NO_DATES 99 /* UNABLE in dated.py */
+
+#define BUILD_ARGS_MAX  48
 #define BUILD_VARS_MAX  (ENV_SETTINGS_MAX + 20)
 #define BUILD_BINDS_MAX (ENV_BINDINGS_MAX + PYTHON_BINDS_MAX + 8)
 

@@ -117,6 +117,7 @@ static void start_build(struct env_store *self, struct entry *entry)
         .content = entry->content,
         .is_strict = entry->wish.is_strict,
         .leave_out = entry->wish.leave_out,
+        .as_of = entry->wish.as_of,
         .chosen = env_same_chosen,
     };
     env_disk_expire_cache(self);
@@ -265,6 +266,8 @@ static void make_key(const struct env_store *self, const struct wish *wanted,
     buf_puts(&text, wanted->is_strict ? "strict\n" : "");
     if (wanted->leave_out != NULL)
         buf_printf(&text, "leave out:\n%s", wanted->leave_out);
+    if (wanted->as_of != NULL)
+        buf_printf(&text, "as of %s\n", wanted->as_of);
     struct hash hash = hash_of(text.data, text.len);
     hash_hex(&hash, hex);
 }
@@ -290,11 +293,22 @@ static int read_request(const struct env_store *self, const struct env_request *
     out->indexes = mem_strdup(buf_str(&indexes));
     out->is_strict = request->is_strict;
     out->leave_out = request->leave_out != NULL ? mem_strdup(request->leave_out) : NULL;
+    out->as_of = request->as_of != NULL ? mem_strdup(request->as_of) : NULL;
     out->constraints = mem_strdup(request->constraints != NULL ? request->constraints : "");
     out->requirements =
         mem_printf("%s%s", wanted, requirements_have(wanted, "pytest") ? "" : "pytest\n");
     int rc = requirements_check(out->requirements, self->config.allow_urls, err);
     return rc == 0 ? requirements_check(out->constraints, self->config.allow_urls, err) : rc;
+}
+
+static int check_date(const struct env_store *self, const char *as_of, struct err *err)
+{
+    if (as_of == NULL || (self->uv != NULL && !self->settings.no_index))
+        return 0;
+    return err_refuse(err, ERR_UNAVAILABLE, ENV_NO_DATES, "packages as of %s cannot be chosen: %s",
+                      as_of,
+                      self->uv == NULL ? "that needs uv, and the node installs with pip"
+                                       : "the node uses no package index");
 }
 
 static void forget_failures(struct env_store *self)
@@ -347,6 +361,7 @@ static struct entry *entry_of(struct env_store *self, const struct wish *key_wis
         .constraints = mem_strdup(key_wish->constraints),
         .indexes = mem_strdup(key_wish->indexes),
         .is_strict = key_wish->is_strict,
+        .as_of = key_wish->as_of != NULL ? mem_strdup(key_wish->as_of) : NULL,
         .leave_out = key_wish->leave_out != NULL ? mem_strdup(key_wish->leave_out) : NULL};
     return entry;
 }
@@ -395,7 +410,9 @@ struct env_ticket *env_acquire(struct env_store *self, const struct env_request 
         end = &(*end)->next;
     *end = ticket;
     ticket->python = python_find(self->pythons, self->python_count, request->python);
-    if (read_request(self, request, &ticket->wish, &ticket->refusal) == 0) {
+    if (check_date(self, request->as_of, &ticket->refusal) != 0) {
+        ticket->blame = BLAME_CLUSTER;
+    } else if (read_request(self, request, &ticket->wish, &ticket->refusal) == 0) {
         ticket->entry = first_entry(self, ticket);
         ticket->waited = ticket->entry->state != ENTRY_READY;
         self->stats.hits += !ticket->waited;

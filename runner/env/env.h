@@ -81,6 +81,8 @@
 #define ENV_LOG_BYTES ((size_t)64 << 10)
 #define ENV_MISSING_MAX ((size_t)64 << 10)
 
+#define ENV_NO_DATES "no-dates" /* a reason in struct env_failure */
+
 struct egress;
 struct opt_list;
 
@@ -194,6 +196,9 @@ struct env_request {
     /* NULL: this node decides. Else the `missing` of an environment for the same lists, maybe "":
      * the result has the same `missing`, or the request fails with BLAME_CLUSTER. */
     const char *leave_out;
+    /* "2020-06-01": the packages of that day in UTC (dated.py); NULL: the newest. If the installer
+     * or the index cannot do that, the request fails with BLAME_CLUSTER and ENV_NO_DATES. */
+    const char *as_of;
 };
 
 /* Called once per env_acquire(), from the loop and never from within it. Exactly one of the two is

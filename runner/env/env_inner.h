@@ -26,6 +26,7 @@ struct wish {
     char *indexes; /* URLs of further indexes, one on each line */
     bool is_strict;
     char *leave_out; /* as in env_request */
+    char *as_of;     /* likewise */
 };
 
 static inline void env_wish_fini(struct wish *self)
@@ -33,6 +34,7 @@ static inline void env_wish_fini(struct wish *self)
     free(self->requirements);
     free(self->constraints);
     free(self->indexes);
+    free(self->as_of);
     free(self->leave_out);
 }
 
