@@ -168,6 +168,7 @@ static int walk_commit(struct export *self, const struct objects *objects,
     if (git_oid_fromstr(&oid, spec->commit) || git_commit_lookup(&commit, objects->view, &oid))
         return REFUSED("repo-commit", "the received data does not contain commit %s", spec->commit);
     git_oid tree = *git_commit_tree_id(commit);
+    self->committed_s = git_commit_time(commit) > 0 ? (uint64_t)git_commit_time(commit) : 0;
     git_commit_free(commit);
     int rc = find_root(self, objects, spec->folder, &tree, err);
     if (!rc)

@@ -16,6 +16,7 @@ struct export
     size_t oid_capacity;
     size_t capacity;
     bool is_all; /* though a folder was asked for: what is there is a file */
+    uint64_t committed_s; /* the committer's date, since 1970; 0 if it is earlier */
 };
 
 struct export_spec {

@@ -104,6 +104,7 @@ static int read_facts(struct fetch_facts *self, const char *line, size_t len, st
     owned_json *root = json_in_parse(line, len, NULL);
     const char *commit = json_in_str(root, "commit", "");
     const char *folder = json_in_str(root, "folder", "");
+    int64_t committed = json_in_int(root, "committed", 0);
     int64_t received = json_in_int(root, "received", -1);
     int64_t tries = json_in_int(root, "tries", -1);
     size_t digits = strspn(commit, "0123456789abcdef");
@@ -113,6 +114,7 @@ static int read_facts(struct fetch_facts *self, const char *line, size_t len, st
         return nonsense(err);
     memcpy(self->commit, commit, digits + 1);
     memcpy(self->folder, folder, strlen(folder) + 1);
+    self->committed_s = committed > 0 && committed <= UINT32_MAX ? (uint32_t)committed : 0;
     self->received_bytes = (uint64_t)received;
     self->tries = (uint32_t)tries;
     if (json_in_bool(root, "shares_network", false))

@@ -220,6 +220,7 @@ static void put_facts(const struct task *self, struct buf *out)
     json_out_open_object(&json);
     json_out_key_str(&json, "commit", self->facts.commit);
     json_out_key_str(&json, "folder", self->facts.folder);
+    json_out_key_uint(&json, "committed", self->tree.committed_s);
     json_out_key_uint(&json, "received", self->facts.received_bytes);
     json_out_key_uint(&json, "tries", self->facts.tries);
     json_out_key_bool(&json, "shares_network", self->has_way && !self->proxy_port);
