@@ -28,11 +28,10 @@ static bool seek_item(struct order *self, const struct order_items *items)
     return true;
 }
 
-static bool seek_row(struct order *self, const struct order_items *items, enum order_row from,
-                     bool is_second)
+static bool seek_row(struct order *self, const struct order_items *items, enum order_row from)
 {
     for (enum order_row row = from; row < ORDER_ROWS; row++) {
-        if (items->counts[row] > 0 && is_second_half(row) == is_second) {
+        if (items->counts[row] > 0 && (self->has_slot || !is_second_half(row))) {
             move_to(self, row, 0);
             return true;
         }
@@ -49,11 +48,13 @@ enum order_move order_next(struct order *self, const struct order_items *items,
     case STAGE_DONE:
         if (seek_item(self, items))
             return ORDER_RUN;
-        return seek_row(self, items, self->row + 1, is_second_half(self->row)) ? ORDER_RUN
-                                                                               : ORDER_END;
+        return seek_row(self, items, self->row + 1) ? ORDER_RUN : ORDER_END;
     case STAGE_AGAIN:
         self->attempt++;
         return ORDER_RUN;
+    case STAGE_REVISED:
+        move_to(self, 0, 0);
+        return ORDER_REVISE;
     case STAGE_LOST:
         assert(order_may_repeat(self));
         self->was_repeated = true;
@@ -76,7 +77,11 @@ enum order_move order_next(struct order *self, const struct order_items *items,
 
 void order_begin_second_half(struct order *self, const struct order_items *items)
 {
-    bool has_item = seek_row(self, items, 0, true);
+    enum order_row first = 0;
+    while (!is_second_half(first))
+        first++;
+    self->has_slot = true;
+    bool has_item = seek_row(self, items, first);
     assert(has_item);
 }
 

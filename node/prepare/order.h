@@ -33,6 +33,7 @@ enum stage_result {
     STAGE_PENDING,  /* an operation has started (operation.h) */
     STAGE_DONE,     /* also after a failure that only costs a note */
     STAGE_AGAIN,    /* the stage wants another attempt, and limits their number itself */
+    STAGE_REVISED,  /* it has changed the choices (choices.h), and limits how often it does */
     STAGE_LOST,     /* its job was lost; only if order_may_repeat() */
     STAGE_REJECTED, /* the project's fault; the next item, if there is one, is the fallback */
     STAGE_FAILED,   /* the project's fault */
@@ -41,7 +42,8 @@ enum stage_result {
 
 enum order_move {
     ORDER_RUN,     /* the item that `struct order` now names */
-    ORDER_RESTART, /* the same, after a pause and without the earlier results */
+    ORDER_REVISE,  /* the same, without the earlier results */
+    ORDER_RESTART, /* as ORDER_REVISE, after a pause */
     ORDER_END,     /* the half is complete */
     ORDER_FAIL,
 };
@@ -51,6 +53,7 @@ struct order {
     enum order_row row;
     size_t item;
     unsigned attempt; /* how often this item has returned STAGE_AGAIN */
+    bool has_slot;    /* the second half has begun, so a revision runs through both halves */
     bool was_restarted;
     bool was_repeated;
 };

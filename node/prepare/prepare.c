@@ -60,6 +60,7 @@ static bool take_slot(struct prepare_work *work)
 {
     if (order_slot(&work->order) != ORDER_SLOT_QUEUED) {
         prepare_give_slot_back(work);
+        work->slot = work->lent_slot;
         return true;
     }
     if (work->describe_slot >= 0) {
@@ -174,6 +175,10 @@ static void forget_results(struct prepare_work *work)
     opt_list_fini(&work->above);
     mem_free_at(&work->run);
     mem_free_at(&work->services);
+    work->service_count = 0;
+    work->tree = work->src;
+    work->is_installed = self->is_undivided = false;
+    self->fault = (struct doc_fault){0};
     mem_free_at(&work->fault);
 }
 
@@ -191,6 +196,15 @@ static void restart(struct prepare_work *work)
 
 /* ---- from item to item ----------------------------------------------------------------------- */
 
+static bool fall_back(struct prepare_work *work, enum blame blame)
+{
+    struct choices_failure failure = {.row = work->order.row,
+                                      .blame = blame,
+                                      .message = work->failure.message,
+                                      .recipe = &work->self.recipe};
+    return !work->plan.list && choices_fall_back(&work->choices, &failure);
+}
+
 /* Returns true if the next item is to start now. Otherwise `work` may have been freed. */
 static bool take_result(struct prepare_work *work, enum stage_result result)
 {
@@ -202,11 +216,19 @@ static bool take_result(struct prepare_work *work, enum stage_result result)
     }
     close_item(work);
     struct order_items items = count_items(work);
-    switch (order_next(&work->order, &items, result)) {
+    enum blame blame = result == STAGE_BROKEN ? BLAME_CLUSTER : BLAME_PROJECT;
+    enum order_move move = order_next(&work->order, &items, result);
+    if (move == ORDER_FAIL && fall_back(work, blame))
+        move = order_next(&work->order, &items, STAGE_REVISED);
+    switch (move) {
     case ORDER_RUN:
         if (result == STAGE_DONE)
             return true;
         wake_soon(work, PREPARE_DUE); /* outside the callback of the attempt that failed */
+        break;
+    case ORDER_REVISE:
+        forget_results(work);
+        wake_soon(work, PREPARE_DUE);
         break;
     case ORDER_RESTART:
         restart(work);
@@ -215,7 +237,7 @@ static bool take_result(struct prepare_work *work, enum stage_result result)
         end_half(work);
         break;
     case ORDER_FAIL:
-        end_failed(work, result == STAGE_BROKEN ? BLAME_CLUSTER : BLAME_PROJECT);
+        end_failed(work, blame);
         break;
     }
     return false;
@@ -314,6 +336,7 @@ struct prepared *prepare_start(struct prepare_host *host, const struct prepare_s
     work->unit = units_hold(work, unit_name(&spec->tree, spec->overlay_path ? &spec->overlay : NULL,
                                             spec->req ? spec->req->grading : NULL));
     work->src = mem_printf("%s/src", work->unit);
+    work->tree = work->src;
     work->settings = mem_printf("%s/settings", work->unit);
     work->done = done;
     work->arg = arg;
@@ -333,7 +356,7 @@ void prepare_modules(struct prepared *self, unsigned slot, prepare_done_fn *done
     assert(self->env || work->is_search);
     struct order_items items = count_items(work);
     order_begin_second_half(&work->order, &items);
-    work->slot = slot;
+    work->lent_slot = slot;
     work->done = done;
     work->arg = arg;
     wake_soon(work, work->is_cancelled ? PREPARE_CANCELLING : PREPARE_DUE);

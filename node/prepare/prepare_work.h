@@ -2,6 +2,7 @@
 #ifndef NODE_PREPARE_PREPARE_WORK_H
 #define NODE_PREPARE_PREPARE_WORK_H
 
+#include "node/prepare/choices.h"
 #include "node/prepare/codes.h"
 #include "node/prepare/operation.h"
 #include "node/prepare/order.h"
@@ -99,9 +100,14 @@ struct prepare_work {
     struct event *wake;
     bool is_cancelled;
     unsigned slot;                /* of the current stage, if it has one */
+    unsigned lent_slot;           /* of prepare_modules() */
+    const char *tree;             /* `src`, or the folder that has replaced it */
     struct opt_list below, above; /* the layers around the tree, bottom first */
     prepare_done_fn *done;
     void *arg;
+
+    /* Written by the driver and by stages. It outlasts the results of the stages. */
+    struct choices choices;
 
     /* Of the current item. */
     struct operation operation;

@@ -96,6 +96,15 @@ static struct recipe_services choose_services(const struct recipe_inputs *inputs
                                                                   : req->services};
 }
 
+static struct recipe_setup choose_setup(const struct recipe_inputs *inputs)
+{
+    const struct describe_setup *own = &inputs->project->setup;
+    return (struct recipe_setup){.source = own->count > 0 ? RECIPE_PROJECT : RECIPE_DEFAULT,
+                                 .commands = {(const char *const *)own->commands, own->count},
+                                 .folder = own->folder,
+                                 .is_of_tox = own->is_of_tox};
+}
+
 static struct recipe_pytest choose_pytest(const struct doc_options *options)
 {
     bool is_asked = options->pytest_arg_count > 0 || options->directory;
@@ -118,10 +127,12 @@ void recipe_init(struct recipe *self, const struct recipe_inputs *inputs)
     const struct describe *project = inputs->project;
     const struct doc_req *req = inputs->req;
     assert(project->list.requirements);
-    *self = (struct recipe){.python = choose_python(inputs),
+    *self = (struct recipe){.tox = project->tox,
+                            .python = choose_python(inputs),
                             .packages = choose_packages(inputs),
                             .build = choose_build(project),
                             .services = choose_services(inputs),
+                            .setup = choose_setup(inputs),
                             .pytest = choose_pytest(&req->options),
                             .project_settings = project->run};
     for (size_t i = 0; i < req->given_variables.count; i++)

@@ -73,6 +73,14 @@ struct recipe_command {
     const char *argument;
 };
 
+/* Shell commands that run before the tests, which see the tree as the last command leaves it. */
+struct recipe_setup {
+    enum recipe_source source;
+    struct doc_words commands;
+    const char *folder; /* where each starts, relative to the tree; NULL: at its top */
+    bool is_of_tox;     /* they are its `commands_pre` */
+};
+
 struct recipe_pytest {
     enum recipe_source source;
     struct doc_words args;
@@ -82,6 +90,7 @@ struct recipe_pytest {
 
 /* A zeroed recipe asks for nothing. */
 struct recipe {
+    const char *tox; /* the environment of tox that it follows; or NULL */
     struct recipe_python python;
     struct recipe_packages packages;
     struct recipe_build build;
@@ -89,6 +98,7 @@ struct recipe {
     struct recipe_variables variables;
     struct recipe_command commands[RECIPE_COMMANDS_MAX];
     size_t command_count;
+    struct recipe_setup setup;
     struct recipe_pytest pytest;
     /* The variables, paths and arguments of RECIPE_PROJECT, as JSON for payload.py; or NULL. */
     const char *project_settings;

@@ -1,9 +1,13 @@
 /* stage_recipe: makes the recipe from the sources that the earlier stages have read. */
 #include "node/prepare/stage.h"
 
+#include "proto/base/mem.h"
+
 static enum stage_result start(struct prepare_work *work)
 {
     const struct describe *project = &work->self.describe;
+    if (*work->choices.tox_note)
+        stage_note(work, mem_strdup(work->choices.tox_note));
     if (project->refusal)
         return stage_fail_modules(work, BLAME_PROJECT, project->refusal);
     recipe_init(&work->self.recipe,

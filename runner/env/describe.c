@@ -91,6 +91,16 @@ static void free_list(struct describe_list *self)
     free(self->why);
 }
 
+/* No command is cut or left out, since the rest would have another effect. */
+static struct describe_setup take_setup(const json_t *from)
+{
+    struct describe_setup setup = {.folder = dup_or_null(from, "folder"),
+                                   .is_of_tox = json_in_bool(from, "is_of_tox", false)};
+    setup.commands =
+        take_strings(json_object_get(from, "commands"), SIZE_MAX, SIZE_MAX, false, &setup.count);
+    return setup;
+}
+
 static char *take_json(const json_t *value, json_type type)
 {
     owned_buf text = BUF_INIT;
@@ -133,6 +143,8 @@ int describe_decode(struct describe *self, const char *json, size_t len, struct 
                                     false, &self->build_path_count);
     self->build_makes = dup_or_null(build, "makes");
     self->manage = dup_or_null(root, "manage");
+    self->tox = dup_or_null(root, "tox");
+    self->setup = take_setup(json_object_get(root, "setup"));
     self->is_simple = json_in_bool(root, "simple", false);
     self->python_bytes = (uint64_t)json_in_int(root, "python_bytes", INT_MAX);
     self->candidates = take_strings(json_object_get(root, "candidates"), PATHS_MAX, PATH_MAX_, true,
@@ -163,6 +175,9 @@ void describe_fini(struct describe *self)
     free(self->build_backend);
     free(self->build_makes);
     free(self->manage);
+    free(self->tox);
+    free_strings(self->setup.commands, self->setup.count);
+    free(self->setup.folder);
     free(self->name);
     free(self->near);
     free(self->refusal);

@@ -47,6 +47,14 @@ struct describe_list {
     size_t row_count;
 };
 
+/* The project's set-up commands (describe_setup.py). */
+struct describe_setup {
+    char **commands;
+    size_t count;
+    char *folder; /* relative to the tree; or NULL */
+    bool is_of_tox;
+};
+
 /* Strings are never NULL unless said so. */
 struct describe {
     char *name;                /* the distribution's own name, normalised, or NULL */
@@ -66,6 +74,8 @@ struct describe {
     size_t build_path_count;
     char *build_makes; /* in words, what its tests need and only its build makes; or NULL */
     char *manage;      /* a manage.py whose `collectstatic` its tests need; or NULL */
+    char *tox;         /* the environment of tox that the description follows; or NULL */
+    struct describe_setup setup;
     char **candidates; /* static test modules, relative, byte order */
     size_t candidate_count;
     char **test_files; /* that have tests by their text, whether or not pytest collects them */

@@ -63,6 +63,20 @@ static void test_all_stages_share_one_repetition(void **state)
     assert_int_equal(order_next(&order, &items, STAGE_DONE), ORDER_END);
 }
 
+static void test_a_revision_runs_to_the_end_of_its_half(void **state)
+{
+    (void)state;
+    struct order order = {.row = ORDER_ROW_packages};
+    for (int half = 0; half < 2; half++) {
+        assert_int_equal(order_next(&order, &items, STAGE_REVISED), ORDER_REVISE);
+        expect_run(&order, STAGE_DONE, ORDER_ROW_packages, 0);
+        expect_run(&order, STAGE_DONE, ORDER_ROW_packages, 1);
+        assert_int_equal(order_next(&order, &items, STAGE_DONE), half ? ORDER_RUN : ORDER_END);
+        order_begin_second_half(&order, &items);
+    }
+    assert_false(order.was_restarted);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -70,6 +84,7 @@ int main(void)
         cmocka_unit_test(test_a_rejected_list_falls_back_to_the_next),
         cmocka_unit_test(test_all_stages_share_one_restart),
         cmocka_unit_test(test_all_stages_share_one_repetition),
+        cmocka_unit_test(test_a_revision_runs_to_the_end_of_its_half),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
