@@ -36,6 +36,9 @@ struct run_options {
     int dist;
     bool cov;
     char *python;
+    char *tox;
+    char *setup;
+    char *as_of;
     struct opt_list env;
     struct opt_list extras;
     struct opt_list groups;
@@ -145,6 +148,21 @@ static const struct opt_row rows[] = {
      .metavar = "NAME",
      .help = "Start this server beside the tests, such as postgresql or redis",
      .offset = offsetof(struct run_options, services)},
+    {.flag = "tox",
+     .type = OPT_STRING,
+     .metavar = "NAME",
+     .help = "Follow this environment of tox, or none; by default the first that fits",
+     .offset = offsetof(struct run_options, tox)},
+    {.flag = "setup",
+     .type = OPT_STRING,
+     .metavar = "COMMAND",
+     .help = "Run this command in each project before its tests, without network",
+     .offset = offsetof(struct run_options, setup)},
+    {.flag = "as-of",
+     .type = OPT_STRING,
+     .metavar = "DATE",
+     .help = "Install the packages as they were on this day, such as 2020-08-07",
+     .offset = offsetof(struct run_options, as_of)},
     {.section = "Repositories",
      .flag = "git-token-file",
      .alias = "token-file",
@@ -403,6 +421,12 @@ static void put_selection(const struct run_options *self, struct json_out *json)
     json_out_close_array(json);
 }
 
+static void put_text(struct json_out *json, const char *key, const char *text)
+{
+    if (text != NULL)
+        json_out_key_str(json, key, text);
+}
+
 static void put_list(struct json_out *json, const char *key, const struct opt_list *list)
 {
     if (list->count == 0)
@@ -438,8 +462,10 @@ static void put_options(const struct run_options *self, struct buf *out)
         json_out_key_str(&json, "dist", (const char *[]){"loadfile", "load", "no"}[self->dist - 1]);
     if (self->cov)
         json_out_key_str(&json, "coverage", "report");
-    if (self->python != NULL)
-        json_out_key_str(&json, "python", self->python);
+    put_text(&json, "python", self->python);
+    put_text(&json, "tox", self->tox);
+    put_text(&json, "setup", self->setup);
+    put_text(&json, "as_of", self->as_of);
     put_list(&json, "paths", &self->paths);
     put_list(&json, "extras", &self->extras);
     put_list(&json, "groups", &self->groups);

@@ -118,6 +118,8 @@ void graft_attempt(const struct doc *check, const struct doc_req *sent, struct d
     req.given_python = tests->given_python;
     req.services = tests->services;
     req.given_services = tests->given_services;
+    req.given_setup = tests->given_setup;
+    req.given_as_of = tests->given_as_of;
     graft_work(check, 0, has_usable_controls(check) ? controls : 0, 1, true, &work);
     work.req = &req;
     delta_copy(&work, out);

@@ -33,6 +33,7 @@
 #include "node/doc/doc_grading.h"
 #include "node/doc/doc_hand_in.h"
 #include "node/doc/doc_past.h"
+#include "node/doc/doc_recipe.h"
 #include "node/doc/doc_search.h"
 #include "proto/base/ballot.h"
 #include "proto/base/buf.h"
@@ -117,6 +118,10 @@ struct doc_options {
     struct doc_words fetch;          /* patterns of files that come back from the tests */
     struct doc_words variables;      /* NAME=VALUE; no secrets */
     uint32_t services;               /* to start; a set as in runner/services/services.h */
+    /* The rest needs doc_has_recipes(). Each replaces that key of testmesh.ini, or is NULL. */
+    const char *tox;   /* the environment of tox, or "none" */
+    const char *setup; /* shell commands that run before the tests */
+    const char *as_of; /* the date of the packages, "2020-08-07"; or "none" for today's */
 };
 
 /* An error that belongs to no test. */
@@ -136,6 +141,9 @@ struct doc_project {
     bool is_clusters;    /* the cluster is to blame for it, and not the project */
     struct student_facts student; /* stored only with `doc_req.rules` */
     struct doc_standing standing;
+    /* The rest is stored only with doc_has_recipes(). */
+    uint32_t committed_s; /* the time of a repository's commit, since 1970; 0: not known */
+    uint32_t kept;        /* its row of `doc_req.kept`, from 1; 0: none */
 };
 
 struct doc_ignored {
@@ -171,13 +179,16 @@ struct doc_req {
     uint64_t rerun_of;  /* the evaluation that this one runs again; 0: none */
     uint64_t origin;    /* of a rerun: see doc_origin(); needs `rules` */
     uint64_t who; /* stands for who sent it, whose turns are shared (node/submit/submitter.h); 0: not known */
-    uint32_t rules;       /* DOC_RULES; 0: nodes of earlier releases may run its modules */
+    uint32_t rules;       /* DOC_RULES…; 0: nodes before DOC_VERSION_RULES may run its modules */
     struct doc_words env; /* names of the variables whose values are in `secret` */
     struct doc_words given_variables; /* NAME=VALUE: the section [env] of the instructor's tests */
     struct doc_words pythons; /* "3.11": the minor versions of the mesh, the most common default first */
     const char *given_python; /* the key `python` of the instructor's testmesh.ini, or NULL */
     uint32_t services;        /* of the mesh; a set as in `options.services` */
     uint32_t given_services;  /* the key `services` of the instructor's testmesh.ini; likewise */
+    const char *given_setup, *given_as_of; /* its keys of these names, as in `options`; or NULL */
+    const struct doc_kept *kept;           /* of a rerun; at most DOC_PROJECTS_MAX */
+    size_t kept_count;
     const struct doc_project *projects; /* the controls (doc_grading.h) come last */
     size_t project_count;
     const struct doc_ignored *ignored; /* left out of every project */
@@ -213,6 +224,7 @@ struct doc_source {
     struct hash tree;
     uint64_t bytes;
     uint32_t files;
+    uint32_t committed_s; /* must be 0 without doc_has_recipes() */
     const char *failure;
     bool is_clusters;
     const struct doc_ignored *ignored; /* paths as in the request's; cut at DOC_SOURCE_ROWS_MAX */
@@ -254,6 +266,7 @@ struct doc_plan {
     const char *python;        /* "3.11" */
     const char *left_out; /* the lines of its requirements that are not installed; or NULL */
     uint32_t services;    /* that run beside its tests; a set as in `doc_options.services` */
+    struct doc_recipe recipe; /* must be zeroed without doc_has_recipes() */
     struct doc_words replacing; /* the instructor's files that replace or shadow different ones */
     const struct doc_module *modules; /* in the order of pytest */
     const struct slices *slices; /* of each (parts.h); NULL: no file is divided. Needs `doc_req.rules` */
@@ -317,6 +330,7 @@ struct doc_rec {
     size_t late_count;
     const char *repeated;  /* why an earlier run did not count; or NULL. Needs `doc_req.rules` */
     const char *disturbed; /* how the machine disturbed this run; likewise */
+    const char *skips;     /* why tests were skipped; or NULL. Needs doc_has_recipes() */
     const char *broken; /* a syntax error in the instructor's files, which this module met; or NULL */
     const char *notes;  /* what a format noted on the project, a line each; or NULL */
     uint64_t collected;       /* of a sliced module: as in struct slices_report; or 0 */
@@ -518,7 +532,7 @@ void delta_each_blob(const struct delta *self, doc_blob_fn *fn, void *arg);
  * a key that only such documents have: then who may know it never changes. Those with facts have no
  * request, and are new as a whole. */
 
-#define DOC_VERSION        4 /* the newest that this release knows: WIRE_VERSION_MAX */
+#define DOC_VERSION        5 /* the newest that this release knows: WIRE_VERSION_MAX */
 #define DOC_VERSION_SEARCH 3 /* the first that knows searches */
 #define DOC_VERSION_FACTS  3 /* and facts */
 #define DOC_VERSION_RERUN  3 /* the first that knows who asked, and what was run again */
@@ -528,8 +542,18 @@ void delta_each_blob(const struct delta *self, doc_blob_fn *fn, void *arg);
 #define DOC_VERSION_USER   4 /* the first that records the authenticated owner */
 #define DOC_VERSION_RULES  4 /* the first that knows strict verdicts, and faults */
 #define DOC_VERSION_HAND_IN 4 /* the first that knows assignments */
+#define DOC_VERSION_RECIPES 5 /* the first that knows recipes */
 
-#define DOC_RULES 1 /* `doc_req.rules` of what this release accepts */
+/* The values of `doc_req.rules`. Each includes the one before. */
+#define DOC_RULES         1
+#define DOC_RULES_RECIPES 2
+
+/* Says whether the projects' tools are asked, and their recipes stored. Otherwise projects are
+ * detected as in the releases before DOC_VERSION_RECIPES. */
+static inline bool doc_has_recipes(const struct doc_req *req)
+{
+    return req->rules >= DOC_RULES_RECIPES;
+}
 
 /* The first version of the protocol that knows all keys of a document with this request. */
 unsigned doc_req_version(const struct doc_req *req);

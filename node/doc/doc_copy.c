@@ -48,6 +48,10 @@ static const struct doc_project *copy_projects(struct arena *arena, const struct
         /* Nodes of earlier releases would drop these keys. */
         to[i].student =
             from->rules ? copy_student(arena, &to[i].student) : (struct student_facts){0};
+        if (!doc_has_recipes(from))
+            to[i].committed_s = 0;
+        if (to[i].kept > from->kept_count) /* the project is from another request */
+            to[i].kept = 0;
     }
     return to;
 }
@@ -80,6 +84,9 @@ struct doc_req *doc_copy_req(struct arena *arena, const struct doc_req *from)
     copy_words(arena, &to->given_variables);
     copy_words(arena, &to->pythons);
     to->given_python = arena_text(arena, to->given_python, DOC_NAME_MAX);
+    to->given_setup = arena_text(arena, to->given_setup, DOC_TEXT_MAX);
+    to->given_as_of = arena_text(arena, to->given_as_of, DOC_NAME_MAX);
+    to->kept = doc_copy_kept(arena, from->kept, from->kept_count);
     to->grading = doc_copy_grading(arena, from->grading);
     to->search = doc_copy_search(arena, from->search);
     to->projects = copy_projects(arena, from);
@@ -172,6 +179,7 @@ struct doc_plan *doc_copy_plan(struct arena *arena, const struct doc_plan *from)
     copy_fault(arena, &to->fault);
     to->python = arena_text(arena, from->python, DOC_NAME_MAX);
     to->left_out = arena_text(arena, from->left_out, DOC_LEFT_OUT_MAX);
+    to->recipe = doc_copy_recipe(arena, from->recipe);
     copy_words(arena, &to->replacing);
     if (to->setup.outcome == OUTCOME_NONE)
         to->setup.blame = BLAME_NONE;
@@ -206,6 +214,7 @@ static void copy_rec_to(struct arena *arena, const struct doc_rec *from, struct 
     to->python = arena_text(arena, from->python, DOC_NAME_MAX);
     to->repeated = arena_text(arena, to->repeated, DOC_TEXT_MAX);
     to->disturbed = arena_text(arena, to->disturbed, DOC_TEXT_MAX);
+    to->skips = arena_text(arena, to->skips, DOC_TEXT_MAX);
     if (from->slice_ms)
         to->slice_ms = memcpy(arena_take_array(arena, SLICES, sizeof *to->slice_ms), from->slice_ms,
                               SLICES * sizeof *to->slice_ms);

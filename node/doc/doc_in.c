@@ -46,6 +46,8 @@ static void take_projects(struct take *in, const json_t *req, struct doc_req *ou
             .name = take_optional(in, from, "display_name", STUDENT_FACT_MAX),
             .group = take_optional(in, from, "group", STUDENT_FACT_MAX),
             .is_late = take_flag(in, from, "late")};
+        to[i].committed_s = (uint32_t)take_uint(in, from, "committed_s", UINT32_MAX);
+        to[i].kept = (uint32_t)take_uint(in, from, "kept", out->kept_count);
     }
     out->projects = to;
     if (out->grading && out->grading->control_count > out->project_count)
@@ -100,6 +102,9 @@ static const struct doc_req *take_req(struct take *in, const json_t *delta)
     to->given_python = take_optional(in, from, "given_python", DOC_NAME_MAX);
     to->services = (uint32_t)take_uint(in, from, "services", UINT32_MAX);
     to->given_services = (uint32_t)take_uint(in, from, "given_services", UINT32_MAX);
+    to->given_setup = take_optional(in, from, "given_setup", DOC_TEXT_MAX);
+    to->given_as_of = take_optional(in, from, "given_as_of", DOC_NAME_MAX);
+    take_kept(in, from, to);
     take_projects(in, from, to);
     to->ignored = take_ignored(in, from, "ignored", DOC_IGNORED_MAX, &to->ignored_count);
     to->remarks = take_ignored(in, from, "remarks", DOC_IGNORED_MAX, &to->remark_count);
@@ -138,6 +143,7 @@ static void take_source(struct take *in, const json_t *from, struct doc_source *
     to->tree = take_hash(in, from, "tree");
     to->bytes = take_uint(in, from, "bytes", ID_EVAL_MAX);
     to->files = (uint32_t)take_uint(in, from, "files", UINT32_MAX);
+    to->committed_s = (uint32_t)take_uint(in, from, "committed_s", UINT32_MAX);
     to->failure = take_optional(in, from, "failure", DOC_TEXT_MAX);
     to->is_clusters = take_flag(in, from, "clusters");
     to->ignored = take_ignored(in, from, "ignored", DOC_SOURCE_ROWS_MAX, &to->ignored_count);
@@ -188,6 +194,7 @@ static void take_plan(struct take *in, const json_t *from, struct doc_plan *to)
     to->python = take_optional(in, from, "python", DOC_NAME_MAX);
     to->left_out = take_optional(in, from, "left_out", DOC_LEFT_OUT_MAX);
     to->services = (uint32_t)take_uint(in, from, "services", UINT32_MAX);
+    to->recipe = take_recipe(in, from);
     to->replacing = take_words(in, from, "replacing");
     take_setup(in, from, &to->setup);
     to->fault = take_fault(in, from);
@@ -299,6 +306,7 @@ static void take_rec(struct take *in, const json_t *from, struct doc_rec *to)
     to->python = take_optional(in, from, "python", DOC_NAME_MAX);
     to->repeated = take_optional(in, from, "repeated", DOC_TEXT_MAX);
     to->disturbed = take_optional(in, from, "disturbed", DOC_TEXT_MAX);
+    to->skips = take_optional(in, from, "skips", DOC_TEXT_MAX);
     take_slices(in, from, to);
     take_functions(in, from, to);
     to->found = take_found(in, from);

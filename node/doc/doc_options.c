@@ -69,6 +69,11 @@ const struct doc_option doc_options_rows[] = {
      .why = "must be a list of patterns in the project"},
     {"variables", 4, WORDS(variables), .form = DOC_FORM_VARIABLES},
     {"services", 4, COUNT(services, UINT32_MAX), .form = DOC_FORM_SERVICES},
+    {"tox", 5, TEXT(tox, DOC_NAME_MAX), .fits = is_package_name,
+     .why = "must be the name of one environment of tox, or \"none\""},
+    {"setup", 5, TEXT(setup, DOC_TEXT_MAX), .why = "must be a command"},
+    {"as_of", 5, TEXT(as_of, DOC_NAME_MAX), .form = DOC_FORM_DATE,
+     .why = "must be a date such as \"2020-08-07\""},
 };
 
 const size_t doc_options_row_count = countof(doc_options_rows);
@@ -200,6 +205,16 @@ void doc_options_take(struct doc_options *self, struct take *in, const json_t *r
         }
         doc_options_set(self, row, value);
     }
+}
+
+const char *doc_options_find_newer(const struct doc_options *self, unsigned version)
+{
+    for (size_t i = 0; i < doc_options_row_count; i++) {
+        const struct doc_option *row = &doc_options_rows[i];
+        if (row->version > version && is_set(get(self, row)))
+            return row->name;
+    }
+    return NULL;
 }
 
 unsigned doc_options_version(const struct doc_options *self)

@@ -27,6 +27,7 @@ enum doc_option_form {
     DOC_FORM_PATHS,     /* a list of paths, as people write them */
     DOC_FORM_VARIABLES, /* an object, stored as a list of NAME=VALUE */
     DOC_FORM_SERVICES,  /* a list of names, stored as a set */
+    DOC_FORM_DATE,      /* as doc_read_date() reads it */
     DOC_FORM_RESERVED,  /* only as false or 0 */
     DOC_FORM_DERIVED,   /* not at all: another option sets it */
 };
@@ -69,6 +70,9 @@ void doc_options_copy(struct doc_options *self, struct arena *arena);
 /* Write and read the key "options" of a request. Errors of reading: see take.h. */
 void doc_options_put(const struct doc_options *self, struct json_out *json);
 void doc_options_take(struct doc_options *self, struct take *in, const json_t *req);
+
+/* Returns the name of an option that is set, and that `version` does not know; or NULL. */
+const char *doc_options_find_newer(const struct doc_options *self, unsigned version);
 
 /* Returns the first protocol version that knows all options that are set; at least 1. */
 unsigned doc_options_version(const struct doc_options *self);

@@ -39,6 +39,8 @@ static void put_project(struct json_out *json, const struct doc_project *project
     put_optional(json, "display_name", project->student.name);
     put_optional(json, "group", project->student.group);
     put_flag(json, "late", project->student.is_late);
+    put_count(json, "committed_s", project->committed_s);
+    put_count(json, "kept", project->kept);
     json_out_close_object(json);
 }
 
@@ -83,6 +85,9 @@ static void put_req(struct json_out *json, const struct doc_req *req)
     put_optional(json, "given_python", req->given_python);
     put_count(json, "services", req->services);
     put_count(json, "given_services", req->given_services);
+    put_optional(json, "given_setup", req->given_setup);
+    put_optional(json, "given_as_of", req->given_as_of);
+    put_kept(json, req);
     json_out_key(json, "projects");
     json_out_open_array(json);
     for (size_t i = 0; i < req->project_count; i++)
@@ -115,6 +120,7 @@ static void put_source_content(struct json_out *json, const struct doc_source *s
     put_hash(json, "tree", &source->tree);
     put_count(json, "bytes", source->bytes);
     put_count(json, "files", source->files);
+    put_count(json, "committed_s", source->committed_s);
     put_optional(json, "failure", source->failure);
     put_flag(json, "clusters", source->is_clusters);
     if (source->ignored_count > 0)
@@ -171,6 +177,7 @@ static void put_plan_content(struct json_out *json, const struct doc_plan *plan)
     put_optional(json, "python", plan->python);
     put_optional(json, "left_out", plan->left_out);
     put_count(json, "services", plan->services);
+    put_recipe(json, &plan->recipe);
     put_words(json, "replacing", plan->replacing);
     json_out_key(json, "modules");
     json_out_open_array(json);
@@ -274,6 +281,7 @@ void doc_rec_encode(const struct doc_rec *rec, struct json_out *json)
     put_optional(json, "python", rec->python);
     put_optional(json, "repeated", rec->repeated);
     put_optional(json, "disturbed", rec->disturbed);
+    put_optional(json, "skips", rec->skips);
     put_slices(json, rec);
     put_functions(json, rec);
     put_found(json, rec->found);

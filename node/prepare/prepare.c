@@ -290,6 +290,8 @@ static void keep_request(struct prepare_work *work, const struct prepare_spec *s
                                .rules = spec->req->rules,
                                .services = spec->req->services,
                                .given_services = spec->req->given_services,
+                               .given_setup = spec->req->given_setup,
+                               .given_as_of = spec->req->given_as_of,
                                .given_variables = spec->req->given_variables,
                                .pythons = spec->req->pythons,
                                .given_python = spec->req->given_python};

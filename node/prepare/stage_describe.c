@@ -63,6 +63,8 @@ static void put_questions(const struct prepare_work *work, struct buf *out)
         buf_puts(out, "--coverage\n");
     if (work->has_given_tests)
         buf_puts(out, "--given\n");
+    if (doc_has_recipes(work->req))
+        buf_puts(out, "--recipes\n");
     if (work->choices.is_without_tox)
         buf_puts(out, "--tox=none\n");
 }

@@ -6,6 +6,7 @@
 #include "node/score/parts.h"
 #include "node/submit/rerun_match.h"
 #include "node/submit/rerun_request.h"
+#include "node/submit/submit_run.h"
 #include "proto/base/mem.h"
 #include "runner/intake/layout.h"
 
@@ -297,6 +298,21 @@ static void say_what_came(const struct rerun *self, struct rows *to)
 
 /* ---- all of it ------------------------------------------------------------------------------- */
 
+/* Projects are detected as they were before. The exceptions are options that need recipes, and
+ * changed files with options of their own, which only save the upload of a new evaluation. */
+static void choose_rules(const struct rerun *self, struct doc_req *req)
+{
+    const struct doc_req *sent = self->sent;
+    bool is_new =
+        self->request->options && (self->request->has_changes || submit_run_find_recipe_key(sent));
+    if (is_new && doc_has_recipes(sent) && !doc_has_recipes(req)) {
+        req->rules = sent->rules;
+        req->pythons = sent->pythons;
+    } else if (sent->rules && !req->rules) {
+        req->rules = DOC_RULES;
+    }
+}
+
 /* Copies the whole: what it consists of is borrowed. */
 static void build(const struct rerun *self, struct delta *out)
 {
@@ -335,7 +351,7 @@ static void build(const struct rerun *self, struct delta *out)
     req.who = self->sent->who;
     req.user = self->sent->user;
     req.rerun_of = self->earlier->id;
-    req.rules = before->rules > self->sent->rules ? before->rules : self->sent->rules;
+    choose_rules(self, &req);
     req.origin = req.rules ? doc_origin(self->earlier) : 0;
     req.env = self->sent->env;
     req.services = self->sent->services;

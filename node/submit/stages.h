@@ -51,9 +51,10 @@ extern const struct submit_stage stage_fetch_kept;
 extern const struct submit_stage stage_refuse;
 extern const struct submit_stage stage_join_tests;
 
-/* submit_request.c: fills `out` (delta_fini) with the request of the new document. */
+/* submit_request.c: fills `out` (delta_fini) with the request of the new document, also after an
+ * error. Errors: ERR_UNAVAILABLE "mesh-upgrading". */
 extern const struct submit_stage stage_build_request;
-void submit_request_build(const struct submit *self, const struct submit_facts *facts,
-                          struct delta *out);
+int submit_request_build(const struct submit *self, const struct submit_facts *facts,
+                         struct delta *out, struct err *err) ERR_CHECKED;
 
 #endif

@@ -34,7 +34,8 @@ static int join_tests(struct submit *self, const struct submit_event *event,
         return err_refuse(err, ERR_UNAVAILABLE, "assignment-on-its-way",
                           "this node has not received the assignment's tests yet");
     if (self->unpacked[SUBMIT_PROJECTS].project_count > 0) {
-        submit_request_build(self, facts, &sent);
+        if (submit_request_build(self, facts, &sent, err))
+            return err->code;
         const struct doc_project *files = &sent.req->projects[0];
         if (files->failure)
             return files->is_clusters

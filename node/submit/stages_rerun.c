@@ -131,9 +131,9 @@ static int merge(struct submit *self, const struct submit_facts *facts, struct s
                  struct err *err)
 {
     const struct intake_result *projects = &self->unpacked[SUBMIT_PROJECTS];
-    (void)err;
     assert(self->earlier && !self->delta.req);
-    submit_request_build(self, facts, &self->delta);
+    if (submit_request_build(self, facts, &self->delta, err))
+        return err->code;
     if (projects->project_count == 1)
         self->input.rerun.folder = projects->projects[0].folder;
     *out = (struct submit_effect){.kind = SUBMIT_MERGE,

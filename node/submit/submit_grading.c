@@ -191,6 +191,15 @@ static int take_services(struct submit_grading *self, const struct ini_row *row,
                                                                : 0;
 }
 
+static int take_setup(struct submit_grading *self, const struct ini_row *row, struct err *err)
+{
+    if (strlen(row->value) > DOC_TEXT_MAX)
+        return refuse(self, row, "exceeds the limit of 2 KB; call a script instead", err);
+    free(self->setup);
+    self->setup = *row->value ? mem_strdup(row->value) : NULL;
+    return 0;
+}
+
 static void note_unknown(struct submit_grading *self, const struct ini_row *row)
 {
     owned_mem char *why =
@@ -223,6 +232,12 @@ static int take_row(void *arg, const struct ini_row *row, struct err *err)
         return take_scale(self, row, err);
     case INI_SERVICES:
         return take_services(self, row, err);
+    case INI_SETUP:
+        return take_setup(self, row, err);
+    case INI_AS_OF:
+        if (*row->value && !doc_read_date(row->value, self->as_of))
+            why = "must be a date such as 2020-08-07";
+        break;
     case INI_SOLUTION:
         why = self->solution_problem;
         break;
@@ -420,6 +435,7 @@ void submit_grading_fini(struct submit_grading *self)
         free(self->notes[i].why);
     }
     free(self->python);
+    free(self->setup);
     free(self->points);
     free(self->hidden);
     free(self->notes);

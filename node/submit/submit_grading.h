@@ -17,6 +17,8 @@ struct submit_note {
 struct submit_grading {
     struct opt_list variables; /* NAME=VALUE, of the section [env] */
     char *python;              /* the value of that key; or NULL */
+    char *setup;               /* likewise */
+    char as_of[DOC_DATE_TEXT]; /* likewise; or "" */
     uint32_t services;         /* the set that this key names */
     struct doc_grading doc;    /* borrows from the rest, and from what it was made of */
     bool is_said;              /* false: `doc` says nothing, and a document needs none */

@@ -93,7 +93,7 @@ static void choose_rules(struct draft *self, const struct submit *submit,
     struct doc_user user = access_user_of(&submit->input.viewer);
     if (facts->version >= DOC_VERSION_RULES || submit_run_needs_rules(&self->req) ||
         submit->input.kind == SUBMIT_CHECK || needs_seed(&self->grading) || user.is_limited) {
-        self->req.rules = DOC_RULES;
+        self->req.rules = facts->version >= DOC_VERSION_RECIPES ? DOC_RULES_RECIPES : DOC_RULES;
         self->req.user = user;
         self->req.pythons = facts->pythons;
         self->req.services = facts->services;
@@ -145,6 +145,8 @@ static void draft_init(struct draft *self, const struct submit *submit,
                          .env = doc_words_of(&submit->env_names),
                          .given_variables = doc_words_of(&submit->grading.variables),
                          .given_services = submit->grading.services,
+                         .given_setup = submit->grading.setup,
+                         .given_as_of = *submit->grading.as_of ? submit->grading.as_of : NULL,
                          .statuses = input->git.statuses,
                          .search = input->kind == SUBMIT_SEARCH ? &input->search.search : NULL,
                          .grading = submit->grading.is_said ? &self->grading : NULL,
@@ -175,22 +177,26 @@ static void draft_fini(struct draft *self)
     free(self->older);
 }
 
-void submit_request_build(const struct submit *self, const struct submit_facts *facts,
-                          struct delta *out)
+int submit_request_build(const struct submit *self, const struct submit_facts *facts,
+                         struct delta *out, struct err *err)
 {
     struct draft draft;
     draft_init(&draft, self, facts);
     delta_copy(&(struct delta){.id = facts->free_id, .req = &draft.req}, out);
     draft_fini(&draft);
+    const char *key = submit_run_find_recipe_key(out->req);
+    if (key && facts->version < DOC_VERSION_RECIPES)
+        return err_refuse(err, ERR_UNAVAILABLE, "mesh-upgrading",
+                          "%s runs an earlier release, which does not support \"%s\"",
+                          facts->oldest, key);
+    return 0;
 }
 
 static int build(struct submit *self, const struct submit_facts *facts, struct submit_effect *out,
                  struct err *err)
 {
     (void)out;
-    (void)err;
-    submit_request_build(self, facts, &self->delta);
-    return 0;
+    return submit_request_build(self, facts, &self->delta, err);
 }
 
 const struct submit_stage stage_build_request = {.begin = build};

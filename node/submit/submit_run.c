@@ -112,6 +112,16 @@ static int read_choice(int64_t *out, const struct doc_option *row, const json_t 
     return bad(err, row->name, row->why);
 }
 
+static int read_date(const char **out, struct arena *arena, const struct doc_option *row,
+                     const json_t *value, struct err *err)
+{
+    char date[DOC_DATE_TEXT];
+    if (!json_is_string(value) || !doc_read_date(json_string_value(value), date))
+        return bad(err, row->name, row->why);
+    *out = arena_text(arena, date, sizeof date);
+    return 0;
+}
+
 static int read_value(struct doc_option_value *out, struct arena *arena,
                       const struct doc_option *row, const json_t *value, struct err *err)
 {
@@ -126,6 +136,8 @@ static int read_value(struct doc_option_value *out, struct arena *arena,
         return read_variables(&out->list, arena, value, err);
     case DOC_FORM_SERVICES:
         return read_services(&out->number, value, err);
+    case DOC_FORM_DATE:
+        return read_date(&out->text, arena, row, value, err);
     case DOC_FORM_RESERVED:
         if (read_plain(out, arena, row, value, &(struct err)ERR_INIT) == 0 && out->number == 0)
             return 0;
@@ -170,6 +182,15 @@ bool submit_run_needs_rules(const struct doc_req *req)
            options->pytest_arg_count > EARLIER_ARGS_MAX || asked_is_command(options);
 }
 
+const char *submit_run_find_recipe_key(const struct doc_req *req)
+{
+    if (req->given_setup)
+        return "setup";
+    if (req->given_as_of)
+        return "as_of";
+    return doc_options_find_newer(&req->options, DOC_VERSION_RECIPES - 1);
+}
+
 int submit_run_check(const struct doc_req *req, struct err *err)
 {
     const struct doc_options *options = &req->options;
@@ -183,6 +204,8 @@ int submit_run_check(const struct doc_req *req, struct err *err)
                               options->pytest_args[i]);
     if (options->directory)
         return bad(err, "directory", "is not allowed with an instructor's tests");
+    if (options->tox && strcasecmp(options->tox, "none") != 0)
+        return bad(err, "tox", "is not allowed with an instructor's tests");
     if (options->coverage == DOC_COVERAGE_REPORT &&
         (req->grading->counts_own || req->grading->hidden_count > 0))
         return bad(err, "coverage",

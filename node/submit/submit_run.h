@@ -17,6 +17,9 @@ void submit_run_put_names(struct buf *out);
 /* Says whether a node of an earlier release would misread the request. */
 bool submit_run_needs_rules(const struct doc_req *req);
 
+/* Returns the name of an option, or of an instructor's key, that needs recipes; or NULL. */
+const char *submit_run_find_recipe_key(const struct doc_req *req);
+
 /* Checks the options against the instructor's tests, if the request has any. Errors:
  * ERR_UNPROCESSABLE "bad-option". */
 int submit_run_check(const struct doc_req *req, struct err *err) ERR_CHECKED;

@@ -19,6 +19,8 @@ enum ini_kind {
     INI_DESCRIBED, /* those that only runner/describe/describe_settings.py reads */
     INI_PYTHON,
     INI_SERVICES,
+    INI_SETUP,
+    INI_AS_OF,
     INI_OWN_TESTS,
     INI_SOLUTION,
     INI_TEST_TIMEOUT,

@@ -135,6 +135,7 @@ def describe(root, args=(), formats=None):
 
 def describe_folder(project, asked, packages, ini_files):
     project.ini_files = ini_files
+    project.has_recipes = asked.has_recipes
     versions = asked.versions
     testmesh = read_settings(project)
     settings = pytest_settings(project)

@@ -21,6 +21,7 @@ class Asked(NamedTuple):
     here: List[str]      # this node's releases, where `versions` are the minor versions of the mesh
     services: List[str]
     settings: str        # the file of runner/intake/ini_files.h; "" if the upload has no testmesh.ini
+    has_recipes: bool    # doc_has_recipes(); without it, projects are read as in earlier releases
 
 
 def read_asked(args: Sequence[str]) -> Asked:
@@ -31,7 +32,7 @@ def read_asked(args: Sequence[str]) -> Asked:
     return Asked([word for word in args if not word.startswith("--")], "".join(values("python")),
                  "".join(values("prefer-python")), values("extra"), values("group"), "--coverage" in args,
                  "--given" in args, next(iter(values("class-python")), None), values("here"), values("service"),
-                 "".join(values("settings")))
+                 "".join(values("settings")), "--recipes" in args)
 
 
 def asked_python(asked: Asked, required: Optional[str]) -> str:

@@ -39,6 +39,7 @@ class Project:
         self.ups = ["../" * count for count in range(folder.count("/") + 2 if folder else 1)]  # up to the top
         self.notes: List[str] = []
         self.ini_files: List[Dict[str, Any]] = []  # every testmesh.ini of the upload, parsed (describe_settings.py)
+        self.has_recipes = False  # as in describe_asked.py; set only for the folder that is described
         self.texts: Dict[str, Optional[str]] = {}
         self.pyproject = self.toml("pyproject.toml") or {}
         self.setup_cfg = self.ini("setup.cfg")

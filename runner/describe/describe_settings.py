@@ -7,12 +7,16 @@
     install = editable
     services = postgresql, redis
     dist = load                               long files run in parts
+    tox = py311-django                        the environment of tox, or none
+    setup = make generated                    runs before the tests
+    as_of = 2020-08-07                        the date of the packages
 
     [env]
     NAME = value                              a variable for the tests
 
 The file is parsed in C, which also notes unknown keys (runner/intake/ini_files.h). An invalid value is a note with its
 line, never a reason not to run. Only an instructor's upload is refused for it: see find_mistake()."""
+import datetime
 import json
 import os
 import re
@@ -24,6 +28,7 @@ from packaging.requirements import InvalidRequirement, Requirement
 from packaging.specifiers import InvalidSpecifier, SpecifierSet
 
 NAME = "testmesh.ini"
+RECIPE_KEYS = ("tox", "setup", "as_of")
 QUOTES = "\"'`«»‘’‚“”„"
 
 
@@ -46,6 +51,9 @@ class Settings(NamedTuple):
     services: Optional[str]  # as written; None without the key
     env: Dict[str, str]
     has_own_env: bool  # in the project's own file, even if the instructor's has replaced it
+    tox: Optional[str]  # these three are None without the key, and in an evaluation without recipes
+    setup: Optional[str]
+    as_of: Optional[str]  # "2020-08-07" or "none"
 
 
 def load_files(root: str, path: str) -> List[Dict[str, Any]]:
@@ -83,6 +91,9 @@ def read_settings(project: Project) -> Settings:
         services=found.get("services"),
         env={name: unquote(text) for name, text in env.items()},
         has_own_env=any(read_section(file["rows"], "env") for file in parsed if not file["is_given"]),
+        tox=unquote(found.get("tox", "")) or None,
+        setup=found.get("setup") or None,
+        as_of=read_date(unquote(found.get("as_of", ""))),
     )
 
 
@@ -94,10 +105,12 @@ def read_values(project: Project, file: Dict[str, Any]) -> Tuple[Dict[str, str],
     for section, valid in texts.items():
         for key, row in read_section(file["rows"], section).items():
             why = check_value(row)
+            if section == "testmesh" and key in RECIPE_KEYS and not project.has_recipes:
+                why = "%s has no effect, because this evaluation follows the rules of an earlier release" % key
             if why:
                 notes.append("line %d: %s" % (row.line, why))
             else:
-                valid[key] = row.text
+                valid[key] = row.value if key == "setup" else row.text
     for note in notes:
         project.note("%s%s %s" % ("the instructor's " * file["is_given"], file["path"], note))
     return texts["testmesh"], texts["env"]
@@ -114,6 +127,10 @@ def check_value(row: Row) -> Optional[str]:
         return "install = %s is not valid; the only value is editable" % value
     if key == "dist" and value.lower() not in ("load", "loadfile", ""):
         return "dist = %s is not valid; the values are load and loadfile" % value
+    if key == "tox" and not re.fullmatch(r"[\w.-]*", value, re.A):
+        return "tox = %s is not valid; name one environment, or none" % value
+    if key == "as_of" and value and not read_date(value):
+        return "as_of = %s is not valid; write for example 2020-08-07" % value
     return None
 
 
@@ -151,6 +168,19 @@ def read_python(text: str) -> str:
     text = re.sub(r"^(\d[\d.]*)\+$", r">=\1", text.strip())
     text = re.sub(r"^=?\s*(\d+(\.\d+)?)(\.[*x])?$", r"==\1.*", text)
     return re.sub(r"^=?\s*(\d+\.\d+\.\d+)$", r"==\1", text)
+
+
+def read_date(text: str) -> Optional[str]:
+    """As doc_read_date() in node/doc/doc_recipe.h."""
+    if text.lower() == "none":
+        return "none"
+    found = re.fullmatch(r"(\d{4})([-/.])(\d\d?)\2(\d\d?)", text, re.A)
+    if not found or int(found[1]) < 1970:
+        return None
+    try:
+        return datetime.date(int(found[1]), int(found[3]), int(found[4])).isoformat()
+    except ValueError:
+        return None
 
 
 def is_specifier(text: str) -> bool:

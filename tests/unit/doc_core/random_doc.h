@@ -55,6 +55,8 @@ static const char *const random_late[] = {"TestX::test_\xff"};
 static const char *const random_words[] = {"cli", "dev"};
 static const char *const random_variables[] = {"CI=true", "EMPTY="};
 static const struct doc_fault random_fault = {"a hook failed\n\nbad \xff bytes", 4};
+static const struct doc_kept random_kept = {
+    {"py311", "a step failed", "2020-08-07", "bad \xff bytes", "uv\n"}, "3.11", "six==1.16.0\n"};
 static const struct doc_req random_req = {
     .created_ms = 1790000000000,
     .kind = DOC_GIT,
@@ -77,7 +79,10 @@ static const struct doc_req random_req = {
                 .groups = {random_words + 1, 1},
                 .fetch = {random_given, 2},
                 .variables = {random_variables, 1},
-                .services = 1},
+                .services = 1,
+                .tox = "py311",
+                .setup = "make",
+                .as_of = "2020-08-07"},
     .key = "k",
     .body = {{9}},
     .secret = {{7, 7}},
@@ -86,11 +91,15 @@ static const struct doc_req random_req = {
     .rerun_of = ID_EVAL_MAX,
     .origin = ID_EVAL_MAX - 1,
     .who = 77,
-    .rules = DOC_RULES,
+    .rules = DOC_RULES_RECIPES,
     .env = {random_words, 2},
     .given_variables = {random_variables, 2},
     .services = 3,
     .given_services = 2,
+    .given_setup = "make all",
+    .given_as_of = "2021-01-01",
+    .kept = &random_kept,
+    .kept_count = 1,
     .grading = &random_grading,
     .search = &random_search,
     .projects = random_projects,
@@ -128,6 +137,7 @@ static inline struct doc_source random_source(struct rand *rand)
     source.tree.bytes[0] = source.bundle.bytes[0] = (uint8_t)(5 + rand_below(rand, 2));
     source.bytes = 1000;
     source.files = 3;
+    source.committed_s = 1596758400;
     source.ignored = random_ignored;
     source.ignored_count = rand_below(rand, 2);
     source.remarks = random_remarks;
@@ -159,6 +169,7 @@ static inline struct doc_plan random_plan(struct rand *rand, uint32_t p)
         plan.fault = random_fault;
         plan.is_undivided = true;
         plan.services = 3;
+        plan.recipe = (struct doc_recipe){.choices = random_kept.choices, .line = "Python 3.11"};
     }
     if (rand_below(rand, 4) == 0)
         plan.setup = (struct doc_setup){.outcome = OUTCOME_SETUP_FAILED,

@@ -87,6 +87,23 @@ static const struct {
     {"modules", "to", 4},
     {"res", "collected", 4},
     {"res", "slice_ms", 4},
+    {"options", "tox", 5},
+    {"options", "setup", 5},
+    {"options", "as_of", 5},
+    {"req", "given_setup", 5},
+    {"req", "given_as_of", 5},
+    {"req", "kept", 5},
+    {"projects", "committed_s", 5},
+    {"projects", "kept", 5},
+    {"sources", "committed_s", 5},
+    {"plans", "tox", 5},
+    {"plans", "tox_failure", 5},
+    {"plans", "as_of", 5},
+    {"plans", "todays_error", 5},
+    {"plans", "recipe", 5},
+    {"plans", "ini", 5},
+    {"plans", "unanswered", 5},
+    {"res", "skips", 5},
 };
 
 static unsigned version_of(const char *under, const char *key)
@@ -173,6 +190,8 @@ static struct doc_req first_req(void)
     req.who = 0;
     req.rules = 0;
     req.services = req.given_services = 0;
+    req.given_setup = req.given_as_of = NULL;
+    req.kept_count = 0;
     req.env = req.given_variables = (struct doc_words){0};
     return req;
 }
@@ -209,6 +228,8 @@ static void a_request_announces_what_is_new(void **unused)
     expect_version(&req, 3);
     req.rules = DOC_RULES;
     expect_version(&req, 4);
+    req.rules = DOC_RULES_RECIPES;
+    assert_int_equal(doc_req_version(&req), 5);
 }
 
 static void without_its_request_only_the_newest_may_know(void **unused)
