@@ -228,8 +228,9 @@ class Watcher:
         if report.outcome == "failed":
             self.has_failures = True
 
-    @pytest.hookimpl(hookwrapper=True, tryfirst=True)
+    @pytest.hookimpl(hookwrapper=True, trylast=True)
     def pytest_cmdline_parse(self):
+        """Before version 8, pytest's own wrapper raises the error, and pluggy then skips the outer ones."""
         result = yield
         if result.excinfo:
             self.tell(result.excinfo[1])

@@ -605,7 +605,7 @@ def test_a_retry_counts_if_it_ran_and_passed(jail, test, is_good):
         def pytest_runtest_makereport(item, call):
             report = (yield).get_result()
             if report.failed:
-                pytest.CallInfo.from_call(lambda: item.ihook.pytest_runtest_call(item=item), "call")
+                call.from_call(lambda: item.ihook.pytest_runtest_call(item=item), "call")
                 report.outcome, report.longrepr = "passed", None
     """)
     text = "tries = iter(range(9))\ndef test(): " + test

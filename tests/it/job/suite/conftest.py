@@ -18,4 +18,4 @@ def pytest_runtest_makereport(item, call):
     if call.excinfo and call.excinfo.errisinstance(NotImplementedError):
         report = result.get_result()
         report.outcome = "skipped"
-        report.longrepr = (str(item.path), 1, "Skipped: not written yet")
+        report.longrepr = (item.location[0], 1, "Skipped: not written yet")
