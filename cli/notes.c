@@ -11,6 +11,7 @@
 #define NAMES_SHOWN 3
 #define NAME_SHOWN  200
 #define NOTE_SHOWN  500
+#define AS_OF       "packages as of "
 #define NO_TESTS    "no tests found"
 
 struct note {
@@ -129,14 +130,23 @@ static void put_ignored(struct list *list, bool all, struct buf *out)
 
 static bool is_no_tests(const char *note) { return strncmp(note, NO_TESTS, strlen(NO_TESTS)) == 0; }
 
-const char *notes_no_tests(const struct result_project *project)
+static bool is_date(const char *note) { return strncmp(note, AS_OF, strlen(AS_OF)) == 0; }
+
+static const char *find_note(const struct result_project *project, bool (*matches)(const char *))
 {
     for (size_t i = 0; i < project->note_count; i++) {
-        if (is_no_tests(project->notes[i]))
+        if (matches(project->notes[i]))
             return project->notes[i];
     }
     return NULL;
 }
+
+const char *notes_no_tests(const struct result_project *project)
+{
+    return find_note(project, is_no_tests);
+}
+
+const char *notes_date(const struct result_project *project) { return find_note(project, is_date); }
 
 static bool is_note(const struct result *result, const char *text, size_t len)
 {
@@ -174,7 +184,7 @@ void notes_put(const struct result *result, bool all, struct buf *out)
     for (size_t i = 0; i < result->project_count; i++) {
         const struct result_project *project = &result->projects[i];
         for (size_t j = 0; j < project->note_count; j++) {
-            if (all || !is_no_tests(project->notes[j]))
+            if (all || !(is_no_tests(project->notes[j]) || is_date(project->notes[j])))
                 add(&projects, project->notes[j], project->label);
         }
     }

@@ -8,6 +8,9 @@
 /* Why a project has no tests, in the node's words, or NULL. Borrowed. */
 const char *notes_no_tests(const struct result_project *project);
 
+/* The note on the date that the node chose for the packages, or NULL. Borrowed. */
+const char *notes_date(const struct result_project *project);
+
 /* Returns a copy of a failure's `message`, owned. If its first line ends with "; " and a project's
  * note, the copy refers to the section of notes_put() instead, so that the note appears once. */
 char *notes_unquote(const struct result *result, const char *message);

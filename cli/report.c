@@ -232,6 +232,7 @@ static void put_note(const struct result *result, size_t index, struct buf *out)
     owned_mem char *words =
         notes_unquote(result, *project->note != '\0' ? project->note : find_cause(result, index));
     const char *no_tests = notes_no_tests(project);
+    const char *date = notes_date(project);
     owned_buf note = BUF_INIT;
     put_outcomes(result, index, &note);
     if (!project->has_nota && !project->is_adjusted && !project->is_ungraded &&
@@ -249,6 +250,10 @@ static void put_note(const struct result *result, size_t index, struct buf *out)
     if (project->failed_skips > 0)
         buf_printf(&note, "%s%llu skipped, counted as failed", note.len > 0 ? "; " : "",
                    (unsigned long long)project->failed_skips);
+    if (date != NULL) {
+        buf_puts(&note, note.len > 0 ? "; " : "");
+        text_safe(date, NOTE_SHOWN, &note);
+    }
     if (project->coverage >= 0)
         buf_printf(&note, "%scoverage %.2f %%", note.len > 0 ? "; " : "", project->coverage);
     if (project->modules_done < project->modules)

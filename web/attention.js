@@ -20,6 +20,7 @@ function reason(doc, name) {
     );
   return (
     cause ||
+    project.notes?.find(note => note.startsWith('packages as of ')) ||
     (project.nota === null && finished(doc) && !doc.withheld
       ? `no mark${project.outcome === 'cancelled' ? ': cancelled' : ''}`
       : '')

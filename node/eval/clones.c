@@ -23,6 +23,7 @@ struct clone {
     struct git_url url;
     bool lacks_secret; /* so it ends without a result, and the mesh fetches the secret */
     uint64_t max_bytes; /* of its files; 0: the policy's limit */
+    bool has_recipes;   /* only then may the document have the date of the commit */
     char *folder; /* of the child; gone at the end */
     struct fetch *fetch;
     struct found found; /* from the end of the fetch */
@@ -153,6 +154,7 @@ static void on_fetched(void *arg, struct intake_result *result, const struct fet
         return;
     }
     found_take(&self->found, buf_str(&source), result);
+    self->found.source.committed_s = self->has_recipes ? facts->committed_s : 0;
     if (!self->found.path)
         return;
     self->state = CLONE_ADOPTING;
@@ -182,6 +184,7 @@ static int start_child(struct clone *self, const struct doc_req *req, struct err
                           "the mesh did not begin to clone it within %" PRIu64 " s of the hand-in, "
                           "and it may have changed since", wait_ms / 1000);
     self->max_bytes = req->hand_in.max_bytes;
+    self->has_recipes = doc_has_recipes(req);
     if (doc_hash_is_set(&req->secret))
         rc = secret_open(&owner->config.secrets, req, &secret, err);
     self->lacks_secret = rc == ERR_NOT_FOUND;

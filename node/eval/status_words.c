@@ -1,5 +1,6 @@
 #include "node/eval/status_words.h"
 
+#include "node/score/as_of.h"
 #include "proto/base/grade.h"
 
 #include <inttypes.h>
@@ -45,5 +46,9 @@ enum status_state status_words(const struct summary_project *project, struct sta
         return say(STATUS_ERROR, "no tests", words);
     grade_put_short(grade_round(project->marks.nota_e5), words);
     buf_printf(words, "/%u, %" PRIu64 " of %" PRIu64 " passed", project->marks.scale, good, all);
+    if (project->as_of) {
+        buf_puts(words, "; ");
+        as_of_put(project, words);
+    }
     return good == all ? STATUS_SUCCESS : STATUS_FAILURE;
 }

@@ -3,6 +3,7 @@
 #include "node/doc/doc_json.h"
 #include "node/doc/put.h"
 #include "node/marks/mark.h"
+#include "node/score/as_of.h"
 #include "proto/base/clock.h"
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
@@ -202,6 +203,14 @@ static void put_module_notes(struct json_out *out, const struct summary *summary
     }
 }
 
+static void put_date_note(struct json_out *out, const struct summary_project *project)
+{
+    owned_buf note = BUF_INIT;
+    as_of_put_note(project, &note);
+    if (note.len > 0)
+        json_out_str(out, buf_str(&note));
+}
+
 static void put_project(struct json_out *out, const struct view *view,
                         const struct summary_project *project, const struct host_live *live,
                         size_t p)
@@ -229,8 +238,11 @@ static void put_project(struct json_out *out, const struct view *view,
     json_out_key_str(out, "requirements", project->requirements);
     if (project->python)
         json_out_key_str(out, "python", project->python);
+    if (project->as_of)
+        json_out_key_str(out, "as_of", project->as_of);
     json_out_key(out, "notes");
     json_out_open_array(out);
+    put_date_note(out, project);
     for (size_t i = 0; i < project->note_count; i++)
         json_out_str(out, project->notes[i]);
     put_module_notes(out, summary, project);

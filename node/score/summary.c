@@ -1,5 +1,6 @@
 #include "node/score/summary.h"
 
+#include "node/score/as_of.h"
 #include "node/score/doubts.h"
 #include "node/score/marks.h"
 #include "node/score/parts.h"
@@ -324,6 +325,7 @@ static void fill_project(struct summary *self, const struct doc *doc, uint32_t p
     for (size_t i = 0; i < project->module_count; i++)
         summary_count_module(project, &self->modules[project->first_module + i], self->scale);
     end_project(project, doc, &from, plan);
+    as_of_fill(project, &self->modules[project->first_module], doc);
     project->marks = summary_marks_of(&project->tally, self->scale);
     project->tests_passed = summary_good(&project->tally);
     project->tests_total = project->tests_passed + summary_bad(&project->tally);

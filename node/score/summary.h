@@ -138,6 +138,7 @@ struct summary_project {
     const char *requirements; /* or NULL */
     const char *repeated;     /* as in the record of one of its modules, or NULL */
     const char *python;       /* its minor version, or NULL */
+    const char *as_of, *todays_error;   /* as in struct doc_choices */
     const char *const *notes; /* for the user */
     size_t note_count;
     enum summary_phase phase; /* finished: planned and every module is */
@@ -162,6 +163,7 @@ struct summary_project {
     bool is_ungraded;   /* their format could not grade it, so it has no mark */
     const struct adjustment *adjustment; /* NULL, unless review_apply() has set it */
     bool is_outdated;                    /* the automatic mark has changed since the adjustment */
+    char suggested_date[DOC_DATE_TEXT];  /* for as_of_put_note(); may be empty */
     uint64_t executed, executing, pending;
     uint64_t ms;                       /* of its modules, added up */
     size_t first_module, module_count; /* its modules: summary.modules[first_module …] */
