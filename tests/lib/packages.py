@@ -137,8 +137,9 @@ class Index:
         self.files[f"/files/{name}-1.0.tar.gz"] = source_package(name, code, build_requires)
         self.links[name] = link
 
-    def add_wheel(self, name, version="1.0", requires=(), more=()):
-        """With a command of that name. Its metadata is served by itself, as on PyPI: a resolver needs no more."""
+    def add_wheel(self, name, version="1.0", requires=(), more=(), day=None):
+        """With a command of that name. Its metadata is served by itself, as on PyPI: a resolver needs no more.
+        `day` is that of its upload; without it, the index does not tell."""
         info = f"{name}-{version}.dist-info/"
         files = {f"{name}.py": "def main():\n    print(__name__)\n",
                  info + "METADATA": f"Metadata-Version: 2.1\nName: {name}\nVersion: {version}\n"
@@ -153,7 +154,8 @@ class Index:
         file = f"{name}-{version}-py3-none-any.whl"
         self.files[f"/files/{file}"] = out.getvalue()
         self.files[f"/files/{file}.metadata"] = files[info + "METADATA"].encode()
-        link = f'<a href="/files/{file}" data-core-metadata="true">{file}</a>\n'.encode()
+        uploaded = f' data-upload-time="{day}T12:00:00Z"' if day else ""
+        link = f'<a href="/files/{file}" data-core-metadata="true"{uploaded}>{file}</a>\n'.encode()
         self.files[f"/simple/{name}/"] = self.files.get(f"/simple/{name}/", b"") + link
 
     def page(self, path):
