@@ -298,7 +298,7 @@ int transport_send(struct transport *self, const struct transport_request *reque
             if (rc)
                 return rc;
         } else if (self->spec.token && !self->sends_token &&
-                   (status == 401 || status == 403 || status == 404)) {
+                   (status == 401 || status == 403 || status == 404 || status == 429)) {
             self->sends_token = true; /* nobody sees it who has not asked */
         } else {
             return judge_status(self, status, err);

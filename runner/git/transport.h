@@ -19,7 +19,7 @@ struct transport_spec {
     const struct git_url *url; /* borrowed, as is all below */
     const struct git_networks *also;
     uint16_t proxy_port; /* of way.h, on this network's loopback; 0: there is none */
-    const char *token;   /* NULL: none; see token.h. Sent where the host asks for one only */
+    const char *token;   /* NULL: none; see token.h. Sent only after 401, 403, 404 or 429 */
     const char *ca_file; /* NULL: the library's */
     const char *ca_dir;
     uint64_t bytes_max;   /* of all answers together */

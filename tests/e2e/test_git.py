@@ -168,6 +168,12 @@ def test_a_private_repository_needs_its_token(node, server):
     assert "the token has no access to it (repo-not-found)" in absent["message"]
 
 
+def test_a_clone_goes_on_with_the_token_after_a_rate_limit(node: Node, server: gitserver.GitServer) -> None:
+    server.repository("rationed/calc", CALC)
+    assert "with a token it is higher (repo-rate-limit)" in failure_of(node, server.url("rationed/calc"))["message"]
+    assert run(node, [server.url("rationed/calc")], token=server.token)["projects"]["calc"]["passed"] == 1
+
+
 def test_a_token_is_for_the_first_host_only(node, server, odd):
     document = run(node, [server.url("private/calc"), odd.url("forbidden/x")], token=server.token)
     assert document["projects"]["calc"]["passed"] == 1

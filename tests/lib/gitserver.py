@@ -55,6 +55,12 @@ http {{
             }}
             {backend}
         }}
+        location ~ ^/rationed/ {{
+            if ($http_authorization = "") {{
+                return 429;
+            }}
+            {backend}
+        }}
         location ~ ^/deploy/ {{
             if ($http_authorization != "{deploy}") {{
                 add_header WWW-Authenticate 'Basic realm="git"' always;
