@@ -12,7 +12,7 @@ import traceback
 from os import getpid
 from resource import RLIM_INFINITY, RLIMIT_DATA, RLIMIT_FSIZE, RLIMIT_NOFILE, getrlimit
 from types import TracebackType
-from typing import TYPE_CHECKING, Any, Dict, Iterator, List, Optional, Tuple
+from typing import TYPE_CHECKING, Any, Dict, Iterable, Iterator, List, Optional, Tuple
 
 if TYPE_CHECKING:  # server.py supplies these at run time
     import describe_skip as skip
@@ -49,6 +49,23 @@ GETENV = r"""(?:\b(\w+)["'\]]*(?:: ?\w+)? ?[=:] ?(?:\w+\()?(?:os\.)?)?""" \
          r"""(?:getenv|environ\.get)\(\s*["'](\w+)["']\s*\)(?! or)"""
 NAMES_SHOWN = 10
 
+# Signs that a module is generated, as patterns for a file's path and for its text. NAME stands for the module.
+GENERATED = (
+    (r"(^|/)NAME\.(pyx|py\.(in|j2|jinja2?|tmpl|template))$", ""),
+    (r"(?i)(^|/)(gnu)?makefile$|\.mk$", r"^([^\t#:=\n]*[ /])?NAME\.py\b[^:=\n]*:"),
+    (r"(?i)makefile$|justfile$|\.(mk|sh|ini|toml)$", r"(>|\s-o|\s--out[\w-]*)[ =]*(\S*/)?NAME\.py\b"),
+    (r"^(?!.*test).*\.py$", r"""["'/]NAME\.py["']\)?(, *(mode=)?["']w|\.write_)"""),
+    (r"(^|/)\.gitignore$", r"^([^#!\s]*/)?NAME\.py\s*$"),
+)
+# The same for signs that its package is listed.
+PACKAGE = r"(py|python-)?NAME(-python|-binary)?"
+LISTED = (
+    (r"(?i)(^|[/_.-])(req|dep).*\.(txt|in|pip)$|\.list$|(^|/)(Pipfile|setup\.cfg|tox\.ini|pyproject\.toml)$",
+     r"(?i)^[ \t]*" + PACKAGE + r" *([<>=!~;@#\[]|$)"),
+    (r"(^|/)(pyproject\.toml|setup\.py)$",
+     r"""(?i)(^|[\[,])(?<!modules=\[)(?<!packages=\[)[ \t]*["']""" + PACKAGE + r""" *["'<>=!~;@\[]"""),
+)
+
 Frame = Tuple[str, int, str]  # file below the root, line, its code
 
 
@@ -60,6 +77,7 @@ class Causes:
         self.root = root
         self.is_given = is_given
         self.getenvs: Optional[Dict[str, List[Tuple[str, str]]]] = None
+        self.advice: Dict[str, str] = {}  # by missing module
 
     def of(self, error: BaseException) -> Tuple[str, str]:
         """The line, and all there is to say about it."""
@@ -137,7 +155,40 @@ class Causes:
                 self.is_given and re.search(r"(^|/)(test|conftest)|_test\.py$", frame[0]) or \
                 any(name in re.split(r"/|\.py$", path) for path in walk_files(self.root)):
             return ""
-        return "; if %s comes from a package, list that package in a requirements.txt" % name
+        if name not in self.advice:
+            try:
+                self.advice[name] = "; " + self._advise(name)
+            except Exception:  # a test may have replaced open()
+                return ""
+        return self.advice[name]
+
+    def _advise(self, name: str) -> str:
+        from importlib.metadata import distributions
+
+        for package in distributions(name=name):
+            return "the package %s %s is installed, but has no module of that name" % (name, package.version)
+        is_protobuf = name.endswith(("_pb2", "_pb2_grpc"))
+        path = self._find_sign([(r"\.proto$", "")] if is_protobuf else GENERATED, re.escape(name))
+        if path:
+            return "%s seems to be generated (see %s): name the command as `setup = COMMAND` in %stestmesh.ini" % (
+                name, path, "the instructor's " if self.is_given else "")
+        path = self._find_sign(LISTED, re.escape(name).replace("_", "[-_.]"))
+        if path:
+            return "%s lists its package, but that entry was not used: choose the packages with `requirements` in " \
+                   "testmesh.ini" % path
+        return "if %s comes from a package, list that package in a requirements.txt" % name
+
+    def _find_sign(self, signs: Iterable[Tuple[str, str]], name: str) -> Optional[str]:
+        """The first file that has one of the signs. `name` is the pattern that replaces NAME."""
+        paths = [path for path in walk_files(self.root) if os.path.isfile(os.path.join(self.root, path))]
+        for in_path, in_text in signs:
+            for path in filter(re.compile(in_path.replace("NAME", name)).search, paths):
+                with open(os.path.join(self.root, path), "rb") as file:
+                    data = file.read(1 << 18)
+                lines = data.decode(dict(MARKS).get(data[:2], "utf-8-sig"), "replace").splitlines()
+                if re.search(in_text.replace("NAME", name), "\n".join(line[:300] for line in lines), re.MULTILINE):
+                    return path
+        return None
 
     def _unset(self, error: BaseException) -> str:
         """Names the environment variables that an exception is about."""
