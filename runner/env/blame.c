@@ -1,10 +1,15 @@
 #include "runner/env/blame.h"
 
 #include "proto/base/mem.h"
+#include "runner/env/transcript.h"
 
 #include <string.h>
 
 #define MESSAGE_MAX 1024
+
+#define NO_SPACE  "No space left on device"
+#define NO_QUOTA  "Disk quota exceeded"
+#define TOO_LARGE "File too large"
 
 /* In the order of belief: a full disk makes builds fail too, and a build that fails mentions
  * versions and wheels. Words of uv 0.13 and pip 22 to 25. */
@@ -14,13 +19,14 @@ static const struct rule {
 } rules[] = {
     {"bwrap: ", {true, false, "sandbox"}},
     {"No module named pip", {true, false, "no-installer"}},
-    {"No space left on device", {true, false, "disk-full"}},
-    {"Disk quota exceeded", {true, false, "disk-full"}},
+    {NO_SPACE, {true, false, "disk-full"}},
+    {NO_QUOTA, {true, false, "disk-full"}},
     {"Read-only file system", {true, false, "disk-full"}},
-    {"File too large", {false, false, "package-too-large"}},
+    {TOO_LARGE, {false, false, "package-too-large"}},
     {"is not a supported wheel on this platform", {false, false, "package-platform"}},
     {"Failed to build", {false, false, "package-build"}},
     {"failed to build", {false, false, "package-build"}},
+    {"The build backend returned an error", {false, false, "package-build"}},
     {"Build backend failed", {false, false, "package-build"}},
     {"error: subprocess-exited-with-error", {false, false, "package-build"}},
     {"metadata-generation-failed", {false, false, "package-build"}},
@@ -73,8 +79,7 @@ static const struct rule {
     {"No solution found", {false, false, "package-conflict"}},
 };
 
-/* These outrank a failed build, whose own requirements come from the index too. So they must be
- * phrases that only an installer prints, not a build script that has no network. */
+/* These outrank a failed build, whose own requirements come from the index too. */
 static const char *const index_errors[] = {
     /* pip */
     "ERROR: The index failed for ", /* pip_hook.py */
@@ -104,12 +109,26 @@ static const char *const index_errors[] = {
 
 bool blame_is_transient(const char *reason) { return strcmp(reason, "index-unreachable") == 0; }
 
-bool blame_has_index_error(const char *output)
+static bool names_index_error(const char *output)
 {
     for (size_t i = 0; i < countof(index_errors); i++)
         if (strstr(output, index_errors[i]) != NULL)
             return true;
     return false;
+}
+
+bool blame_has_index_error(const char *output)
+{
+    owned_transcript said;
+    transcript_init(&said, output);
+    return names_index_error(buf_str(&said.installer));
+}
+
+bool blame_suspects_index(const char *output)
+{
+    owned_transcript said;
+    transcript_init(&said, output);
+    return names_index_error(buf_str(&said.scripts));
 }
 
 void blame_put_index_errors(struct buf *out)
@@ -120,8 +139,10 @@ void blame_put_index_errors(struct buf *out)
 
 bool blame_has_retries(const char *output)
 {
-    return strstr(output, "WARNING: Retrying (Retry(") != NULL ||
-           strstr(output, "Transient request failure") != NULL;
+    owned_transcript said;
+    transcript_init(&said, output);
+    return strstr(buf_str(&said.installer), "WARNING: Retrying (Retry(") != NULL ||
+           strstr(buf_str(&said.installer), "Transient request failure") != NULL;
 }
 
 static bool starts_with(const char *text, const char *start)
@@ -133,8 +154,8 @@ static bool starts_with(const char *text, const char *start)
 static bool tells_why(const char *line, size_t len)
 {
     static const char *const starts[] = {
-        "error:",     "ERROR:",   "Error:", "cause:", "hint:",  "Because", "And ",
-        "Caused by:", "[stderr]", "  × ",   "× ",     "  ╰─▶ ", "╰─▶ ",    "caused by:"};
+        "error:", "ERROR:", "Error:", "cause:", "hint:", "Because", "And ",
+        "Caused by:", "  × ", "× ", "  ╰─▶ ", "╰─▶ ", "caused by:"};
     while (len > 0 && (*line == ' ' || *line == '\t')) {
         line++;
         len--;
@@ -173,20 +194,41 @@ static void last_lines(const char *output, struct buf *message, size_t before)
     }
 }
 
-struct diagnosis blame_read(const char *output, struct buf *message)
+/* The installer does not notice when a compiler runs out of room, so here a script is believed. */
+static bool is_about_room(const struct rule *rule)
 {
+    return strcmp(rule->words, NO_SPACE) == 0 || strcmp(rule->words, NO_QUOTA) == 0 ||
+           strcmp(rule->words, TOO_LARGE) == 0;
+}
+
+static struct diagnosis diagnose(const struct transcript *said)
+{
+    const char *own = buf_str(&said->installer);
     struct diagnosis blame = {false, false, "package-install"};
     for (size_t i = 0; i < countof(rules); i++) {
-        if (strstr(output, rules[i].words) != NULL) {
+        if (strstr(own, rules[i].words) != NULL ||
+            (is_about_room(&rules[i]) && strstr(buf_str(&said->scripts), rules[i].words) != NULL)) {
             blame = rules[i].blame;
             break;
         }
     }
-    if (!blame.is_cluster && blame_has_index_error(output))
+    if (!blame.is_cluster && names_index_error(own))
         blame = (struct diagnosis){true, false, "index-unreachable"};
+    return blame;
+}
+
+struct diagnosis blame_read(const char *output, struct buf *message)
+{
+    owned_transcript said;
+    transcript_init(&said, output);
+    struct diagnosis blame = diagnose(&said);
     size_t before = message->len;
+    if (said.reason.len > 0 && !blame_is_transient(blame.reason)) {
+        owned_mem char *line = mem_printf("a build failed: %s", buf_str(&said.reason));
+        add_line(message, before, line, strlen(line));
+    }
     bool is_log = false; /* uv's log of retries, whose causes would crowd out the error */
-    for (const char *at = output; *at != '\0'; at += *at == '\n') {
+    for (const char *at = buf_str(&said.installer); *at != '\0'; at += *at == '\n') {
         size_t line = strcspn(at, "\n");
         is_log = starts_with(at, "DEBUG ") || (is_log && starts_with(at, "  Caused by:"));
         if (!is_log && tells_why(at, line))

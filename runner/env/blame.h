@@ -29,6 +29,10 @@ bool blame_is_transient(const char *reason);
  * may still have succeeded, with other versions than it would choose otherwise. */
 bool blame_has_index_error(const char *output);
 
+/* Whether a failed build script printed such a phrase. It may have run an installer of its own, or
+ * mean something else, so only the index can tell. */
+bool blame_suspects_index(const char *output);
+
 /* Appends the phrases that blame_has_index_error() looks for, one per line. */
 void blame_put_index_errors(struct buf *out);
 

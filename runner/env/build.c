@@ -34,6 +34,8 @@ static const char *step_name(enum build_step step)
         return "pip";
     case BUILD_SIFT:
         return "sift";
+    case BUILD_PROBE:
+        return "probe";
     case BUILD_TAKE:
         return "take";
     case BUILD_SEEK:
@@ -191,6 +193,8 @@ static void fail_by_words(struct build *self, const char *output)
     owned_buf words = BUF_INIT;
     owned_buf reach = BUF_INIT;
     struct diagnosis blame = blame_read(output, &words);
+    if (self->step == BUILD_PROBE && !blame.is_cluster) /* The project has no part in this step. */
+        blame = (struct diagnosis){true, false, "index-unreachable"};
     if (self->is_direct && !blame.is_cluster) { /* a resolver may find a way, or better words */
         next(self, BUILD_RESOLVE);
         return;
@@ -252,10 +256,23 @@ static bool ended_well(const struct supervise_verdict *verdict)
     return verdict->kind == SUPERVISE_EXITED && verdict->code == 0;
 }
 
+static bool needs_probe(const struct build *self, const struct supervise_verdict *verdict,
+                        const char *output)
+{
+    return !self->was_probed && runs_strangers(self->step) && verdict->kind == SUPERVISE_EXITED &&
+           blame_suspects_index(output);
+}
+
 /* Whether the step did what it was for; when it did not, the build is over or goes another way. */
 static bool is_good(struct build *self, const struct child_result *result, const char *output)
 {
     const struct supervise_verdict *verdict = &result->verdict;
+    if (needs_probe(self, verdict, output)) {
+        self->was_probed = true;
+        self->after_probe = self->step;
+        next(self, BUILD_PROBE);
+        return false;
+    }
     if (ended_well(verdict) && !(build_installs(self) && blame_has_index_error(output)))
         return true;
     if (self->step == BUILD_COMPILE) /* a file that is no Python 3 ends it with 1: no harm */
@@ -480,6 +497,9 @@ static void on_step(void *arg, struct child_result *result)
         break;
     case BUILD_SIFT:
         take_sift(self, &result->out, buf_str(&output));
+        break;
+    case BUILD_PROBE:
+        next(self, self->after_probe);
         break;
     case BUILD_WHEELS:
     case BUILD_BUILDS:

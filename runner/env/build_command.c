@@ -65,11 +65,16 @@ static void bind_path(struct build_command *self, const struct jail_bind *bind)
     self->binds[self->bind_count++] = *bind;
 }
 
+/* Whether the installer only chooses versions in this step. */
+static bool is_dry_run(const struct build *build)
+{
+    return build->step == BUILD_RESOLVE || build->step == BUILD_SIFT || build->step == BUILD_PROBE;
+}
+
 /* The tree of this step, on the host. */
 static const char *tree(const struct build *build)
 {
-    bool is_scratch = build->step == BUILD_RESOLVE || build->step == BUILD_SIFT;
-    return is_scratch ? build->scratch : build->spec.dir;
+    return is_dry_run(build) ? build->scratch : build->spec.dir;
 }
 
 /* Strangers' code writes to caches: theirs is thrown away. */
@@ -170,6 +175,24 @@ static const char *list_path(struct build_command *self, const struct build *bui
     return keep(self, mem_printf("%s/%s", build->step == BUILD_SIFT ? seen->temp : seen->in, name));
 }
 
+/* The first argument is the path of the requirements. */
+static void take_lists(struct build_command *self, const struct build *build,
+                       const struct seen *seen)
+{
+    if (build->step == BUILD_PROBE) {
+        arg(self, list_path(self, build, seen, "probe.txt"));
+        args(self,
+             (const char *const[]){"--no-deps", "--no-cache-dir", "--only-binary=:all:", NULL});
+    } else if (build->pins.len > 0) {
+        arg(self, list_path(self, build, seen, "pins.txt"));
+        arg(self, "--no-deps");
+    } else {
+        arg(self, list_path(self, build, seen, "requirements.txt"));
+        arg(self, "-c");
+        arg(self, list_path(self, build, seen, "constraints.txt"));
+    }
+}
+
 static void take_sift(struct build_command *self, const struct build *build,
                       const struct seen *seen)
 {
@@ -200,7 +223,7 @@ static bool has_uv_config(const struct build *build)
 
 static void take_uv(struct build_command *self, const struct build *build, const struct seen *seen)
 {
-    bool resolves = build->step == BUILD_RESOLVE || build->step == BUILD_SIFT;
+    bool resolves = is_dry_run(build);
     args(self, (const char *const[]){seen->uv, "pip", resolves ? "compile" : "install",
                                      "--no-config", "--no-progress", "--python",
                                      keep(self, mem_printf("%s/bin/python", seen->tree)),
@@ -217,15 +240,9 @@ static void take_uv(struct build_command *self, const struct build *build, const
         arg(self, "--no-index");
     if (takes_prereleases(build))
         args(self, (const char *const[]){"--prerelease", "allow", NULL});
-    bool pinned = build->pins.len > 0;
-    if (pinned)
-        arg(self, "--no-deps");
     if (!resolves)
         arg(self, "-r");
-    arg(self, list_path(self, build, seen, pinned ? "pins.txt" : "requirements.txt"));
-    if (!pinned)
-        args(self,
-             (const char *const[]){"-c", list_path(self, build, seen, "constraints.txt"), NULL});
+    take_lists(self, build, seen);
 }
 
 /* `pip --python` starts pip twice: to read that word, then with this file of its own. */
@@ -243,11 +260,11 @@ static void take_pip(struct build_command *self, const struct build *build, cons
                                      keep(self, mem_printf("%s/bin/python", seen->tree)), "install",
                                      "--no-compile", "--progress-bar", "off",
                                      "--no-warn-script-location", "--cache-dir", seen->cache, "-r",
-                                     list_path(self, build, seen, "requirements.txt"), "-c",
-                                     list_path(self, build, seen, "constraints.txt"), NULL});
+                                     NULL});
+    take_lists(self, build, seen);
     var(self, keep(self, mem_printf("PYTHONPATH=%s", seen->in))); /* for pip_hook.py */
     take_timeout(self, build, "PIP_DEFAULT_TIMEOUT");
-    if (build->step == BUILD_SIFT)
+    if (is_dry_run(build))
         args(self, (const char *const[]){"--dry-run", "--ignore-installed", NULL});
     if (takes_prereleases(build))
         arg(self, "--pre");
@@ -344,7 +361,8 @@ int build_command_init(struct build_command *self, const struct build *build, st
         take_sift(self, build, &seen);
     if (build->step == BUILD_COMPILE)
         return 0;
-    if (build->spec.as_of != NULL && build->pins.len == 0) /* pins leave nothing to choose */
+    bool chooses = build->pins.len == 0 && build->step != BUILD_PROBE;
+    if (build->spec.as_of != NULL && chooses)
         take_date(self, build, &seen);
     if (build->spec.uv == NULL)
         take_pip(self, build, &seen);
@@ -435,6 +453,8 @@ int build_inputs_write(const struct build *build, struct err *err)
                         buf_str(&build->no_build), err);
     if (rc == 0)
         rc = write_list(build, "constraints.txt", build->spec.constraints, "", err);
+    if (rc == 0)
+        rc = write_list(build, "probe.txt", "pytest\n", "", err);
     return rc == 0 ? write_list(build, "pins.txt", buf_str(&build->pins), "", err) : rc;
 }
 

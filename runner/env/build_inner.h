@@ -15,6 +15,7 @@ enum build_step {
     BUILD_BUILDS,
     BUILD_PIP,
     BUILD_SIFT,
+    BUILD_PROBE,
     BUILD_TAKE,
     BUILD_SEEK, /* the only one without a child */
     BUILD_UNPACK,
@@ -51,6 +52,8 @@ struct build {
     struct egress_client *gate; /* NULL unless a step runs behind one */
     struct build_reached reached;
     unsigned index_errors; /* steps that ended with one */
+    bool was_probed;       /* BUILD_PROBE has begun; it runs once at most */
+    enum build_step after_probe;
     struct event *pause;   /* before such a step is repeated */
     uint64_t deadline_ms;
     uint64_t sought_ms; /* when BUILD_SEEK began */

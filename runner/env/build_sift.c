@@ -59,8 +59,11 @@ static void take_notes(struct build *self, const json_t *notes)
     json_array_foreach(notes, i, note)
     {
         const char *text = json_string_value(note);
-        if (text != NULL && i < NOTES_MAX && strpbrk(text, "\r\n") == NULL)
-            buf_printf(&self->result.omitted.notes, "%.*s\n", NOTE_MAX, text);
+        if (text == NULL || i >= NOTES_MAX || strpbrk(text, "\r\n") != NULL)
+            continue;
+        owned_buf shown = BUF_INIT;
+        env_settings_redact(self->spec.settings, text, strlen(text), &shown);
+        buf_printf(&self->result.omitted.notes, "%.*s\n", NOTE_MAX, buf_str(&shown));
     }
 }
 

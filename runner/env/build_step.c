@@ -109,6 +109,7 @@ static int prepare(struct build *self, struct err *err)
     switch (self->step) {
     case BUILD_RESOLVE: /* strangers may write to this tree; it is not used for anything else */
     case BUILD_SIFT:
+    case BUILD_PROBE:
         self->is_direct = false;
         rc = set_aside(self, spec->dir, err);
         if (rc == 0)

@@ -28,6 +28,9 @@
  *   builds    only where a chosen version has no wheel; with the cache that is thrown away
  *   sift      only where any of these fails by the list's fault, and the request is not strict:
  *             which of its lines go together (sift.py). Then it begins anew with those
+ *   probe     only if a failed build script has printed the words of an index error: asks the index
+ *             for pytest, without cache and package code. If that works, the step is repeated, and
+ *             such words count for nothing from then on
  *
  * (`--no-build` alone would take an older version that has a wheel, and install something else
  * than the user has at home. Where every requirement is one exact version and there are no peers,

@@ -13,13 +13,14 @@ resolves lists of the same names in TEMP, and says why when it cannot. The answe
 
 Whatever COMMAND said when it failed is on standard error: an index that cannot be reached is no reason to leave
 anything out, and who reads it can tell. Ends with 1 where nothing can be installed at all, and as soon as COMMAND
-prints one of the phrases in IN/index-errors.txt.
+itself, and not a build script, prints one of the phrases in IN/index-errors.txt.
 """
 import json
 import os
 import re
 import subprocess
 import sys
+import textwrap
 from typing import Callable, Dict, List, NamedTuple, Optional, Tuple
 
 ASKS_MAX = 300
@@ -34,6 +35,11 @@ NOT_THERE = "was not found in the package registry"
 NO_FILE = re.compile(r"was not found in the|there (is|are) no versions? of|only \S+ is available"
                      r"|only the following versions|has no wheels with|No matching distribution found")
 SHOWN = 300
+# The output of a failed build script, as uv and pip quote it (transcript.h). failed.txt may have a gap.
+BLOCK = r"(?P<block>(?:(?P=indent)%s.*\n| *\n|\[\.\.\. \d+ bytes left out \.\.\.\]\n.*\n)*)"
+QUOTES = (r"(?m)^(?P<title>)(?P<indent> +)\[std...\]\n" + BLOCK % "",
+          r"(?m)^(?P<indent> *)× (?!.*install.* dependencies)(?P<title>.*)\n"
+          r"(?:.*\n){1,3}?.*> \[\d+ lines of output\]\n" + BLOCK % "    ")
 
 
 class Line(NamedTuple):
@@ -114,6 +120,39 @@ def without_log(words: str) -> str:
     return re.sub(r"(?m)^(?:DEBUG|WARN) .*\n(?:  Caused by: .*\n)*", "", words)
 
 
+def script_reason(block: str) -> str:
+    """The last line that names an error, or else the last line."""
+    lines = [line for line in map(str.strip, block.split("\n"))
+             if line not in ("", "[stdout]", "[stderr]", "[end of output]")]
+    errors = [line for line in lines if re.match(r"(?i)(?!error: command ).*(error|exception): ", line)]
+    return textwrap.shorten((errors or lines or [""])[-1], SHOWN)
+
+
+def without_scripts(words: str) -> Tuple[str, Dict[str, str]]:
+    """The installer's own words, and the reason of each failed build script by its package. pip does not name a package
+    whose metadata fails; its key is ""."""
+    reasons = {}
+
+    def take(found: "re.Match[str]") -> str:
+        wheel = re.match(r"Building wheel for (\S+)", found["title"])
+        reasons[normalised(wheel[1]) if wheel else ""] = script_reason(found["block"])
+        return ""
+
+    for quote in QUOTES:
+        words = re.sub(quote, take, words)
+    if reasons:
+        reasons = {**dict.fromkeys(failed_builds(words), list(reasons.values())[-1]), **reasons}
+    return words, reasons
+
+
+def normalised(text: str) -> str:
+    return re.sub(r"[-_.]+", "-", text).lower()
+
+
+def names_in(text: str) -> List[str]:
+    return re.findall(r"[a-z0-9]+(?:-[a-z0-9]+)*", normalised(text))
+
+
 def blamed(words: str, lines: List[Line]) -> List[Line]:
     """The lines that a resolver's reason is about."""
     until, _, fault = words.partition(PIP_BUILD_FAILED)
@@ -124,7 +163,7 @@ def blamed(words: str, lines: List[Line]) -> List[Line]:
     reasons = re.findall(r"(?<!conclude that )you require (.*?)(?:, we can|, |\. |$)", flat) or \
         re.findall(r"ERROR: Could not find a version .* \(from (?!versions)(.*?)\)", words) or \
         re.findall(r"(?m)^ERROR: (.*)", words) or [flat]
-    said = set(re.findall(r"[a-z0-9]+(?:-[a-z0-9]+)*", re.sub(r"[-_.]+", "-", " ".join(reasons).lower())))
+    said = set(names_in(" ".join(reasons)))
     return [line for line in lines if line.name in said]
 
 
@@ -145,12 +184,12 @@ def reason(words: str) -> str:
 def failed_builds(words: str) -> List[str]:
     found = re.findall(r"(?:Failed to (?:download and )?build|Failed building wheel for|Could not build wheels for)"
                        r"[ `(]+([A-Za-z0-9][\w.-]*)", words)
-    return sorted({re.sub(r"[-_.]+", "-", name).lower() for name in found})
+    return sorted(set(map(normalised, found)))
 
 
 def read(folder: str, name: str) -> str:
     try:
-        with open(os.path.join(folder, name), encoding="utf-8", errors="replace") as file:
+        with open(os.path.join(folder, name), encoding="utf-8", errors="replace", newline="") as file:
             return file.read()
     except FileNotFoundError:
         return ""
@@ -175,6 +214,7 @@ class Installer:
         self.head = "".join("--only-binary %s\n" % name for name in no_build)
         self.asked: Dict[Lists, str] = {}
         self.chosen: Dict[Lists, str] = {}
+        self.scripts: Dict[str, Dict[str, str]] = {}  # the reasons of build scripts, by the words that ask() returned
 
     def write(self, name: str, text: str) -> None:
         with open(os.path.join(self.folder, name), "w", encoding="utf-8") as file:
@@ -190,20 +230,22 @@ class Installer:
             found = subprocess.run(self.command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                                    stderr=subprocess.PIPE, check=False)
             self.chosen[lists] = found.stdout.decode("utf-8", "replace")
-            words = with_rows(found.stderr.decode("utf-8", "replace") + self.chosen[lists],
-                              (self.head + lists[0]).splitlines())
+            output = with_rows(found.stderr.decode("utf-8", "replace") + self.chosen[lists],
+                               (self.head + lists[0]).splitlines())
+            words, scripts = without_scripts(output)
             if any(phrase in words for phrase in self.index_errors):
-                sys.stderr.write(words)
+                sys.stderr.write(output)
                 raise ValueError(words)
             words = without_log(words)
-            sys.stderr.write(words if found.returncode else "")
+            self.scripts[words] = scripts
+            sys.stderr.write(without_log(output) if found.returncode else "")
             self.asked[lists] = (words or "the installer ended with %d" % found.returncode) if found.returncode else ""
         return self.asked[lists]
 
 
 def sift(inputs: str, folder: str, command: List[str]) -> Dict[str, object]:
     rows = read(inputs, "requirements.txt").splitlines()
-    words = without_log(with_rows(read(inputs, "failed.txt"), rows))
+    words, scripts = without_scripts(without_log(with_rows(read(inputs, "failed.txt"), rows)))
     no_build = sorted({row.split()[1] for row in rows if row.startswith("--only-binary ")} | set(failed_builds(words)))
     lines = [Line(row, False) for row in rows if row and not row.startswith("--")]
     lines += [Line(row, True) for row in read(inputs, "constraints.txt").splitlines() if row]
@@ -211,14 +253,23 @@ def sift(inputs: str, folder: str, command: List[str]) -> Dict[str, object]:
     is_same_head = installer.head == "".join(row + "\n" for row in rows if row.startswith("--"))
     if is_same_head and any(said in words for said in RESOLVED):
         installer.asked[in_lists(lines)] = words  # by a resolver, of the same lists
+        installer.scripts[words] = scripts
     search = Sift(installer.ask)
     kept = search.fit(lines)
     dropped = [line for line in lines if line in search.why and line not in kept]
     from_index = any(NO_FILE.search(" ".join(search.why[line].split()))
                      for line in dropped if line.name not in no_build)
-    notes = ["%s is %s: %s%s" % (line.text.split(" --hash")[0], "taken in another version"
-                                 if line.is_constraint or in_any_version(line) in kept else "left out",
-                                 reason(search.why[line]), " and cannot be built here" if line.name in no_build else "")
+
+    def explain(line: Line) -> str:
+        why = search.why[line]
+        reasons = {**scripts, "": "", **installer.scripts.get(why, {})}
+        name = next((name for name in [line.name, *names_in(reason(why)), ""] if reasons.get(name)), None)
+        if name is not None:
+            return "%s cannot be built here: %s" % (name or "it or a package that it needs", reasons[name])
+        return reason(why) + (" and cannot be built here" if line.name in no_build else "")
+
+    notes = ["%s is %s: %s" % (line.text.split(" --hash")[0], "taken in another version"
+                               if line.is_constraint or in_any_version(line) in kept else "left out", explain(line))
              for line in dropped]
     requirements, constraints = in_lists(kept)
     pins = "" if " --hash=" in requirements else installer.chosen.get((requirements, constraints), "")

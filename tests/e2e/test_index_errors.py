@@ -107,6 +107,32 @@ def test_an_index_error_gives_full_marks_or_no_mark(tmp_path: pathlib.Path, whee
         list(pool.map(lambda installer: check(installer, tmp_path / installer, wheels), PATHS))
 
 
+PHRASE = "Request failed after 3 attempts: no model file"
+STRICT = ("options", None, None, b'{"strict_requirements": true}')
+
+
+@pytest.mark.parametrize("installer", PATHS)
+def test_the_index_decides_whether_a_build_script_met_an_index_error(tmp_path: pathlib.Path, wheels: pathlib.Path,
+                                                                     installer: str) -> None:
+    def needing(name: str) -> bytes:
+        return zips.of_files({"a/test_it.py": "def test_it(): pass", "a/requirements.txt": name})
+
+    with Index() as main:
+        main.add("noisy", f"print('No module named pip')\nraise SystemExit({PHRASE!r})")
+        main.add("unlucky", f"import urllib.request\ntry: urllib.request.urlopen('{main.url}outage/')\n"
+                            f"finally: raise SystemExit({PHRASE!r})")
+        before = itertools.takewhile(lambda _: "outage" not in str(main.asked), itertools.repeat(404))
+        main.faults[page("pytest")] = itertools.chain(before, [403])
+        env = {"PATH": PATHS[installer], "PIP_INDEX_URL": main.url, "PIP_FIND_LINKS": str(wheels), "PIP_RETRIES": "0"}
+        with Node(tmp_path, env=env) as node:
+            row = node.wait_done(node.submit(needing("noisy")), RESULTS_S)["projects"]["a"]
+            assert (row["passed"], row["notes"]) == (1, ["noisy is left out: noisy cannot be built here: " + PHRASE])
+            assert "env_index_error" not in pathlib.Path(node.log).read_text()
+            row = node.wait_done(node.submit(needing("unlucky"), fields=[STRICT]), RESULTS_S)["projects"]["a"]
+            assert pathlib.Path(node.log).read_text().count("env_index_error") == 1
+            assert row["blame"] == "project" and "a build failed: " + PHRASE in row["message"], row
+
+
 @pytest.mark.soak
 @pytest.mark.parametrize("installer", PATHS)
 def test_a_silent_index_does_not_use_up_the_time_of_a_project(tmp_path: pathlib.Path, installer: str) -> None:

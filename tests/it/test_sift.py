@@ -80,6 +80,30 @@ def test_what_fails_to_build_is_asked_for_as_a_wheel(sift: Run) -> None:
     assert str(found["left_out"]).endswith("and cannot be built here']")
 
 
+def quoted_by_pip(title: str, *lines: str) -> str:
+    return "  × %s did not run successfully.\n  │ exit code: 1\n  ╰─> [2 lines of output]\n" % title + \
+        "".join("      %s\n" % line for line in [*lines, "[end of output]"])
+
+
+def test_each_failed_build_has_the_reason_of_its_script(sift: Run) -> None:
+    words = quoted_by_pip("Building wheel for a (setup.py)", "a.c:1: error: no b.h", "error: command 'cc' failed") + \
+        quoted_by_pip("Building wheel for b_c (setup.py)", "Failed to build d", "no model") + \
+        "  ERROR: Failed building wheel for a\n  ERROR: Failed building wheel for b_c\n"
+    found = sift("a\nb-c\nd\n", [["a"], ["b-c"]], failed=words)
+    assert found["no_build"] == ["a", "b-c"]
+    assert found["left_out"] == ["a is left out: a cannot be built here: a.c:1: error: no b.h",
+                                 "b-c is left out: b-c cannot be built here: no model"]
+
+
+def test_a_script_that_gives_pip_no_metadata_has_its_reason_too(sift: Run) -> None:
+    words = quoted_by_pip("python setup.py egg_info", "no model") + \
+        "Collecting a (from -r /in/requirements.txt (line 1))\n" \
+        "  Preparing metadata (setup.py): finished with status 'error'\n"
+    assert sift("a\ngone\n", [["gone"]], failed=words)["left_out"] == [
+        "a is left out: it or a package that it needs cannot be built here: no model",
+        "gone is left out: gone do not go together"]
+
+
 def test_a_build_is_known_by_all_of_an_installers_words(sift: Run) -> None:
     words = "error: Failed to download and build `pandas==1.0.0`\n cause: Failed to build `numpy==1.14.5`"
     assert sift("pandas==1.0.0\n", [], failed=words)["no_build"] == ["numpy", "pandas"]

@@ -129,6 +129,18 @@ static void installers_words_tell_whose_fault_it_is(void **unused)
          "package-build", false, "Failed to build"},
         {"ERROR: Could not find a version that satisfies the requirement pytest (from versions: none)",
          "index-incomplete", true, "pytest"},
+        {"error: Failed to build `x`\n\n    [stdout]\n    No module named pip\n\n    [stderr]\n    cu"
+         "\n[... 9 bytes left out ...]\nt\n    Request failed after 3\n\nhint: none\n",
+         "package-build", false, "a build failed: Request failed after 3\nerror: Failed to build"},
+        {"  × Building wheel for x did not run\n  ╰─> [3 lines of output]\n      Failed to fetch: http"
+         "\n      a.c:1: fatal error: b.h\n      error: command 'cc' failed\nFailed to build x\n",
+         "package-build", false, "a build failed: a.c:1: fatal error: b.h\n"},
+        {"  × pip subprocess to install build dependencies did not run\n  ╰─> [1 lines of output]\n"
+         "      ERROR: HTTP error 503\n",
+         "index-unreachable", true, "503"},
+        {"  [stderr]\n  boom\nerror: Failed to fetch: http://h/\n", "index-unreachable", true, "fetch"},
+        {"error: Failed to build `x`\n  [stderr]\n  cc: No space left on device\n", "disk-full", true,
+         "No space"},
         {"whatever\n", "package-install", false, "whatever"},
         {"", "package-install", false, ""},
     };

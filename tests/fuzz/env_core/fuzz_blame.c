@@ -1,0 +1,18 @@
+/* The output of installers, which includes that of build scripts. */
+#include "runner/env/blame.h"
+
+#include <assert.h>
+#include <stdint.h>
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    owned_buf output = BUF_INIT;
+    owned_buf message = BUF_INIT;
+    buf_append(&output, data, size);
+    struct diagnosis blame = blame_read(buf_str(&output), &message);
+    assert(message.len <= 1024);
+    assert(blame.is_cluster || !blame_has_index_error(buf_str(&output)));
+    return 0;
+}
