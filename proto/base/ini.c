@@ -89,16 +89,27 @@ void ini_value(const char *text, size_t len, struct buf *out)
         keep(out, text, without_comment(text, len, false));
 }
 
+static bool is_quoted(const char *text, size_t len)
+{
+    saved_trim(&text, &len);
+    return saved_quoted_length(text, len) == len;
+}
+
 /* Appends the rest of a line to the value of the key at hand. */
 static void take_value(struct reader *self, const char *text, size_t len)
 {
     assert(self->key_line > 0 && self->known);
     size_t kept = without_comment(text, len, self->known->has_markers);
+    bool is_verbatim = self->known->kind == INI_SETUP && !is_quoted(text, kept);
+    if (is_verbatim) /* the shell reads its quotes, "#" and ";" */
+        kept = len;
     self->has_semicolon_comment |= kept < len && text[kept] == ';';
     self->empty_lines = 0;
     saved_trim(&text, &kept);
     buf_append(&self->text, text, kept);
-    keep(&self->value, text, kept);
+    if (!is_verbatim)
+        saved_unquote(&text, &kept);
+    buf_append(&self->value, text, kept);
 }
 
 static int tell(struct reader *self)

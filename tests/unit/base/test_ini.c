@@ -69,6 +69,8 @@ static void test_where_a_value_ends(void **unused)
           "1 [] requirements=a\nb\nc\nd|");
     reads("[env]\nA = b ; c == 'd'\nB=#fff\nC = “a #1” # c",
           "2 [env] A=b|3 [env] B=#fff|4 [env] C=a #1|");
+    reads("setup = a ; sed 's/ #//'\n \"b\" \"c\"", "1 [] setup=a ; sed 's/ #//'\n\"b\" \"c\"|");
+    reads("setup = \"make all\" # why", "1 [] setup=make all|");
 }
 
 static void test_reading_goes_on_after_a_mistake(void **unused)
