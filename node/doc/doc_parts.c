@@ -174,6 +174,12 @@ static void name_req_blobs(const struct doc_req *req, doc_blob_fn *fn, void *arg
         name_blob(&req->projects[p].bundle, fn, arg);
 }
 
+static void name_plan_blobs(const struct doc_plan *plan, doc_blob_fn *fn, void *arg)
+{
+    name_blob(&plan->setup.log, fn, arg);
+    name_blob(&plan->recipe.ini, fn, arg);
+}
+
 void delta_each_blob(const struct delta *self, doc_blob_fn *fn, void *arg)
 {
     if (self->req)
@@ -181,7 +187,7 @@ void delta_each_blob(const struct delta *self, doc_blob_fn *fn, void *arg)
     for (size_t i = 0; i < self->source_count; i++)
         name_blob(&self->sources[i].bundle, fn, arg);
     for (size_t i = 0; i < self->plan_count; i++)
-        name_blob(&self->plans[i].setup.log, fn, arg);
+        name_plan_blobs(&self->plans[i], fn, arg);
     for (size_t i = 0; i < self->res_count; i++)
         name_rec_blobs(&self->res[i], fn, arg);
 }
@@ -199,9 +205,9 @@ void doc_each_blob(const struct doc *self, doc_blob_fn *fn, void *arg)
         name_blob(&self->req->secret, fn, arg);
     for (size_t p = 0; p < self->plan_room; p++)
         for (const struct doc_tree_plan *at = self->tree_plans[p]; at; at = at->next)
-            name_blob(&at->plan->setup.log, fn, arg);
+            name_plan_blobs(at->plan, fn, arg);
     for (size_t i = 0; self->seal && i < self->seal->plan_count; i++)
-        name_blob(&self->seal->plans[i].setup.log, fn, arg);
+        name_plan_blobs(&self->seal->plans[i], fn, arg);
     owned_mem const struct doc_rec **all = doc_sorted_results(self);
     for (size_t i = 0; i < self->res_count; i++)
         name_rec_blobs(all[i], fn, arg);

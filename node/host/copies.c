@@ -185,8 +185,10 @@ void host_copy_blobs(void *arg, const struct doc *doc, unsigned changed)
     want_copies(self, doc->id, doc->seal->vec, doc->seal->vec_count);
     for (size_t p = 0; doc->req && p < doc->req->project_count; p++) {
         const struct doc_plan *plan = doc_plan(doc, (uint32_t)p);
-        if (plan)
-            want_copy(self, doc->id, 0, &plan->setup.log, STORE_EXT_SET_UP);
+        if (!plan)
+            continue;
+        want_copy(self, doc->id, 0, &plan->setup.log, STORE_EXT_SET_UP);
+        want_copy(self, doc->id, 0, &plan->recipe.ini, STORE_EXT_SET_UP);
     }
     next_copies(self);
 }

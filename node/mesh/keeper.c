@@ -37,6 +37,7 @@ static void add_project(struct files *files, const struct doc *doc, uint32_t p)
     if (!plan)
         return;
     add(files, WIRE_FILE_SET_UP, &plan->setup.log);
+    add(files, WIRE_FILE_SET_UP, &plan->recipe.ini);
     for (uint32_t m = 0; m < plan->module_count; m++) {
         const struct doc_rec *rec = doc_counted(doc, p, m);
         if (!rec)

@@ -12,7 +12,8 @@
 
 #include <string.h>
 
-#define NOBODY ((struct ballot){.epoch = 1}) /* what was kept is no leader's work */
+#define NOBODY        ((struct ballot){.epoch = 1}) /* what was kept is no leader's work */
+#define VERSIONS_LOST "the earlier versions of its packages could not be kept, and are chosen again"
 
 /* One project of the new evaluation. */
 struct entry {
@@ -248,6 +249,8 @@ static bool is_replaced(const struct rerun *self, const char *folder)
 /* Rows without a path are about an upload as a whole, which is gone. */
 static bool is_outdated(const struct rerun *self, const struct doc_ignored *row)
 {
+    if (strcmp(row->why, VERSIONS_LOST) == 0)
+        return true;
     if (self->sent->project_count == 0)
         return false;
     owned_mem char *path = mem_strdup(row->path);
@@ -298,6 +301,21 @@ static void say_what_came(const struct rerun *self, struct rows *to)
 
 /* ---- all of it ------------------------------------------------------------------------------- */
 
+/* Returns `doc_project.kept` of a project of which `kept_results` stay. */
+static uint32_t keep_recipe(const struct rerun *self, const struct entry *entry,
+                            size_t kept_results, struct rerun_kept *kept, struct rows *told)
+{
+    if (entry->is_changed || self->request->options)
+        return 0;
+    const struct doc_plan *plan = doc_plan(self->earlier, (uint32_t)entry->earlier);
+    if (!rerun_can_keep(plan) || (kept_results > 0 && kept_results == plan->module_count))
+        return 0;
+    uint32_t row = rerun_kept_add(kept, &self->request->logs, plan);
+    if (row == 0 && plan->module_count > 0)
+        add_row(told, entry->project.name, VERSIONS_LOST);
+    return row;
+}
+
 /* Projects are detected as they were before. The exceptions are options that need recipes, and
  * changed files with options of their own, which only save the upload of a new evaluation. */
 static void choose_rules(const struct rerun *self, struct doc_req *req)
@@ -313,35 +331,10 @@ static void choose_rules(const struct rerun *self, struct doc_req *req)
     }
 }
 
-/* Copies the whole: what it consists of is borrowed. */
-static void build(const struct rerun *self, struct delta *out)
+/* Returns the earlier request with the sender and the options of the new one. */
+static struct doc_req renew_request(const struct rerun *self)
 {
-    const struct doc_req *before = self->earlier->req;
-    owned_mem struct doc_project *projects =
-        mem_new_array(self->count + DOC_CONTROLS, sizeof *projects);
-    owned_mem struct doc_ignored *ignored = mem_new_array(DOC_IGNORED_MAX, sizeof *ignored);
-    owned_mem struct doc_ignored *remarks = mem_new_array(DOC_IGNORED_MAX, sizeof *remarks);
-    owned_delta work = {0};
-    doc_work(self->earlier, &work);
-    owned_mem struct doc_plan *plans = mem_new_array(work.plan_count + 1, sizeof *plans);
-    owned_mem struct doc_rec *recs = mem_new_array(work.res_count + 1, sizeof *recs);
-    struct rows left_out = {.list = ignored};
-    struct rows told = {.list = remarks};
-    struct delta delta = {.id = self->earlier->id, .plans = plans, .res = recs};
-    size_t total = self->count;
-    for (size_t p = doc_student_count(before); p < before->project_count; p++)
-        self->entries[total++] =
-            (struct entry){.project = before->projects[p], .earlier = (int64_t)p};
-    for (uint32_t p = 0; p < total; p++) {
-        projects[p] = self->entries[p].project;
-        keep(self, p, plans, recs, &delta);
-    }
-    add_rows(self, &left_out, before->ignored, before->ignored_count, self->sent->ignored,
-             self->sent->ignored_count);
-    say_what_came(self, &told);
-    add_rows(self, &told, before->remarks, before->remark_count, self->sent->remarks,
-             self->sent->remark_count);
-    struct doc_req req = *before;
+    struct doc_req req = *self->earlier->req;
     if (self->request->options)
         req.options = self->sent->options;
     req.created_ms = self->sent->created_ms;
@@ -357,8 +350,47 @@ static void build(const struct rerun *self, struct delta *out)
     req.services = self->sent->services;
     req.secret = (struct hash){0};
     req.statuses = false;
+    return req;
+}
+
+/* Copies the whole: what it consists of is borrowed. */
+static void build(const struct rerun *self, struct delta *out)
+{
+    const struct doc_req *before = self->earlier->req;
+    owned_mem struct doc_project *projects =
+        mem_new_array(self->count + DOC_CONTROLS, sizeof *projects);
+    owned_mem struct doc_ignored *ignored = mem_new_array(DOC_IGNORED_MAX, sizeof *ignored);
+    owned_mem struct doc_ignored *remarks = mem_new_array(DOC_IGNORED_MAX, sizeof *remarks);
+    owned_delta work = {0};
+    doc_work(self->earlier, &work);
+    owned_mem struct doc_plan *plans = mem_new_array(work.plan_count + 1, sizeof *plans);
+    owned_mem struct doc_rec *recs = mem_new_array(work.res_count + 1, sizeof *recs);
+    owned_mem struct doc_kept *recipes = mem_new_array(before->project_count + 1, sizeof *recipes);
+    struct rerun_kept kept = {.rows = recipes};
+    struct rows left_out = {.list = ignored};
+    struct rows told = {.list = remarks};
+    struct delta delta = {.id = self->earlier->id, .plans = plans, .res = recs};
+    size_t total = self->count;
+    for (size_t p = doc_student_count(before); p < before->project_count; p++)
+        self->entries[total++] =
+            (struct entry){.project = before->projects[p], .earlier = (int64_t)p};
+    for (uint32_t p = 0; p < total; p++) {
+        size_t first = delta.res_count;
+        keep(self, p, plans, recs, &delta);
+        projects[p] = self->entries[p].project;
+        projects[p].kept =
+            keep_recipe(self, &self->entries[p], delta.res_count - first, &kept, &told);
+    }
+    add_rows(self, &left_out, before->ignored, before->ignored_count, self->sent->ignored,
+             self->sent->ignored_count);
+    say_what_came(self, &told);
+    add_rows(self, &told, before->remarks, before->remark_count, self->sent->remarks,
+             self->sent->remark_count);
+    struct doc_req req = renew_request(self);
     req.projects = projects;
     req.project_count = total;
+    req.kept = kept.rows;
+    req.kept_count = kept.count;
     __attribute__((cleanup(kept_weights_fini))) struct kept_weights weights;
     bool keeps_results = delta.res_count > 0 && recs[0].p < self->count;
     req.grading = kept_weights_init(&weights, self->earlier, keeps_results);

@@ -105,6 +105,7 @@ void rerun_request_fini(struct rerun_request *self)
     free(self->projects);
     free(self->removed);
     free(self->options);
+    rerun_logs_fini(&self->logs);
     free(self->by);
     *self = (struct rerun_request){0};
 }

@@ -10,6 +10,7 @@
 #define NODE_SUBMIT_RERUN_REQUEST_H
 
 #include "node/doc/doc.h"
+#include "node/submit/rerun_kept.h"
 
 struct rerun_request {
     bool is_failed; /* only modules that did not pass */
@@ -23,6 +24,7 @@ struct rerun_request {
     /* Not of the JSON: the root of the only project that was sent, in its upload. Borrowed; or
      * NULL. */
     const char *folder;
+    struct rerun_logs logs; /* not of the JSON either: those of the earlier evaluation */
 };
 
 /* Reads a JSON object; empty text is one without members. rerun_request_fini() in any case.

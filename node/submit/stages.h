@@ -42,6 +42,7 @@ extern const struct submit_stage stage_add_controls;
 
 /* stages_rerun.c */
 extern const struct submit_stage stage_read_earlier;
+extern const struct submit_stage stage_read_logs;
 extern const struct submit_stage stage_fetch_base;
 extern const struct submit_stage stage_find_earlier;
 extern const struct submit_stage stage_merge_earlier;

@@ -45,7 +45,8 @@ static int ask_earlier(struct submit *self, const struct submit_facts *facts,
 {
     (void)facts;
     (void)err;
-    if (*self->stage == &stage_find_earlier || self->input.has_archive[SUBMIT_PROJECTS])
+    if (*self->stage == &stage_find_earlier || self->input.has_archive[SUBMIT_PROJECTS] ||
+        !self->input.rerun.options)
         *out = (struct submit_effect){.kind = SUBMIT_ASK, .id = self->input.rerun_of};
     return 0;
 }
@@ -64,6 +65,8 @@ static int read_earlier(struct submit *self, const struct submit_event *event,
     size_t count = doc_student_count(event->doc->req);
     if (input->options.layout == INTAKE_LAYOUT_AUTO && count > 1)
         input->options.layout = INTAKE_LAYOUT_CLASS;
+    if (!input->rerun.options)
+        rerun_logs_init(&input->rerun.logs, event->doc);
     if (!input->rerun.has_changes)
         return 0;
     if (count != 1)
@@ -78,6 +81,30 @@ static int read_earlier(struct submit *self, const struct submit_event *event,
 }
 
 const struct submit_stage stage_read_earlier = {ask_earlier, read_earlier};
+
+static int read_log(struct submit *self, const struct submit_facts *facts,
+                    struct submit_effect *out, struct err *err)
+{
+    const struct rerun_logs *logs = &self->input.rerun.logs;
+    (void)facts;
+    (void)err;
+    if (logs->read_count < logs->count)
+        *out = (struct submit_effect){.kind = SUBMIT_READ,
+                                      .id = self->input.rerun_of,
+                                      .log = &logs->items[logs->read_count].blob};
+    return 0;
+}
+
+static int on_log(struct submit *self, const struct submit_event *event,
+                  const struct submit_facts *facts, struct err *err)
+{
+    (void)facts;
+    (void)err;
+    rerun_logs_take(&self->input.rerun.logs, event->report);
+    return STAGE_AGAIN;
+}
+
+const struct submit_stage stage_read_logs = {read_log, on_log};
 
 static struct submit_effect fetch(struct submit *self, const struct hash *hashes, size_t count)
 {

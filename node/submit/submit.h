@@ -36,6 +36,7 @@ enum submit_effect_kind {
     SUBMIT_PACK,     /* write a bundle of `programs`, an empty one for NULL. Returns `unpacked` */
     SUBMIT_MERGE,    /* rerun_delta() of `earlier`, `rerun` and `delta`. Returns `merged` */
     SUBMIT_FETCH,    /* get `bundles` of the evaluation `id`. Returns `missing` */
+    SUBMIT_READ,     /* read `log` of the evaluation `id`. Returns `report`, or NULL for none */
     SUBMIT_STORE,    /* make `bundles` and `secret` durable. Returns `secret` */
     SUBMIT_ANNOUNCE, /* give `delta` to the mesh. Returns `replicas` or `retry_s` */
     SUBMIT_EXIT,     /* `outcome` is set; no event may follow */
@@ -54,6 +55,7 @@ struct submit_effect {
     bool is_of_survey;         /* the survey has written that archive */
     struct intake_spec intake; /* without paths and limits */
     const struct hash *base;   /* the bundle for `intake.base_path`; or NULL */
+    const struct hash *log;    /* of a set-up */
     const struct intake_project *tests;
     const char *question;
     const struct stress_request *programs;

@@ -6,6 +6,7 @@
 #include "node/submit/survey.h"
 #include "node/submit/unpack_queue.h"
 #include "proto/base/clock.h"
+#include "proto/base/file.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
 #include "proto/base/rand.h"
@@ -16,6 +17,8 @@
 #include <inttypes.h>
 #include <string.h>
 #include <sys/stat.h>
+
+#define LOG_BYTES_MAX ((size_t)4 << 20) /* read on the loop, from the page cache */
 
 struct submit_jobs {
     struct unpack_queue queue;
@@ -298,6 +301,24 @@ static void fetch(struct submit_job *self)
         end_fetch(self);
 }
 
+static void on_log(void *arg, struct blob_checked *result)
+{
+    owned_buf text = BUF_INIT;
+    bool is_read = result->path && file_read(result->path, LOG_BYTES_MAX, &text, NULL) == 0;
+    step(arg,
+         (struct submit_event){.kind = SUBMIT_RETURN, .report = is_read ? buf_str(&text) : NULL});
+}
+
+static void read_log(struct submit_job *self)
+{
+    host_blob(self->backend->config.host,
+              &(struct host_wanted){.eval = self->effect.id,
+                                    .hash = self->effect.log,
+                                    .ext = STORE_EXT_SET_UP,
+                                    .access = BLOB_INSPECT},
+              on_log, self);
+}
+
 static void on_stored(void *arg, const struct err *err, const struct hash *hash)
 {
     struct submit_job *self = arg;
@@ -421,6 +442,9 @@ static void step(struct submit_job *self, struct submit_event event)
         break;
     case SUBMIT_FETCH:
         fetch(self);
+        break;
+    case SUBMIT_READ:
+        read_log(self);
         break;
     case SUBMIT_STORE:
         store(self);

@@ -98,6 +98,10 @@ static void choose_rules(struct draft *self, const struct submit *submit,
         self->req.pythons = facts->pythons;
         self->req.services = facts->services;
         self->req.given_python = submit->grading.python;
+        if (!doc_has_recipes(&self->req))
+            self->older = mem_printf("%s runs an earlier release: tox and build backends are not "
+                                     "asked in this evaluation, and no recipe is stored",
+                                     facts->oldest);
         return;
     }
     self->older = mem_printf("%s runs an earlier release: there a skip may replace a failure, and "
@@ -110,6 +114,10 @@ static void choose_rules(struct draft *self, const struct submit *submit,
     self->req.project_count -= self->grading.control_count;
     self->grading.control_count = 0;
     self->grading.seed = 0;
+}
+
+static void remark_on_older(struct draft *self)
+{
     size_t at = self->req.remark_count - (self->req.remark_count == DOC_IGNORED_MAX);
     self->req.remarks = self->remarks = mem_resize(self->remarks, at + 1, sizeof *self->remarks);
     self->remarks[at] = (struct doc_ignored){.path = "", .why = self->older};
@@ -165,6 +173,8 @@ static void draft_init(struct draft *self, const struct submit *submit,
         self->req.overlay = tests->projects[0].bundle;
     if (input->kind != SUBMIT_SEARCH)
         choose_rules(self, submit, facts);
+    if (self->older)
+        remark_on_older(self);
 }
 
 static void draft_fini(struct draft *self)

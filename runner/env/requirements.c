@@ -6,6 +6,7 @@
 #define NAME_CHARS "abcdefghijklmnopqrstuvwxyz0123456789-"
 #define HEX        "0123456789abcdef"
 #define INFO       ".dist-info"
+#define WORD_CHARS NAME_CHARS "ABCDEFGHIJKLMNOPQRSTUVWXYZ._"
 
 struct line {
     const char *text;
@@ -81,6 +82,24 @@ int requirements_check(const char *text, bool allow_urls, struct err *err)
                               line.len < 100 ? (int)line.len : 100, line.text);
     }
     return 0;
+}
+
+void requirements_put_pins(const char *text, struct buf *out)
+{
+    for (struct line line; next_line(&text, &line);) {
+        const unsigned char *name = (const unsigned char *)line.text;
+        size_t len = strspn(line.text, WORD_CHARS);
+        if (!isalnum(name[0]) || !begins(&line, len, "==") || !isdigit(name[len + 2]) ||
+            len + 2 + strspn(line.text + len + 2, WORD_CHARS "+!") != line.len)
+            continue;
+        for (size_t i = 0; i < len; i++)
+            if (isalnum(name[i]))
+                buf_putc(out, (char)tolower(name[i]));
+            else if (isalnum(name[i + 1]))
+                buf_putc(out, '-');
+        buf_append(out, line.text + len, line.len - len);
+        buf_putc(out, '\n');
+    }
 }
 
 bool requirements_is_name(const char *text)

@@ -12,6 +12,7 @@
 #ifndef ENV_REQUIREMENTS_H
 #define ENV_REQUIREMENTS_H
 
+#include "proto/base/buf.h"
 #include "proto/base/err.h"
 
 #include <stdbool.h>
@@ -21,6 +22,9 @@
 
 /* Errors: ERR_UNPROCESSABLE ("requirement-syntax"), ERR_TOO_LARGE ("requirement-limit"). */
 int requirements_check(const char *text, bool allow_urls, struct err *err) ERR_CHECKED;
+
+/* Appends the lines NAME==VERSION of any text in plain form, and skips all other lines. */
+void requirements_put_pins(const char *text, struct buf *out);
 
 /* The questions below are for text that was checked. */
 

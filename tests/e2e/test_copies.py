@@ -13,7 +13,7 @@ import pytest
 import released
 import zips
 from mesh import Mesh
-from node import Node, environment
+from node import PROGRAM, Node, environment
 
 pytestmark = pytest.mark.ci
 
@@ -137,7 +137,7 @@ def test_a_released_node_takes_batches(tmp_path: Path) -> None:
     with Mesh(tmp_path, 2, ["--slots", "1", "--allow-single"], start=False) as mesh:
         current, old = mesh.nodes
         try:
-            old.program = released.program(released.LATEST)
+            current.program = old.program = released.program(released.LATEST)
         except released.NoHistory as why:
             pytest.skip(str(why))
         mesh.start(current)
@@ -145,6 +145,9 @@ def test_a_released_node_takes_batches(tmp_path: Path) -> None:
             id = current.submit(zips.of_files({"p/test_a.py": zips.sleeping(600 + number)}))
             current.request("DELETE", f"/evaluation/{id}")
             current.wait_done(id)
+        current.stop()  # Only the evaluations of its own release are shared with the old node.
+        current.program = PROGRAM
+        mesh.start(current)
         mesh.start(old)
         assert current.stop() == 0
         assert len(sources(old)) == 40

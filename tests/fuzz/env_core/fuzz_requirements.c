@@ -45,6 +45,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     bool allow_urls = size > 0 && (data[0] & 1) != 0;
     owned_mem char *text = mem_strndup((const char *)data, size);
     struct err err = ERR_INIT;
+    owned_buf pins = BUF_INIT;
+    requirements_put_pins(text, &pins);
+    assert(requirements_check(buf_str(&pins), false, &err) != ERR_UNPROCESSABLE);
     int rc = requirements_check(text, allow_urls, &err);
     assert(rc == 0 || (err.code == rc && err.text[0] != '\0'));
     if (rc != 0)

@@ -157,6 +157,86 @@ static void secret_variables_must_be_given_again(void **unused)
     assert_int_equal(again.req->env.count, 2);
 }
 
+/* Everybody has one list of versions. The arguments apply only to Max. */
+static void set_up_with_recipes(const char *missing, const char *as_of)
+{
+    const struct doc_req req = {.rules = DOC_RULES_RECIPES, .projects = class, .project_count = 3};
+    doc_free(earlier);
+    earlier = doc_new(1);
+    join(&(struct delta){.id = 1, .req = &req});
+    for (uint32_t p = ANA; p <= MAX; p++) {
+        struct doc_plan plan = {
+            .p = p,
+            .ballot = {2, 7},
+            .tree = class[p].tree,
+            .setup.log = {{5}},
+            .python = "3.11",
+            .left_out = p == MAX ? missing : NULL,
+            .recipe = {.line = "Python 3.11", .choices.as_of = p == MAX ? as_of : NULL},
+            .modules = modules,
+            .module_count = 1};
+        join(&(struct delta){.id = 1, .plans = &plan, .plan_count = 1});
+    }
+}
+
+/* `rows` has a digit for each project: its value of `kept`. */
+static void expect_recipes(const char *body, const struct doc_project *sent, const char *log,
+                           const char *rows)
+{
+    const struct doc_req head = {.projects = sent, .project_count = sent != NULL};
+    rerun_request_fini(&request);
+    delta_fini(&again);
+    assert_int_equal(rerun_request_read(&request, body, strlen(body), &err), 0);
+    rerun_logs_init(&request.logs, earlier);
+    assert_int_equal(request.logs.count, 1);
+    rerun_logs_take(&request.logs, log);
+    assert_int_equal(rerun_delta(earlier, &request, &head, &again, &err), 0);
+    for (uint32_t p = ANA; p <= MAX; p++)
+        assert_int_equal(again.req->projects[p].kept, rows[p] - '0');
+}
+
+static void unchanged_projects_share_their_versions(void **unused)
+{
+    (void)unused;
+    static const char log[] = "# Python 3.11.7\nZope._Event==5.0+cpu\n# a==1\n--pre\nb==1 -i x\n";
+    const struct doc_project changed = {
+        .name = "eva", .source = "eva.zip", .bundle = {{9}}, .tree = {{9}}};
+    set_up_with_recipes(NULL, "2020-08-07");
+    expect_recipes("", NULL, log, "112");
+    assert_string_equal(again.req->kept[0].versions, "zope-event==5.0+cpu\n");
+    assert_string_equal(again.req->kept[1].choices.as_of, "2020-08-07");
+    expect_recipes("", &changed, log, "102");
+    expect_recipes("{\"options\": {}}", NULL, log, "000");
+    set_up_with_recipes("gone\n", NULL);
+    expect_recipes("", NULL, log, "110");
+    assert_int_equal(again.req->remark_count, 0);
+    expect_recipes("", NULL, NULL, "000");
+    assert_int_equal(again.req->remark_count, 2);
+}
+
+static void earlier_rules_stay(void **unused)
+{
+    (void)unused;
+    static const struct {
+        const char *body, *setup;
+        uint32_t rules;
+    } cases[] = {
+        {"", NULL, DOC_RULES},
+        {"{\"options\": {}}", NULL, DOC_RULES},
+        {"{\"options\": {}}", "make", DOC_RULES_RECIPES},
+        {"{\"options\": {}, \"changes\": {}}", NULL, DOC_RULES_RECIPES},
+    };
+    for (size_t i = 0; i < countof(cases); i++) {
+        const struct doc_req sent = {.rules = DOC_RULES_RECIPES, .options.setup = cases[i].setup};
+        rerun_request_fini(&request);
+        delta_fini(&again);
+        assert_int_equal(rerun_request_read(&request, cases[i].body, strlen(cases[i].body), &err),
+                         0);
+        assert_int_equal(rerun_delta(earlier, &request, &sent, &again, &err), 0);
+        assert_int_equal(again.req->rules, cases[i].rules);
+    }
+}
+
 static void only_some_projects(void **unused)
 {
     (void)unused;
@@ -295,6 +375,8 @@ int main(void)
         STORY(only_what_failed),
         STORY(options_of_its_own_leave_no_earlier_result),
         STORY(only_some_projects),
+        STORY(unchanged_projects_share_their_versions),
+        STORY(earlier_rules_stay),
         STORY(secret_variables_must_be_given_again),
         STORY(what_was_sent_takes_its_place),
         STORY(a_project_that_could_not_be_set_up),

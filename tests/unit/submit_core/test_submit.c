@@ -49,7 +49,7 @@ static const struct scenario {
     {SUBMIT_CHECK, {{"tests", "2"}}, "AUVUPUSN"},
     {SUBMIT_PREVIEW, {{"file", "1"}, {"tests", "2"}}, "UUVP"},
     {SUBMIT_SEARCH, {{NULL, NULL}}, "APSN"},
-    {SUBMIT_RERUN, {{NULL, NULL}}, "AAMFSN"},
+    {SUBMIT_RERUN, {{NULL, NULL}}, "AAAMFSN"},
     {SUBMIT_RERUN,
      {{"file", "1"}, {"options", "{\"changes\": {\"removed\": [\"a.py\"]}}"}, {"env", variables}},
      "AAFUAMFSN"},
@@ -314,7 +314,7 @@ static void a_refusal_by_a_check_stores_nothing(void **unused)
          "unprocessable"},
         {{SUBMIT_ARCHIVE, {{"file", "1"}, {"options", "{\"paths\": [\"a.py\"]}"}}, "AU"},
          "path-missing"},
-        {{SUBMIT_RERUN, {{"options", "{\"projects\": [\"nobody\"]}"}}, "AAM"}, "project-not-found"},
+        {{SUBMIT_RERUN, {{"options", "{\"projects\": [\"nobody\"]}"}}, "AAAM"}, "project-not-found"},
     };
     for (size_t i = 0; i < countof(cases); i++) {
         struct world world;

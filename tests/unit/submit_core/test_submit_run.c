@@ -48,7 +48,8 @@ static void all_options_are_read(void **unused)
     assert_int_equal(read_members("'pytest_args': ['-m', ''], 'strict': true, 'dist': 'no', "
                                   "'directory': 'lib/a', 'python': '3.13', 'prefer_python': '3.9', "
                                   "'extras': ['cli'], 'groups': ['a', 'b.c'], 'coverage': 'data', "
-                                  "'fetch': ['**/*.ambr'], 'variables': {'CI': 'a=b'}"),
+                                  "'fetch': ['**/*.ambr'], 'variables': {'CI': 'a=b'}, "
+                                  "'as_of': '2020/2/29'"),
                      0);
     const struct doc_options *got = &options.doc;
     assert_true(got->has_strict_verdicts && got->is_undivided && !got->is_strict);
@@ -61,19 +62,36 @@ static void all_options_are_read(void **unused)
     assert_int_equal(got->coverage, DOC_COVERAGE_DATA);
     assert_string_equal(got->fetch.items[0], "**/*.ambr");
     assert_string_equal(got->variables.items[0], "CI=a=b");
+    assert_string_equal(got->as_of, "2020-02-29");
 }
 
 static void a_wrong_value_is_refused_by_name(void **unused)
 {
     (void)unused;
-    static const char *const rows[] = {
-        "'strict': 1",           "'dist': 'each'",          "'coverage': true",
-        "'directory': '../a'",   "'directory': '/a'",       "'python': '3'",
-        "'python': '3.13.1'",    "'prefer_python': 3.9",    "'extras': 'a'",
-        "'extras': ['a b']",     "'groups': ['']",          "'fetch': ['../*']",
-        "'variables': ['A']",    "'variables': {'1A': ''}", "'variables': {'A=B': ''}",
-        "'variables': {'A': 1}", "'services': 'redis'",     "'services': ['mysql']",
-        "'services': [1]"};
+    static const char *const rows[] = {"'strict': 1",
+                                       "'dist': 'each'",
+                                       "'coverage': true",
+                                       "'directory': '../a'",
+                                       "'directory': '/a'",
+                                       "'python': '3'",
+                                       "'python': '3.13.1'",
+                                       "'prefer_python': 3.9",
+                                       "'extras': 'a'",
+                                       "'extras': ['a b']",
+                                       "'groups': ['']",
+                                       "'fetch': ['../*']",
+                                       "'variables': ['A']",
+                                       "'variables': {'1A': ''}",
+                                       "'variables': {'A=B': ''}",
+                                       "'variables': {'A': 1}",
+                                       "'services': 'redis'",
+                                       "'services': ['mysql']",
+                                       "'services': [1]",
+                                       "'tox': 'a,b'",
+                                       "'setup': ['make']",
+                                       "'as_of': '2021-02-29'",
+                                       "'as_of': '01.02.20'",
+                                       "'as_of': '2020-08-07 x'"};
     for (size_t i = 0; i < countof(rows); i++) {
         owned_mem char *name = mem_strndup(rows[i] + 1, strcspn(rows[i] + 1, "'"));
         if (read_members(rows[i]) != ERR_UNPROCESSABLE || !strstr(err.text, name))
