@@ -214,6 +214,7 @@ static void tell_plan(struct project *project, const struct prepared *prepared, 
                             .replacing = doc_words_of(&project->prepared->replacing),
                             .modules = modules,
                             .module_count = module_count};
+    plan.recipe.choices.unanswered = prepare_unanswered(prepared);
     add_rules(project, prepared, notes, &plan);
     __attribute__((cleanup(divide_fini))) struct division division = {0};
     add_parts(project, prepared, notes, &division, &plan);

@@ -305,6 +305,8 @@ static void keep_request(struct prepare_work *work, const struct prepare_spec *s
         const char *left_out = spec->plan->left_out ? spec->plan->left_out : "";
         work->plan.list = arena_text(work->arena, spec->plan->requirements, DOC_TEXT_MAX);
         work->plan.leave_out = arena_text(work->arena, left_out, DOC_LEFT_OUT_MAX);
+        work->plan.unanswered =
+            arena_text(work->arena, spec->plan->recipe.choices.unanswered, DOC_TEXT_MAX);
     }
     work->has_given_tests = spec->req && spec->req->grading && spec->req->grading->module_count > 0;
     work->compares = work->has_given_tests && spec->given_count > 0 && spec->req->grading->seed;
@@ -370,7 +372,13 @@ bool prepare_fits_plan(const struct prepared *self, const struct doc_plan *plan)
 {
     return !plan->python ||
            (strcmp(plan->python, self->python) == 0 && plan->services == self->services &&
+            answers_agree(&self->work->answers, plan->recipe.choices.unanswered) &&
             strcmp(plan->left_out ? plan->left_out : "", self->env->missing) == 0);
+}
+
+const char *prepare_unanswered(const struct prepared *self)
+{
+    return self->work->answers.unanswered.data;
 }
 
 bool prepare_is_damaged(const struct prepared *self)
@@ -418,6 +426,7 @@ void prepare_free(struct prepared *self_owned)
     free(work->output.fresh);
     free(work->failure.message);
     free(work->failure.log);
+    answers_fini(&work->answers);
     variables_fini(&work->secrets);
     arena_free(work->arena);
     free(work);

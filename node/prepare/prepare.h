@@ -137,6 +137,9 @@ void prepare_modules(struct prepared *self, unsigned slot, prepare_done_fn *done
 /* Says whether it has the plan's Python and services, and lacks the same packages. */
 bool prepare_fits_plan(const struct prepared *self, const struct doc_plan *plan);
 
+/* The value of `doc_choices.unanswered`; borrowed. */
+const char *prepare_unanswered(const struct prepared *self);
+
 /* Says whether damage has been found in its folders or its environment. It must not run tests then;
  * a half that is under way ends as cancelled, and a new preparation gets sound files. */
 bool prepare_is_damaged(const struct prepared *self);

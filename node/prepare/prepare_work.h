@@ -2,6 +2,7 @@
 #ifndef NODE_PREPARE_PREPARE_WORK_H
 #define NODE_PREPARE_PREPARE_WORK_H
 
+#include "node/prepare/answers.h"
 #include "node/prepare/choices.h"
 #include "node/prepare/codes.h"
 #include "node/prepare/operation.h"
@@ -108,6 +109,8 @@ struct prepare_work {
 
     /* Written by the driver and by stages. It outlasts the results of the stages. */
     struct choices choices;
+
+    struct answers answers; /* written by stage_ask.c; they outlast the results, too */
 
     /* Of the current item. */
     struct operation operation;

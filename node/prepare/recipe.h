@@ -108,8 +108,9 @@ struct recipe {
 struct recipe_plan {
     const char *python;
     uint32_t services;
-    const char *list;      /* as recipe_name_list() has it; NULL: the packages are not bound */
-    const char *leave_out; /* as in struct env_request */
+    const char *list;       /* as recipe_name_list() has it; NULL: the packages are not bound */
+    const char *leave_out;  /* as in struct env_request */
+    const char *unanswered; /* as in struct answers, or NULL; it binds together with `list` */
 };
 
 struct recipe_inputs {

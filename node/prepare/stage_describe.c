@@ -4,6 +4,7 @@
 #include "proto/base/file.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
+#include "runner/cache/cache_manifest.h"
 #include "runner/intake/ini_files.h"
 #include "runner/services/services.h"
 
@@ -48,7 +49,7 @@ static void put_words(const char *flag, struct doc_words words, struct buf *out)
 
 /* The arguments of describe.py, one on each line: the node's interpreters, then the request's
  * wishes. */
-static void put_questions(const struct prepare_work *work, struct buf *out)
+static void put_arguments(const struct prepare_work *work, struct buf *out)
 {
     const struct doc_options *options = &work->req->options;
     put_pythons(work, out);
@@ -72,10 +73,11 @@ static void put_questions(const struct prepare_work *work, struct buf *out)
 /* Another version of describe.py, or other arguments, may give another description. */
 static char *key(struct prepare_work *work)
 {
-    owned_buf questions = BUF_INIT;
-    put_questions(work, &questions);
+    owned_buf arguments = BUF_INIT;
+    put_arguments(work, &arguments);
+    buf_puts(&arguments, buf_str(&work->answers.lines));
     work->description_key =
-        hash_u64(describe_zip, describe_zip_len) * 31 + hash_u64(questions.data, questions.len);
+        hash_u64(describe_zip, describe_zip_len) * 31 + hash_u64(arguments.data, arguments.len);
     return mem_printf("%s/describe-%016" PRIx64 ".json", work->unit, work->description_key);
 }
 
@@ -96,6 +98,19 @@ static bool load(struct prepare_work *work)
            decode(work, &json);
 }
 
+/* Returns a layer with the answers, owned; or NULL. Errors: ERR_IO. */
+static char *write_answers(const struct prepare_work *work, struct err *err)
+{
+    const struct buf *lines = &work->answers.lines;
+    owned_mem char *layer = mem_printf("%s/" CACHE_RUN_PREFIX "%016" PRIx64 "-answers", work->unit,
+                                       work->description_key);
+    owned_mem char *path = mem_printf("%s/" ANSWERS_NAME, layer);
+    if (file_make_dirs(layer, 0755, err) ||
+        cache_write_file(path, lines->data, lines->len, 0644, err))
+        return NULL;
+    return steal_ptr(&layer);
+}
+
 static enum stage_result start(struct prepare_work *work)
 {
     struct job_spec spec = stage_job(work, JOB_DESCRIBE, NULL);
@@ -104,9 +119,18 @@ static enum stage_result start(struct prepare_work *work)
         spec.layers[spec.layer_count++] = work->settings;
         spec.args[spec.arg_count++] = INI_FILES_FLAG;
     }
-    owned_buf questions = BUF_INIT;
-    put_questions(work, &questions);
-    for (char *rest = questions.data; rest && *rest != '\0' && spec.arg_count < JOB_ARGS_MAX;)
+    owned_mem char *answers = NULL;
+    if (work->answers.count > 0) {
+        struct err err = ERR_INIT;
+        answers = write_answers(work, &err);
+        if (!answers)
+            return stage_fail(work, BLAME_CLUSTER, "%s", err.text);
+        spec.layers[spec.layer_count++] = answers;
+        spec.args[spec.arg_count++] = ANSWERS_FLAG;
+    }
+    owned_buf arguments = BUF_INIT;
+    put_arguments(work, &arguments);
+    for (char *rest = arguments.data; rest && *rest != '\0' && spec.arg_count < JOB_ARGS_MAX;)
         spec.args[spec.arg_count++] = strsep(&rest, "\n");
     return stage_start_job(work, &spec);
 }

@@ -29,6 +29,7 @@
      "build": {"requires": {"text", "rows"}, "backend": str, "path": [str],    how it is built (PEP 517)
                "makes": str|null},  what its tests need and only its build makes, in words
      "manage": str|null,            a manage.py whose `collectstatic` its tests need
+     "questions": [{…}],            still open, see describe_questions.py; until then the rest is provisional
      "refusal": str|null,           why the request cannot be met
      "notes": [str]}
 
@@ -40,11 +41,13 @@ import os
 import sys
 
 from describe_asked import add_asked, asked_python, read_asked
+from describe_backend import find_metadata
 from describe_better import find_better
 from describe_build import find_build
 from describe_home import describe_upload
 from describe_local import find_parts, has_module, source_roots, without
 from describe_project import Project
+from describe_questions import load_answers
 from describe_reader import choose_python, read_lines
 from describe_requirements import find_requirements, own_dependencies
 from describe_run import find_run, manifest_command
@@ -136,6 +139,9 @@ def describe(root, args=(), formats=None):
 def describe_folder(project, asked, packages, ini_files):
     project.ini_files = ini_files
     project.has_recipes = asked.has_recipes
+    project.answers = load_answers(project.top, asked.answers)
+    if asked.has_recipes:
+        find_metadata(project, may_ask=not asked.given)
     versions = asked.versions
     testmesh = read_settings(project)
     settings = pytest_settings(project)
@@ -184,7 +190,8 @@ def describe_folder(project, asked, packages, ini_files):
         "divides": testmesh.divides,
         "build": find_build(project, not testmesh.names_requirements),
         "manage": manifest_command(project),
-        "refusal": refusal,
+        "questions": list(project.questions.values()),
+        "refusal": None if project.questions else refusal,
         "notes": project.notes,
     }
 

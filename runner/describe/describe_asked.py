@@ -21,18 +21,19 @@ class Asked(NamedTuple):
     here: List[str]      # this node's releases, where `versions` are the minor versions of the mesh
     services: List[str]
     settings: str        # the file of runner/intake/ini_files.h; "" if the upload has no testmesh.ini
+    answers: str         # the file of node/prepare/answers.h; "" if there are none
     has_recipes: bool    # doc_has_recipes(); without it, projects are read as in earlier releases
 
 
 def read_asked(args: Sequence[str]) -> Asked:
-    """As put_questions() in node/prepare/stage_describe.c writes them."""
+    """As put_arguments() in node/prepare/stage_describe.c writes them."""
     def values(flag: str) -> List[str]:
         return [word.partition("=")[2] for word in args if word.startswith("--%s=" % flag)]
 
     return Asked([word for word in args if not word.startswith("--")], "".join(values("python")),
                  "".join(values("prefer-python")), values("extra"), values("group"), "--coverage" in args,
                  "--given" in args, next(iter(values("class-python")), None), values("here"), values("service"),
-                 "".join(values("settings")), "--recipes" in args)
+                 "".join(values("settings")), "".join(values("answers")), "--recipes" in args)
 
 
 def asked_python(asked: Asked, required: Optional[str]) -> str:

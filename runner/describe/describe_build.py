@@ -16,9 +16,8 @@ STEPS = ("build", "build_py", "develop", "editable_wheel")
 MODULES = (".py", ".pyc", ".so", ".pyd")
 
 
-def find_build(project: Project, may_ask: bool) -> Dict[str, Any]:
-    """The [build-system] table with PEP 517's defaults, where a table that is no good is none. With `may_ask` also what
-    of the project's needs it."""
+def read_build_system(project: Project) -> Tuple[List[str], str, List[str]]:
+    """The requirements, the backend and its path, with PEP 517's defaults for missing and invalid values."""
     system = table(project.pyproject, "build-system")
     backend = system.get("build-backend")
     if not isinstance(backend, str) or not re.fullmatch(r"[\w.]+(:[\w.]+)?", backend):
@@ -26,9 +25,16 @@ def find_build(project: Project, may_ask: bool) -> Dict[str, Any]:
     requires = strings(system.get("requires")) or ["setuptools>=64"]
     path = [part for part in strings(system.get("backend-path"))
             if not os.path.isabs(part) and ".." not in part.split("/")]
+    return requires, backend, path[:8]
+
+
+def find_build(project: Project, may_ask: bool) -> Dict[str, Any]:
+    """The [build-system] table. With `may_ask` also what of the project's needs it."""
+    system = table(project.pyproject, "build-system")
+    requires, backend, path = read_build_system(project)
     mark = '#line 1 "pyproject.toml [build-system] requires"\n'
     text, rows = read_lines(mark + "".join(" ".join(line.split()) + "\n" for line in requires), project.notes)
-    return {"requires": {"text": text, "rows": rows}, "backend": backend, "path": path[:8],
+    return {"requires": {"text": text, "rows": rows}, "backend": backend, "path": path,
             "makes": made_by_build(project) if may_ask and (system or project.exists("setup.py")) else None}
 
 

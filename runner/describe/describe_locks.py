@@ -35,12 +35,15 @@ def uv_pins(project: Project, lock: Dict[str, Any]) -> List[str]:
 
 
 def select(marker: str, chosen: Dict[str, Set[str]]) -> Union[bool, str]:
-    """What remains of a marker of pylock.toml when its `"x" in extras` and `"x" in dependency_groups` are decided.
-    Installers do not take these, and `packaging` cannot evaluate a part of a marker."""
+    """What remains of a marker of pylock.toml when its `"x" in extras` and `"x" in dependency_groups` are decided,
+    or of a marker of metadata and its `extra == "x"`. Installers do not take these, and `packaging` cannot evaluate a
+    part of a marker."""
     values: List[Union[bool, str]] = []
 
     def decide(found: "re.Match[str]") -> str:
         left, operator, right = found.groups()
+        if left in chosen:
+            left, operator, right = right, "in" if operator == "==" else "not in", left
         values.append((normalise(left.strip("\"'")) in chosen[right]) == (operator == "in") if right in chosen
                       else found.group())
         return " v%d " % (len(values) - 1)

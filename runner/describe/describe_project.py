@@ -21,6 +21,7 @@ LIST_MAX = 8 << 20  # requirements with the hashes of all their files
 LINES_MAX = 10000
 NOTES_MAX = 40
 TEXT_MAX = 500
+COMPUTES = "setup.py computes %s, and testmesh does not run it; list the packages in a requirements-test.txt"
 # Blanks that are none for an installer, and characters that nobody sees.
 UNSEEN = {0xa0: " ", 0x2007: " ", 0x202f: " ", 0x3000: " ", 0x200b: None, 0x200c: None, 0x200d: None,
           0x2060: None, 0xfeff: None}
@@ -40,6 +41,9 @@ class Project:
         self.notes: List[str] = []
         self.ini_files: List[Dict[str, Any]] = []  # every testmesh.ini of the upload, parsed (describe_settings.py)
         self.has_recipes = False  # as in describe_asked.py; set only for the folder that is described
+        self.answers: Dict[str, Dict[str, Any]] = {}  # these two by key, see describe_questions.py
+        self.questions: Dict[str, Dict[str, Any]] = {}
+        self.metadata: Dict[str, Any] = {}  # see describe_backend.py
         self.texts: Dict[str, Optional[str]] = {}
         self.pyproject = self.toml("pyproject.toml") or {}
         self.setup_cfg = self.ini("setup.cfg")
@@ -256,5 +260,4 @@ def take_keyword(project: Project, word: ast.keyword, names: Dict[str, ast.expr]
             found[word.arg] = literal(word.value, names)
         except JUNK:
             if word.arg.endswith(("require", "requires")):
-                project.note("setup.py computes %s, and testmesh does not run it; list the packages in a "
-                             "requirements-test.txt" % word.arg)
+                project.note(COMPUTES % word.arg)

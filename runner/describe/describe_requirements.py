@@ -252,6 +252,17 @@ def cfg_list(project: Project, value: Optional[str]) -> List[str]:
 
 
 def own_dependencies(project: Project) -> Own:
+    """Those of the settings, or of describe_backend.py where the project computes them."""
+    own = stated_dependencies(project)
+    if not project.metadata:
+        return own
+    lists = {extra: with_sources(project, lines) for extra, lines in table(project.metadata, "requires").items()}
+    base = lists.pop("", own.base)
+    return Own(own.source or "pyproject.toml", project.metadata.get("name", own.name), base, {**own.extras, **lists},
+               own.python)
+
+
+def stated_dependencies(project: Project) -> Own:
     meta = table(project.pyproject, "project")
     if meta:
         return own_from_pyproject(project, meta)
@@ -284,7 +295,7 @@ def own_from_pyproject(project: Project, meta: Dict[str, Any]) -> Own:
     if "dependencies" in dynamic:
         base = dynamic_list(project, moving.get("dependencies")) or \
             strings((project.setup_py or {}).get("install_requires"))
-        if not base:
+        if not base and "requires" not in project.metadata:
             project.note("pyproject.toml computes its dependencies, and testmesh does not run that code")
     if "optional-dependencies" in dynamic:
         for key, value in table(moving, "optional-dependencies").items():
@@ -307,13 +318,18 @@ def expand_group(project: Project, groups: Dict[str, Any], name: str, depth: int
     return found[:LINES_MAX]
 
 
-def test_groups(project: Project, own: Own) -> Iterator[Tuple[str, str, List[str]]]:
-    """The groups, then the extras, with a name of TEST_GROUPS: how each is called, where it is and its lines."""
+def dependency_groups(project: Project) -> Dict[str, Any]:
     groups = {normalise(key): value for key, value in
               table(project.pyproject, "dependency-groups").items() if isinstance(key, str)}
     legacy = strings(table(project.pyproject, "tool", "uv").get("dev-dependencies"))
     if legacy:
         groups.setdefault("dev", legacy)
+    return groups
+
+
+def test_groups(project: Project, own: Own) -> Iterator[Tuple[str, str, List[str]]]:
+    """The groups, then the extras, with a name of TEST_GROUPS: how each is called, where it is and its lines."""
+    groups = dependency_groups(project)
     for name in TEST_GROUPS:
         found = own.resolve(expand_group(project, groups, name))
         if found:

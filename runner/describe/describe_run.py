@@ -83,18 +83,23 @@ def loose_tests(project: Project, settings: Dict[str, Any], is_django: bool) -> 
     return found
 
 
+def stated_version(project: Project) -> Optional[str]:
+    sources = (table(project.pyproject, "project"), table(project.pyproject, "tool", "poetry"),
+               table(project.setup_cfg, "metadata"), table(project.setup_py))
+    return next((source["version"] for source in sources if VERSION.match(str(source.get("version", "")))), None)
+
+
 def own_metadata(project: Project) -> Dict[str, Any]:
-    """What `pip install -e .` would make known of the project itself, as far as it is written down."""
+    """What `pip install -e .` would make known of the project itself."""
     meta = table(project.pyproject, "project")
     poetry = table(project.pyproject, "tool", "poetry")
     config = project.setup_cfg or {}
     keywords = project.setup_py or {}
     name = next(filter(None, (text_or_none(source.get("name")) for source in
-                              (meta, poetry, config.get("metadata", {}), keywords))), None)
-    if name is None or has_metadata(project):
+                              (project.metadata, meta, poetry, config.get("metadata", {}), keywords))), None)
+    if name is None or find_metadata_folder(project):
         return {}
-    version = next((source["version"] for source in (meta, poetry, config.get("metadata", {}), keywords)
-                    if VERSION.match(str(source.get("version", "")))), "0")
+    version = project.metadata.get("version") or stated_version(project) or "0"
     groups = {"console_scripts": {**table(poetry, "scripts"), **table(meta, "scripts")},
               **table(poetry, "plugins"), **table(meta, "entry-points")}
     written = config.get("options.entry_points", {}) or keywords.get("entry_points", {})
@@ -103,14 +108,14 @@ def own_metadata(project: Project) -> Dict[str, Any]:
         groups.setdefault(group, {}).update((key.strip(), value.strip()) for key, value in pairs)
     return {"name": name, "version": version, "entry_points": {
         group: {key: value for key, value in table(rows).items() if isinstance(value, str) and "\n" not in key + value}
-        for group, rows in groups.items() if table(rows)}}
+        for group, rows in project.metadata.get("entry_points", groups).items() if table(rows)}}
 
 
-def has_metadata(project: Project) -> bool:
+def find_metadata_folder(project: Project) -> Optional[str]:
     """An sdist carries its own."""
-    return any(name.endswith((".egg-info", ".dist-info")) for place in ("", "src")
-               if os.path.isdir(os.path.join(project.root, place))
-               for name in os.listdir(os.path.join(project.root, place)))
+    return min((os.path.join(place, name) for place in ("", "src") if os.path.isdir(os.path.join(project.root, place))
+                for name in os.listdir(os.path.join(project.root, place))
+                if name.endswith((".egg-info", ".dist-info"))), default=None)
 
 
 def find_tests(project: Project, settings: Dict[str, Any], candidates: List[str], is_django: bool) -> List[str]:

@@ -4,7 +4,7 @@ import re
 from typing import Any, Dict, List
 
 from describe_project import Project
-from describe_run import has_metadata
+from describe_run import find_metadata_folder
 
 ENTRIES_MAX = 2000
 # Packages that make pytest look at other files: its plugins, and tools that bring one under another name.
@@ -35,7 +35,7 @@ def has_say(project: Project, folder: str, name: str) -> bool:
 
 
 def is_simple(project: Project, settings: Dict[str, Any], run: Dict[str, Any], lists: List[Dict[str, Any]]) -> bool:
-    is_plugin = has_metadata(project) or "pytest11" in run["own"].get("entry_points", {})  # or may be one
+    is_plugin = find_metadata_folder(project) or "pytest11" in run["own"].get("entry_points", {})  # or may be one
     if settings["section"] is not None or run["tests"] or is_plugin or "PYTEST_" in str(run["env"]) or \
             any(PLUGIN.search(found["text"]) for found in lists):
         return False

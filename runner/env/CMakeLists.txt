@@ -45,7 +45,7 @@ bundle_library(poetry/core python3-poetry-core IMPORT poetry.core PARTS constrai
 bundle_library(tomli python3-tomli IMPORT pip._vendor.tomli) # for a Python before 3.11
 bundle_library(yaml python3-yaml)
 
-file(GLOB modules CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/runner/describe/describe*.py)
+file(GLOB modules CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/runner/describe/*.py)
 file(GLOB formats CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/runner/formats/*.py)
 set(grades ${PROJECT_SOURCE_DIR}/runner/harness/grades.py) # formats need it without the harness, too
 add_custom_command(OUTPUT ${describe_zip}

@@ -3,6 +3,7 @@
 #include "proto/base/json.h"
 #include "proto/base/mem.h"
 #include "proto/base/path.h"
+#include "runner/env/requirements.h"
 
 #include <limits.h>
 #include <stdlib.h>
@@ -112,6 +113,27 @@ static char *take_json(const json_t *value, json_type type)
     return buf_steal(&text);
 }
 
+static struct describe_question take_question(const json_t *from)
+{
+    const char *key = json_in_str(from, "key", "");
+    if (!requirements_is_name(key))
+        return (struct describe_question){0};
+    return (struct describe_question){
+        .key = mem_strndup(key, NOTE_MAX),
+        .json = take_json(from, JSON_OBJECT),
+        .purpose = mem_strndup(json_in_str(from, "purpose", ""), NOTE_MAX),
+        .is_for_uv = strcmp(json_in_str(from, "tool", ""), "uv") == 0,
+        .packages = take_list(json_object_get(from, "requires"))};
+}
+
+static void free_question(struct describe_question *self)
+{
+    free(self->key);
+    free(self->json);
+    free(self->purpose);
+    free_list(&self->packages);
+}
+
 int describe_decode(struct describe *self, const char *json, size_t len, struct err *err)
 {
     *self = (struct describe)DESCRIBE_INIT;
@@ -151,6 +173,7 @@ int describe_decode(struct describe *self, const char *json, size_t len, struct 
                                     &self->candidate_count);
     self->test_files = take_strings(json_object_get(root, "test_files"), PATHS_MAX, PATH_MAX_, true,
                                     &self->test_file_count);
+    self->question = take_question(json_array_get(json_object_get(root, "questions"), 0));
     self->near = dup_or_null(root, "near");
     self->refusal = dup_or_null(root, "refusal");
     self->notes =
@@ -171,6 +194,7 @@ void describe_fini(struct describe *self)
     free_strings(self->test_files, self->test_file_count);
     free_strings(self->notes, self->note_count);
     free_strings(self->build_path, self->build_path_count);
+    free_question(&self->question);
     free_list(&self->build);
     free(self->build_backend);
     free(self->build_makes);

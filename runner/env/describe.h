@@ -55,6 +55,15 @@ struct describe_setup {
     bool is_of_tox;
 };
 
+/* A question to a tool of the project (runner/describe/describe_questions.py). */
+struct describe_question {
+    char *key;      /* letters, digits and "-"; NULL: there is no question, and all is zeroed */
+    char *json;     /* all of it, for ask.py */
+    char *purpose;  /* "the project's version" */
+    bool is_for_uv; /* the node's own uv can replace the packages */
+    struct describe_list packages;
+};
+
 /* Strings are never NULL unless said so. */
 struct describe {
     char *name;                /* the distribution's own name, normalised, or NULL */
@@ -86,6 +95,7 @@ struct describe {
     char *refusal; /* why the request cannot be met, such as an unknown extra; or NULL */
     char **notes;  /* for the user */
     size_t note_count;
+    struct describe_question question; /* the first open one; the rest is provisional until then */
 };
 
 #define DESCRIBE_INIT                                                                              \

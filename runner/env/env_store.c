@@ -2,6 +2,7 @@
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
 #include "runner/env/env_inner.h"
+#include "runner/env/env_uv.h"
 #include "runner/env/indexes.h"
 #include "runner/env/probe.h"
 #include "runner/env/lend.h"
@@ -284,6 +285,11 @@ void env_store_stats(const struct env_store *self, struct env_stats *out)
         out->ready += entry->state == ENTRY_READY && entry->home == NULL;
         out->bytes += entry->state == ENTRY_READY && entry->home == NULL ? entry->bytes : 0;
     }
+}
+
+struct env_bind env_store_uv(const struct env_store *self)
+{
+    return (struct env_bind){self->uv, self->config.runtime_dir != NULL ? ENV_UV : self->uv};
 }
 
 const char *env_store_installer(const struct env_store *self) { return self->installer; }

@@ -373,6 +373,15 @@ def describe(job, root, stream, parts):
     return 0
 
 
+def ask(job, root, stream, parts):
+    import json
+
+    parts["installer"]().set_dumpable(0)  # the tool must not find the record socket in /proc
+    stream.send_blob(json.dumps(parts["ask"]().answer_question(root, *job["args"])).encode())
+    stream.send(parts["records"].END, 0, 0, 0, 0)
+    return 0
+
+
 def build(job, root, stream, parts):
     import json
 
@@ -389,5 +398,5 @@ def run_rounds(job, root, stream, parts):
 
 NEED_PYTEST = ("run", "together", "discover")
 WITH_VARIABLES = NEED_PYTEST + ("collect",)
-KINDS = {"run": run_module, "together": run_together, "discover": discover, "compile": compile_tree,
+KINDS = {"run": run_module, "together": run_together, "discover": discover, "compile": compile_tree, "ask": ask,
          "describe": describe, "install": install, "collect": collect, "build": build, "rounds": run_rounds}

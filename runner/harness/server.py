@@ -118,6 +118,7 @@ def load_parts():
     parts["syntax"] = load("syntax", source=parts["source"])
     parts["hidden"] = lambda: load("hidden", source=parts["source"])
     parts["describe"] = lambda: load_archive("describe")
+    parts["ask"] = lambda: load_archive("ask")
     parts["survey"] = lambda: load_archive(SURVEY)
     parts["formats"] = lambda: load("formats", grades=load("grades"), records=parts["records"], source=parts["source"])
     for name in ("installer", "build", "rounds", "run_main"):

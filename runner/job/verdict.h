@@ -85,6 +85,7 @@ enum job_kind {
     JOB_SCRIPT,   /* a program that says nothing but what it prints and how it ends */
     JOB_BUILD,    /* a program of a search, or the data of a service, into a layer */
     JOB_ROUNDS,   /* a batch of a search */
+    JOB_ASK,      /* a question to a tool, which may run code of the project */
 };
 
 /* How the job came to its end, as the supervisor saw it. */

@@ -48,7 +48,8 @@ static void put_key_flag(msgpack_packer *packer, const char *key, bool flag)
 static const char *kind_name(enum job_kind kind)
 {
     static const char *const names[] = {"run",     "discover", "compile", "describe", "install",
-                                        "collect", "together", "script",  "build",    "rounds"};
+                                        "collect", "together", "script",  "build",    "rounds",
+                                        "ask"};
     return names[kind];
 }
 

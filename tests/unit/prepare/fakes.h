@@ -7,6 +7,7 @@
 #include "node/prepare/prepare.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
+#include "runner/env/env_uv.h"
 #include "runner/intake/materialise.h"
 #include "runner/languages/languages.h"
 #include "runner/services/installed.h"
@@ -24,6 +25,7 @@ static struct fake {
     unsigned slot;
     char python[16];
     char requirements[64];
+    const char *uv; /* the program; or NULL */
     bool is_job_cancelled;
     bool refuses_jobs;
     int envs_held;
@@ -71,6 +73,18 @@ const struct python *env_store_pythons(const struct env_store *self, size_t *cou
     (void)self;
     *count = countof(pythons);
     return pythons;
+}
+
+struct env_bind env_store_uv(const struct env_store *self)
+{
+    (void)self;
+    return (struct env_bind){fake.uv, ENV_UV};
+}
+
+const char *env_store_installer(const struct env_store *self)
+{
+    (void)self;
+    return fake.uv ? "uv" : "pip";
 }
 
 void env_store_expect(struct env_store *self) { (void)self; }

@@ -19,6 +19,11 @@
     "\"manage\": \"manage.py\", \"run\": {}, \"candidates\": [\"test_a.py\"],"                     \
     "\"services\": [{\"name\": \"redis\", \"is_explicit\": true}]}"
 
+/* The description until the tool has answered. */
+#define ASKING(tool)                                                                               \
+    PROJECT("\"questions\": [{\"key\": \"" tool "-1\", \"tool\": \"" tool "\","                    \
+            "\"requires\": {\"text\": \"" tool "\"}}],")
+
 static const struct stage *const stages[] = {
 #define STAGE(name, slot, remedy) &stage_##name,
 #include "node/prepare/stages.tbl"
@@ -39,6 +44,8 @@ static const struct {
 } cases[ORDER_ROWS] = {
     [ORDER_ROW_unpack] = {{2, BLAME_CLUSTER, 0}, {2, BLAME_CLUSTER, 0}, false},
     [ORDER_ROW_describe] = {{1, BLAME_PROJECT, 0}, {2, BLAME_CLUSTER, 0}, false},
+    [ORDER_ROW_tool_packages] = {{1, BLAME_NONE, 1}, {2, BLAME_CLUSTER, 1}, false},
+    [ORDER_ROW_ask] = {{1, BLAME_NONE, 1}, {2, BLAME_CLUSTER, 1}, false},
     [ORDER_ROW_packages] = {{2, BLAME_PROJECT, 1}, {2, BLAME_CLUSTER, 1}, false},
     [ORDER_ROW_build_packages] = {{1, BLAME_NONE, 1}, {1, BLAME_CLUSTER, 1}, false},
     [ORDER_ROW_service_data] = {{1, BLAME_CLUSTER, 0}, {1, BLAME_CLUSTER, 0}, false},
@@ -55,6 +62,7 @@ static struct world {
     struct prepare_host *host;
     struct doc_req req;
     const char *description;
+    const char *asking; /* the description without answers; NULL: the same */
     bool is_search;
     struct prepared *prepared;
     bool is_second_half;
@@ -134,6 +142,12 @@ static void close_world(void)
     free(world.dir);
 }
 
+static const char *next_description(void)
+{
+    bool is_open = world.asking && world.prepared->work->answers.count == 0;
+    return is_open ? world.asking : world.description;
+}
+
 static void end_operation(enum blame blame)
 {
     if (fake.tree_done) {
@@ -145,13 +159,15 @@ static void end_operation(enum blame blame)
         assert(fake.job_done);
         assert_int_equal(fake.slot, world.is_second_half ? LENT_SLOT : QUEUED_SLOT);
         world.jobs += blame == BLAME_NONE;
-        fake_end_job(blame, fake.kind == JOB_DESCRIBE ? world.description : "{\"installed\": 1}");
+        fake_end_job(blame, fake.kind == JOB_DESCRIBE ? next_description() : "{\"installed\": 1}");
     }
 }
 
 /* Lets operations succeed until one of `row` is pending. Returns false at the preparation's end. */
 static bool run_to(enum order_row row)
 {
+    if (!world.asking && (row == ORDER_ROW_tool_packages || row == ORDER_ROW_ask))
+        world.asking = ASKING("tox");
     for (;;) {
         event_base_dispatch(world.base);
         if (world.has_ended || world.prepared->work->order.row == row)
@@ -489,6 +505,39 @@ static void test_a_build_gets_more_packages_once(void **state)
     close_world();
 }
 
+static void expect_answers(const char *lines)
+{
+    expect_end(BLAME_NONE, "");
+    assert_string_equal(buf_str(&world.prepared->work->answers.lines), lines);
+}
+
+static void test_only_the_tools_own_answer_is_cached(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *report, *answer;
+        enum blame blame;
+        bool is_cached;
+    } rows[] = {
+        {"{\"a\":\n1}", "tox-1 {\"a\":1}\n", BLAME_NONE, true},
+        {"{\"error\": \"no\"}", "tox-1 {\"error\":\"no\"}\n", BLAME_NONE, true},
+        {"{\"is_transient\": true}", "tox-1 {\"is_transient\":true}\n", BLAME_NONE, false},
+        {"{}", "tox-1 {\"error\":\"injected\"}\n", BLAME_TESTS, false},
+        {"{}\nuv-1 {}", "tox-1 {\"error\":\"its answer is invalid or too large\"}\n", BLAME_NONE,
+         false},
+    };
+    for (size_t i = 0; i < countof(rows); i++) {
+        open_world(PROJECT(""), false);
+        assert_true(run_to(ORDER_ROW_ask));
+        fake_end_job(rows[i].blame, rows[i].report);
+        expect_answers(rows[i].answer);
+        restart_node();
+        assert_int_equal(run_to(ORDER_ROW_tool_packages), !rows[i].is_cached);
+        expect_answers(rows[i].is_cached ? rows[i].answer : "tox-1 {\"installed\":1}\n");
+        close_world();
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -499,6 +548,7 @@ int main(void)
         cmocka_unit_test(test_cancelled_in_the_queue),
         cmocka_unit_test(test_a_slot_arrives_after_the_cancellation),
         cmocka_unit_test(test_no_job_runs_twice),
+        cmocka_unit_test(test_only_the_tools_own_answer_is_cached),
         cmocka_unit_test(test_a_restart_rebuilds_only_a_damaged_unit),
         cmocka_unit_test(test_a_damaged_program_is_compiled_again),
         cmocka_unit_test(test_cancelled_during_the_check),

@@ -1,0 +1,59 @@
+"""Answers a question of describe_questions.py, in a job that has the tool's packages and no network.
+
+Each tool has a module ask_<tool>.py with a function `answer(arguments) -> dict`. It starts in the project's folder,
+which it may change, and runs the tool with run(): the project's code must stay out of this process.
+"""
+import importlib
+import json
+import os
+import re
+import subprocess
+import tempfile
+from typing import Any, Dict, Optional, Sequence
+
+WORDS_MAX = 300
+
+
+class ToolError(Exception):
+    """The tool has failed. The argument says why, in one line for the user."""
+
+
+class ToolKilled(ToolError):
+    """A signal has ended the tool, so another attempt may succeed."""
+
+
+def run(command: Sequence[str], env: Optional[Dict[str, str]] = None) -> str:
+    """Returns the standard output of a command. `env` has additional variables. Raises ToolError."""
+    # A pipe would stay open for as long as any process lives that the tool leaves behind.
+    with tempfile.TemporaryFile() as out, tempfile.TemporaryFile() as errors:
+        status = subprocess.call(command, env={**os.environ, **(env or {})}, stdin=subprocess.DEVNULL, stdout=out,
+                                 stderr=errors)
+        out.seek(0)
+        errors.seek(0)
+        output, words = (file.read().decode("utf-8", "replace") for file in (out, errors))
+    if status < 0:
+        raise ToolKilled("it was ended by signal %d" % -status)
+    if status > 0:
+        raise ToolError(find_reason(words) or find_reason(output) or "it ended with exit code %d" % status)
+    return output
+
+
+def find_reason(output: str) -> str:
+    """The last line that starts like an error, with its continuation; or else the last line."""
+    lines = output.strip().replace(os.getcwd() + "/", "").splitlines()
+    starts = [at for at, line in enumerate(lines) if re.match(r"(?i)[\w.]*(error|exception)\b", line)]
+    return " ".join(" ".join(lines[starts[-1] if starts else -1:]).split())[:WORDS_MAX]
+
+
+def answer_question(root: str, text: str, uv: str = "uv") -> Dict[str, Any]:
+    """`text` is the question as JSON, `uv` the program. The node does not cache an answer that has "is_transient"."""
+    question = json.loads(text)
+    tool = importlib.import_module("ask_" + question["tool"])
+    os.environ["UV"] = uv
+    os.chdir(os.path.join(root, question["folder"]))
+    try:
+        return dict(tool.answer(question["arguments"]))
+    except (ToolKilled, OSError, MemoryError) as error:
+        return {"error": str(error) or "it ran out of memory", "is_transient": True}
+    except ToolError as error:
+        return {"error": str(error)}

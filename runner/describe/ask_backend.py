@@ -1,0 +1,34 @@
+"""Asks the build backend for the project's metadata: a tool of ask.py. The answer is one of:
+
+    {"requires": [str]}                                 the backend needs these packages, too
+    {"files": {"METADATA": str, "entry_points.txt": str},
+     "is_version_made_up": bool}                        the backend would take the version from git
+"""
+import inspect
+import json
+import os
+import sys
+from typing import Any, Dict
+
+import ask_backend_hooks
+from ask import ToolError, ToolKilled, run
+
+
+def call_hooks(arguments: Dict[str, Any]) -> Dict[str, Any]:
+    source = inspect.getsource(ask_backend_hooks)
+    output = run([sys.executable, "-Iu", "-c", source, arguments["backend"], *arguments["path"]])
+    try:
+        return dict(json.loads(output))
+    except (ValueError, TypeError):
+        raise ToolError("it ended without an answer") from None
+
+
+def answer(arguments: Dict[str, Any]) -> Dict[str, Any]:
+    """The first attempt names no version, because the project may have a fallback of its own."""
+    try:
+        return call_hooks(arguments)
+    except ToolKilled:
+        raise
+    except ToolError:
+        ask_backend_hooks.name_version(os.getcwd())
+        return dict(call_hooks(arguments), is_version_made_up=True)

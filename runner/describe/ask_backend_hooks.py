@@ -1,0 +1,86 @@
+"""Calls the hooks of a build backend (PEP 517), which run the project's code. installer.py loads this module, and
+ask_backend.py runs it in a process of its own:
+
+    python -c SOURCE BACKEND [PATH…]      prints the answer that ask_backend.py describes
+"""
+import importlib
+import importlib.metadata
+import json
+import os
+import re
+import sys
+import tempfile
+import zipfile
+from pathlib import Path
+from typing import Any, Dict, List, Sequence
+
+# An upload has no history, so the tools that would ask git for the project's version are given this one.
+VERSION = "0.1.dev0"
+VERSION_VARIABLES = ("SETUPTOOLS_SCM_PRETEND_VERSION", "PDM_BUILD_SCM_VERSION", "PBR_VERSION",
+                     "POETRY_DYNAMIC_VERSIONING_BYPASS", "UV_DYNAMIC_VERSIONING_BYPASS")
+MISSING_MAX = 100
+
+
+def name_version(root: str) -> None:
+    if os.path.exists(os.path.join(root, "PKG-INFO")):
+        return  # an sdist knows it
+    for name in VERSION_VARIABLES:
+        os.environ.setdefault(name, VERSION)
+    path = Path(root, "pyproject.toml")
+    text = path.read_bytes() if path.exists() else b""
+    if b"versioningit" in text and b"default-version" not in text:  # this tool has a setting in place of a variable
+        path.write_bytes(re.sub(rb"(?m)^(\[tool\.versioningit\])", rb'\1\ndefault-version = "%s"' % VERSION.encode(),
+                                text))
+
+
+def load_hooks(root: str, backend: str, paths: Sequence[str]) -> Any:
+    sys.argv[:] = ["setup.py"]
+    sys.path[:0] = [os.path.join(root, path) for path in paths]
+    module, _, attributes = backend.partition(":")
+    hooks = importlib.import_module(module)
+    for name in filter(None, attributes.split(".")):
+        hooks = getattr(hooks, name)
+    return hooks
+
+
+def find_missing(hooks: Any, kind: str) -> List[str]:
+    """The further packages that the backend needs to build a "wheel" or an "editable"."""
+    wanted = getattr(hooks, "get_requires_for_build_" + kind, lambda settings: [])(None)
+    return [text for text in wanted if not is_there(text)][:MISSING_MAX]
+
+
+def is_there(text: str) -> bool:
+    from packaging.requirements import Requirement  # pytest's, which every environment has
+
+    requirement = Requirement(text)
+    if requirement.marker and not requirement.marker.evaluate({"extra": ""}):
+        return True
+    try:
+        importlib.metadata.distribution(requirement.name)
+        return True
+    except importlib.metadata.PackageNotFoundError:
+        return False
+
+
+def read_metadata(hooks: Any, folder: str) -> Dict[str, str]:
+    """The hook that prepares only the metadata is optional."""
+    if hasattr(hooks, "prepare_metadata_for_build_wheel"):
+        info: Any = Path(folder, hooks.prepare_metadata_for_build_wheel(folder, None))
+    else:
+        wheel = zipfile.Path(os.path.join(folder, hooks.build_wheel(folder, None, None)))
+        info = next(path for path in wheel.iterdir() if path.name.endswith(".dist-info"))
+    files = importlib.metadata.PathDistribution(info)
+    return {"METADATA": (files.read_text("METADATA") or "").partition("\n\n")[0],
+            "entry_points.txt": files.read_text("entry_points.txt") or ""}
+
+
+def main(backend: str, *paths: str) -> None:
+    with os.fdopen(os.dup(1), "w") as out, tempfile.TemporaryDirectory() as folder:
+        os.dup2(2, 1)
+        hooks = load_hooks(os.getcwd(), backend, paths)
+        missing = find_missing(hooks, "wheel")
+        json.dump({"requires": missing} if missing else {"files": read_metadata(hooks, folder)}, out)
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])

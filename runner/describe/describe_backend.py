@@ -1,0 +1,109 @@
+"""Gets the metadata that a project computes, from an sdist's PKG-INFO or from the build backend: a part of describe.py.
+
+The result is `project.metadata`. It has only the parts that replace the reading of the settings:
+
+    {"name": str, "version": str,
+     "requires": {extra: [str]},                the extra "" has the dependencies
+     "entry_points": {group: {name: str}}}
+"""
+import os
+import re
+from typing import Any, Dict, List, Optional, Set
+
+from describe_build import read_build_system
+from describe_computed import ENTRY_POINTS, PARTS, REQUIREMENTS, VERSION, find_computed
+from describe_locks import select
+from describe_project import COMPUTES, JUNK, LINES_MAX, Project, normalise, strings, table
+from describe_questions import Answer, ask
+from describe_run import find_metadata_folder, stated_version
+
+EXTRA = re.compile(r"""\bextra\s*==\s*["']([^"']+)""")
+
+
+def find_metadata(project: Project, may_ask: bool) -> None:
+    """Sets `project.metadata`. Call it before the project's dependencies are read."""
+    computed = find_computed(project)
+    if find_metadata_folder(project):  # the tests read these two parts there
+        computed -= {VERSION, ENTRY_POINTS}
+    if computed and project.exists("PKG-INFO"):
+        computed -= read_sdist(project, computed)
+    if computed and may_ask:
+        read_backend(project, computed)
+    if "requires" in project.metadata:
+        outdated = [COMPUTES % "install_requires", COMPUTES % "extras_require"]
+        project.notes[:] = [note for note in project.notes if note not in outdated]
+
+
+def read_sdist(project: Project, computed: Set[str]) -> Set[str]:
+    """Takes the parts that the sdist states, and returns them. Before version 2.2 of the format, a PKG-INFO without
+    requirements says nothing about them; setuptools then has them in its folder."""
+    text, folder = project.read("PKG-INFO") or "", find_metadata_folder(project)
+    is_silent = re.search(r"(?im)^(Metadata-Version: (1\.|2\.[01]$)|Dynamic: requires-dist)", text)
+    stated = computed & ({VERSION, REQUIREMENTS} if folder or "\nRequires-Dist:" in text or not is_silent else {VERSION})
+    files = {"METADATA": text, "requires.txt": folder and project.read(os.path.join(folder, "requires.txt"))}
+    return stated if take_files(project, files, stated) else set()
+
+
+def read_backend(project: Project, computed: Set[str]) -> None:
+    names = [part for part in PARTS if part in computed]
+    purpose = "the project's " + " and ".join(filter(None, (", ".join(names[:-1]), names[-1])))
+    answer = ask_backend(project, purpose)
+    if answer is None:
+        if REQUIREMENTS in computed:
+            project.metadata["requires"] = {}
+    elif not take_files(project, table(answer, "files"), computed):
+        is_zero = VERSION in computed and not stated_version(project)
+        project.note("the build backend did not give %s%s: %s" % (
+            purpose, ", so the version is 0" * is_zero, answer.get("error", "its answer is invalid")))
+    elif VERSION in computed and answer.get("is_version_made_up"):
+        project.note("the project's version comes from its git history, which the tests do not get; %s is used"
+                     % project.metadata["version"])
+
+
+def ask_backend(project: Project, purpose: str) -> Optional[Answer]:
+    """A backend may ask for more packages once, when it has seen the project."""
+    packages, backend, path = read_build_system(project)
+    arguments = {"backend": backend, "path": path}
+    answer = ask(project, "backend", purpose, packages, arguments)
+    more = strings(table(answer).get("requires"))
+    return ask(project, "backend", purpose, packages + more, arguments) if more else answer
+
+
+def take_files(project: Project, files: Dict[str, Any], parts: Set[str]) -> bool:
+    """`files` has the texts of a folder of metadata, by name. Returns False if they are invalid."""
+    from importlib.metadata import Distribution  # takes longer to import than most projects to describe
+
+    class Texts(Distribution):
+        def read_text(self, filename: str) -> Optional[str]:
+            return files.get(filename)
+
+        def locate_file(self, path: Any) -> Any:
+            raise FileNotFoundError(path)
+
+    try:
+        texts = Texts()
+        found: Dict[str, Any] = {"name": texts.metadata["Name"]}
+        if not re.fullmatch(r"\w[\w.-]{0,99} \d[\w.!+-]{0,99}", found["name"] + " " + texts.version, re.A):
+            return False
+        if VERSION in parts:
+            found["version"] = texts.version
+        if REQUIREMENTS in parts:
+            found["requires"] = split_by_extra(texts.requires or [], texts.metadata.get_all("Provides-Extra") or [])
+        for point in texts.entry_points if ENTRY_POINTS in parts else ():
+            found.setdefault("entry_points", {}).setdefault(point.group, {})[point.name] = point.value
+    except JUNK:
+        return False
+    project.metadata.update(found)
+    return True
+
+
+def split_by_extra(lines: List[str], extras: List[str]) -> Dict[str, List[str]]:
+    """Metadata names the extra of a requirement in its marker."""
+    found: Dict[str, List[str]] = {normalise(extra): [] for extra in ["", *extras]}
+    for line in lines[:LINES_MAX]:
+        text, _, marker = " ".join(line.split()).partition(";")
+        for extra in ["", *map(normalise, dict.fromkeys(EXTRA.findall(marker)))]:
+            rest = select(marker.strip(), {"extra": {extra}})
+            if rest:
+                found.setdefault(extra, []).append(text.strip() + ("" if rest is True else " ; %s" % rest))
+    return found
