@@ -25,6 +25,7 @@
      "requires_python": str|null,
      "python": str|null,            the first of the VERSIONS that it takes
      "is_python_wish": bool,        another one may do: it is of the tools that the project uses
+     "as_of": str|null, "is_date_open": bool,            see describe_date.py
      "src_layout": bool, "editable": bool, "divides": bool,
      "build": {"requires": {"text", "rows"}, "backend": str, "path": [str],    how it is built (PEP 517)
                "makes": str|null},  what its tests need and only its build makes, in words
@@ -44,6 +45,7 @@ from describe_asked import add_asked, asked_python, read_asked
 from describe_backend import find_metadata
 from describe_better import find_better
 from describe_build import find_build
+from describe_date import find_date
 from describe_home import describe_upload
 from describe_local import find_parts, has_module, source_roots, without
 from describe_project import Project
@@ -142,8 +144,9 @@ def describe_folder(project, asked, packages, ini_files):
     project.answers = load_answers(project.top, asked.answers)
     if asked.has_recipes:
         find_metadata(project, may_ask=not asked.given)
-    versions = asked.versions
     testmesh = read_settings(project)
+    date = find_date(project, testmesh.as_of, asked)
+    versions = date.pythons
     settings = pytest_settings(project)
     candidates, cut = find_candidates(project, settings)
     requirements = find_requirements(project)
@@ -185,6 +188,8 @@ def describe_folder(project, asked, packages, ini_files):
         "requires_python": requires_python,
         "python": python or None,
         "is_python_wish": not required and not is_decided and not is_class,
+        "as_of": date.day,
+        "is_date_open": date.is_open,
         "src_layout": has_src_layout(project),
         "editable": testmesh.is_editable,
         "divides": testmesh.divides,

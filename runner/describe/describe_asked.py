@@ -20,6 +20,8 @@ class Asked(NamedTuple):
     class_python: Optional[str]  # the instructor's requirement, which alone counts; None outside of a class
     here: List[str]      # this node's releases, where `versions` are the minor versions of the mesh
     services: List[str]
+    as_of: str           # the date of the request, the instructor or the commit; or "none", or ""
+    dated_pythons: List[str]  # the versions among which that date chooses; empty for all
     settings: str        # the file of runner/intake/ini_files.h; "" if the upload has no testmesh.ini
     answers: str         # the file of node/prepare/answers.h; "" if there are none
     has_recipes: bool    # doc_has_recipes(); without it, projects are read as in earlier releases
@@ -33,6 +35,7 @@ def read_asked(args: Sequence[str]) -> Asked:
     return Asked([word for word in args if not word.startswith("--")], "".join(values("python")),
                  "".join(values("prefer-python")), values("extra"), values("group"), "--coverage" in args,
                  "--given" in args, next(iter(values("class-python")), None), values("here"), values("service"),
+                 "".join(values("as-of")), values("dated-python"),
                  "".join(values("settings")), "".join(values("answers")), "--recipes" in args)
 
 

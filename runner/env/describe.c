@@ -134,6 +134,15 @@ static void free_question(struct describe_question *self)
     free_list(&self->packages);
 }
 
+static void read_date(struct describe *self, const json_t *root)
+{
+    const char *date = json_in_str(root, "as_of", "");
+    size_t len = strspn(date, "0123456789-");
+    if (len + 1 == sizeof self->as_of && date[len] == '\0')
+        memcpy(self->as_of, date, len + 1);
+    self->is_date_open = json_in_bool(root, "is_date_open", false);
+}
+
 int describe_decode(struct describe *self, const char *json, size_t len, struct err *err)
 {
     *self = (struct describe)DESCRIBE_INIT;
@@ -157,6 +166,7 @@ int describe_decode(struct describe *self, const char *json, size_t len, struct 
     self->run = take_json(json_object_get(root, "run"), JSON_OBJECT);
     self->services = take_json(json_object_get(root, "services"), JSON_ARRAY);
     self->editable = json_in_bool(root, "editable", false);
+    read_date(self, root);
     self->divides = json_in_bool(root, "divides", false);
     const json_t *build = json_object_get(root, "build");
     self->build = take_list(json_object_get(build, "requires"));

@@ -317,8 +317,9 @@ def run_together(job, root, stream, parts):
 
 
 def discover(job, root, stream, parts):
+    kind = parts["imports"]().Importer if job["asked"]["imports"] else parts["plugin"].Discoverer
     arguments = pose_for(job, root, read_run(root).get("tests", []))
-    discoverer = parts["plugin"].Discoverer(stream, root, job)
+    discoverer = kind(stream, root, job)
     for path in find_home(job, root).get("outside", ()):
         discoverer._add(os.path.join(root, path))
     return parts["plugin"].run(root, arguments, discoverer)

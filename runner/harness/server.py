@@ -135,6 +135,7 @@ def load_plugin(parts, will_serve):
     parts["ending"] = load("ending")
     parts["plugin"].setup(parts["records"], parts["cause"], parts["ending"], lambda: load("slices", blake2b=blake2b))
     parts["together"] = load("together", **parts)
+    parts["imports"] = lambda: load("imports", plugin=parts["plugin"], r=parts["records"])
     parts["seeds"] = load("seeds", plugin=parts["plugin"], blake2b=blake2b)
     parts["given"] = load("given", late=load("late"), watch=load("watch"), **parts)
     load("names").look_at_fewer([parts[name] for name in ("plugin", "ending", "together", "given", "seeds")], will_serve)

@@ -147,7 +147,8 @@ static void put_asked(msgpack_packer *packer, const struct job_asked *asked)
 {
     static const char *const coverages[] = {"", "data", "report"};
     put_text(packer, "asked");
-    msgpack_pack_map(packer, 8);
+    msgpack_pack_map(packer, 9);
+    put_key_flag(packer, "imports", asked->imports);
     put_key_flag(packer, "is_strict", asked->is_strict);
     put_key_flag(packer, "is_as_pytest", asked->is_as_pytest);
     put_key_flag(packer, "is_command", asked->is_command);

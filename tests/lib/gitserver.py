@@ -120,6 +120,8 @@ def run(*words, cwd=None, data=None):
 
 
 class GitServer:
+    date = "4000000000 +0000"  # of the next commits; an old one may get the packages of its time
+
     def __init__(self, folder, start=True, protocols="TLSv1.2 TLSv1.3", rate=0, workers=4):
         self.folder = str(folder)
         # Its own: who looks for it on the loopback does not find that of a test beside.
@@ -331,7 +333,8 @@ class GitServer:
     def commit_tree(self, name, tree, branch="main", parent=None):
         path = self.path(name)
         words = ["-p", parent] if parent else []
-        commit = run("git", "commit-tree", tree, "-m", "x", *words, cwd=path).decode().strip()
+        commit = run("env", f"GIT_COMMITTER_DATE={self.date}", "git", "commit-tree", tree, "-m", "x", *words,
+                     cwd=path).decode().strip()
         run("git", "update-ref", f"refs/heads/{branch}", commit, cwd=path)
         return commit
 

@@ -1,0 +1,39 @@
+"""The date of a project's packages, and the Python that suits it: a part of describe.py."""
+from typing import List, NamedTuple, Optional, Tuple
+
+from describe_asked import Asked
+from describe_project import Project
+
+LOCK_FILES = ("uv.lock", "pylock.toml", "poetry.lock", "pdm.lock", "Pipfile.lock")
+RELEASE_DAYS = {8: 14, 9: 5, 10: 4, 11: 24, 12: 2}  # Python 3.N appears in October of the year 2011 + N.
+USUAL_RELEASE_DAY = 7
+
+
+class Date(NamedTuple):
+    day: Optional[str]  # None for today's packages
+    is_open: bool       # Neither a setting nor a lock file has decided, so the node may try the date of the commit.
+    pythons: List[str]  # `asked.versions` in the order of preference
+
+
+def find_date(project: Project, own: Optional[str], asked: Asked) -> Date:
+    """`own` is the value in testmesh.ini."""
+    if asked.given and own and not asked.as_of:
+        project.note("as_of in the project's testmesh.ini is ignored, because there are instructor's tests")
+    day = asked.as_of or (None if asked.given else own)
+    if not day or day == "none":
+        return Date(None, not day and not any(map(project.nearest, LOCK_FILES)), asked.versions)
+    return Date(day, False, order_pythons(asked, day))
+
+
+def order_pythons(asked: Asked, day: str) -> List[str]:
+    """The newest version that existed on that day comes first, or else the oldest."""
+    def rank(version: str) -> Tuple[bool, bool, int]:
+        minor = minor_of(version)
+        is_later = "%d-10-%02d" % (2011 + minor, RELEASE_DAYS.get(minor, USUAL_RELEASE_DAY)) > day
+        return minor not in map(minor_of, asked.dated_pythons), is_later, minor if is_later else -minor
+
+    return sorted(asked.versions, key=rank)
+
+
+def minor_of(version: str) -> int:
+    return int(version.split(".")[1])

@@ -1,0 +1,44 @@
+"""Counts the test modules that pytest can import, and runs no test (node/prepare/stage_imports.c)."""
+import json
+from typing import TYPE_CHECKING, Any, Dict, Generator, List
+
+import pytest
+
+if TYPE_CHECKING:  # server.py supplies these at run time
+    import plugin
+    import records as r
+
+
+class Importer(plugin.Discoverer):
+    """Its report has the numbers of `modules`, of `imported` and of `failed` ones, and the most frequent `error`."""
+
+    def __init__(self, stream: Any, root: str, job: Dict[str, Any]) -> None:
+        super().__init__(stream, root, job)
+        self.outcomes: Dict[str, str] = {}  # by path
+        self.errors: List[str] = []
+
+    @pytest.hookimpl(hookwrapper=True)
+    def pytest_make_collect_report(self, collector: Any) -> Generator[None, Any, None]:
+        collector.config.option.maxfail = 0
+        report = (yield).get_result()
+        if plugin.is_folder(collector) and not report.passed:
+            paths = list(plugin._test_files(plugin.folder_of(collector), collector.config))
+        elif isinstance(collector, pytest.File) and not plugin.is_folder(collector):
+            paths = [plugin.path_of(collector)]
+        else:
+            return
+        if report.result or not report.passed:  # With --doctest-modules, every empty __init__.py is collected.
+            self.outcomes.update(dict.fromkeys(paths, report.outcome))
+        raised = getattr(getattr(report, "call", None), "excinfo", None)
+        if report.failed and raised:
+            self.errors.append(self.causes.of(raised.value)[0])
+
+    def finish(self, status: int, watcher: Any) -> None:
+        """If pytest could not start, the suite counts as one failed module, and the watcher has sent the error."""
+        outcomes = list(self.outcomes.values()) or ["failed"] * watcher.told
+        report: Dict[str, object] = {"modules": len(outcomes), "imported": outcomes.count("passed"),
+                                     "failed": outcomes.count("failed")}
+        if self.errors:
+            report["error"] = r.cut(max(self.errors, key=self.errors.count), r.MESSAGE_MAX)
+        self.stream.send_blob(json.dumps(report).encode())
+        self.stream.send(r.END, int(status), 0, 0, 0)
