@@ -118,7 +118,8 @@ struct doc_options {
     struct doc_words fetch;          /* patterns of files that come back from the tests */
     struct doc_words variables;      /* NAME=VALUE; no secrets */
     uint32_t services;               /* to start; a set as in runner/services/services.h */
-    /* The rest needs doc_has_recipes(). Each replaces that key of testmesh.ini, or is NULL. */
+    /* The rest needs doc_has_recipes(). Each text replaces that key of testmesh.ini, or is NULL. */
+    bool has_own_command; /* tox adds nothing to `pytest_args` and `directory` */
     const char *tox;   /* the environment of tox, or "none" */
     const char *setup; /* shell commands that run before the tests */
     const char *as_of; /* the date of the packages, "2020-08-07"; or "none" for today's */

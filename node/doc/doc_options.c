@@ -74,6 +74,7 @@ const struct doc_option doc_options_rows[] = {
     {"setup", 5, TEXT(setup, DOC_TEXT_MAX), .why = "must be a command"},
     {"as_of", 5, TEXT(as_of, DOC_NAME_MAX), .form = DOC_FORM_DATE,
      .why = "must be a date such as \"2020-08-07\""},
+    {"own_command", 5, FLAG(has_own_command), .form = DOC_FORM_DERIVED},
 };
 
 const size_t doc_options_row_count = countof(doc_options_rows);

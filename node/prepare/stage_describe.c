@@ -47,6 +47,19 @@ static void put_words(const char *flag, struct doc_words words, struct buf *out)
         buf_printf(out, "--%s=%s\n", flag, words.items[i]);
 }
 
+static void put_tox(const struct prepare_work *work, struct buf *out)
+{
+    const struct doc_options *options = &work->req->options;
+    const char *name = work->choices.is_without_tox ? "none" : options->tox;
+    if (name)
+        buf_printf(out, "--tox=%s\n", name);
+    if (options->has_own_command)
+        buf_puts(out, "--own-command\n");
+    for (size_t i = 0; i < options->path_count; i++)
+        if (!strchr(options->paths[i], '\n'))
+            buf_printf(out, "--path=%s\n", options->paths[i]);
+}
+
 /* The arguments of describe.py, one on each line: the node's interpreters, then the request's
  * wishes. */
 static void put_arguments(const struct prepare_work *work, struct buf *out)
@@ -66,8 +79,8 @@ static void put_arguments(const struct prepare_work *work, struct buf *out)
         buf_puts(out, "--given\n");
     if (doc_has_recipes(work->req))
         buf_puts(out, "--recipes\n");
-    if (work->choices.is_without_tox)
-        buf_puts(out, "--tox=none\n");
+    if (doc_has_recipes(work->req) && !work->has_given_tests)
+        put_tox(work, out);
 }
 
 /* Another version of describe.py, or other arguments, may give another description. */

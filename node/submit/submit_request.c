@@ -94,6 +94,9 @@ static void choose_rules(struct draft *self, const struct submit *submit,
     if (facts->version >= DOC_VERSION_RULES || submit_run_needs_rules(&self->req) ||
         submit->input.kind == SUBMIT_CHECK || needs_seed(&self->grading) || user.is_limited) {
         self->req.rules = facts->version >= DOC_VERSION_RECIPES ? DOC_RULES_RECIPES : DOC_RULES;
+        /* Every release of `pytest --mesh` sends this layout, but not always `pytest_args`. */
+        self->req.options.has_own_command =
+            doc_has_recipes(&self->req) && submit->input.options.layout == INTAKE_LAYOUT_WHOLE;
         self->req.user = user;
         self->req.pythons = facts->pythons;
         self->req.services = facts->services;

@@ -19,6 +19,7 @@
      "full": the same with what else the project says; null for no more
      "run": {"paths": [str],        folders of the upload with packages that others of it import
              "env": {str: str}, "tests": [str], "own": {},   see describe_run.py; null for nothing
+             "command": {…},        see describe_tox_run.py
              "home": {…},           see describe_home.py
              "formats": [str]},     of runner/formats, which the project's own files call for
      "services": [{…}]|null,        servers to start beside the tests, see describe_services.py
@@ -31,6 +32,7 @@
                "makes": str|null},  what its tests need and only its build makes, in words
      "manage": str|null,            a manage.py whose `collectstatic` its tests need
      "questions": [{…}],            still open, see describe_questions.py; until then the rest is provisional
+     "tox": str|null,               the environment of tox that the description follows
      "refusal": str|null,           why the request cannot be met
      "notes": [str]}
 
@@ -58,6 +60,8 @@ from describe_settings import find_mistake, load_files, nearest_files, read_pyth
 from describe_simple import count_python, is_simple
 from describe_tests import find_candidates, find_near, find_test_files, pytest_settings
 from describe_tools import wanted_python
+from describe_tox import find_tox
+from describe_tox_packages import tox_requirements
 from describe_variables import find_variables
 
 
@@ -148,15 +152,19 @@ def describe_folder(project, asked, packages, ini_files):
     date = find_date(project, testmesh.as_of, asked)
     versions = date.pythons
     settings = pytest_settings(project)
+    tox, tox_refusal = find_tox(project, testmesh, asked)
+    if tox and tox.run.test_paths:
+        settings["testpaths"] = tox.run.test_paths
     candidates, cut = find_candidates(project, settings)
-    requirements = find_requirements(project)
+    requirements = tox_requirements(project, tox) if tox else find_requirements(project)
     own = own_dependencies(project)
-    better = find_better(project, requirements)
-    run = find_run(project, settings, candidates, asked.given)
-    refusal = add_asked(project, asked, better + [requirements], packages)
+    better = [] if tox else find_better(project, requirements)
+    run = tox.start_run(project) if tox else find_run(project, settings, candidates, asked.given)
+    refusal = add_asked(project, asked, better + [requirements], packages) or tox_refusal
     services = find_services(project, testmesh.services, asked, requirements["text"])
-    run["env"].update(find_variables(project, services.env, testmesh, asked.given))
-    run["paths"] = keep_own(project, own, better + [requirements]) + source_roots(project)
+    stated = {**tox.run.env, **services.env} if tox else services.env
+    run["env"].update(find_variables(project, stated, testmesh, asked.given))
+    run["paths"] = keep_own(project, own, better + [requirements]) + source_roots(project) + run.get("paths", [])
     requirements = in_plain_form(requirements, project.notes)
     required = testmesh.python or own.python
     own_required, is_class = required, asked.class_python is not None
@@ -177,7 +185,7 @@ def describe_folder(project, asked, packages, ini_files):
         "pytest": settings,
         "candidates": run["tests"] or candidates,
         "candidates_cut": cut,
-        "test_files": find_test_files(project, run["tests"] or candidates),
+        "test_files": [] if tox and asked.paths else find_test_files(project, run["tests"] or candidates),
         "simple": bool(candidates) and not cut and is_simple(project, settings, run, better + [requirements]),
         "python_bytes": count_python(project),
         "near": find_near(project, settings, run["tests"] or candidates),
@@ -187,14 +195,16 @@ def describe_folder(project, asked, packages, ini_files):
         "services": services.wanted or None,
         "requires_python": requires_python,
         "python": python or None,
-        "is_python_wish": not required and not is_decided and not is_class,
+        "is_python_wish": not required and not is_decided and not is_class and not (tox and python),
         "as_of": date.day,
         "is_date_open": date.is_open,
         "src_layout": has_src_layout(project),
         "editable": testmesh.is_editable,
         "divides": testmesh.divides,
         "build": find_build(project, not testmesh.names_requirements),
-        "manage": manifest_command(project),
+        "manage": manifest_command(project) if not tox or tox.leaves_out_collectstatic else None,
+        "tox": tox and tox.name,
+        "setup": tox and tox.run.setup,
         "questions": list(project.questions.values()),
         "refusal": None if project.questions else refusal,
         "notes": project.notes,

@@ -20,6 +20,9 @@ class Asked(NamedTuple):
     class_python: Optional[str]  # the instructor's requirement, which alone counts; None outside of a class
     here: List[str]      # this node's releases, where `versions` are the minor versions of the mesh
     services: List[str]
+    tox: str             # the name of an environment, "none" or ""
+    paths: List[str]     # of the tests to run, relative to the top
+    has_own_command: bool  # the arguments and the directory of tox's test command do not apply
     as_of: str           # the date of the request, the instructor or the commit; or "none", or ""
     dated_pythons: List[str]  # the versions among which that date chooses; empty for all
     settings: str        # the file of runner/intake/ini_files.h; "" if the upload has no testmesh.ini
@@ -35,6 +38,7 @@ def read_asked(args: Sequence[str]) -> Asked:
     return Asked([word for word in args if not word.startswith("--")], "".join(values("python")),
                  "".join(values("prefer-python")), values("extra"), values("group"), "--coverage" in args,
                  "--given" in args, next(iter(values("class-python")), None), values("here"), values("service"),
+                 "".join(values("tox")), values("path"), "--own-command" in args,
                  "".join(values("as-of")), values("dated-python"),
                  "".join(values("settings")), "".join(values("answers")), "--recipes" in args)
 

@@ -72,6 +72,8 @@ def majority(counts: "Counter[str]") -> Optional[str]:
 def has_own_packages(whole: Project, found: Description) -> bool:
     """Whether the top is a project itself. A pyproject.toml that only configures tools or lists one member of a
     workspace does not make it one."""
+    if found["tox"] or any(question["tool"] == "tox" for question in found["questions"]):
+        return True
     members = table(whole.pyproject, "tool", "uv", "workspace").get("members")
     if members and "project" not in whole.pyproject:
         return len((found["run"] or {}).get("paths", [])) > 1
@@ -89,7 +91,7 @@ def join(project: Project, inner: Description, outer: Description, has_given_tes
 
     run = inner["run"] or {}
     outside = [path for path in outer["candidates"] if not path.startswith(project.folder + "/")]
-    runs_there = bool(inner["candidates"]) and not outer["pytest"]["section"] and \
+    runs_there = bool(inner["tox"]) or bool(inner["candidates"]) and not outer["pytest"]["section"] and \
         not project.exists(project.ups[-1] + "conftest.py")
     run["home"] = {"folder": project.folder, "runs_there": runs_there, "outside": outside}
     run["paths"] = from_top(["."] + ["src"] * inner["src_layout"] + run.get("paths", []))

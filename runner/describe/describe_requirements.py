@@ -118,6 +118,10 @@ class Lines:
             return
         self.seen.add((name, into_constraints))
         self.files.append(name)
+        self.put_text(text, name, depth, into_constraints)
+
+    def put_text(self, text: str, name: str, depth: int, into_constraints: bool) -> None:
+        """Adds lines in the format of a requirements file. Its includes are relative to the folder of `name`."""
         held, first = [], 1
         for number, line in enumerate(text.translate(UNSEEN).splitlines(), 1):
             line, change = as_elsewhere(line)
@@ -355,7 +359,7 @@ def put_own(project: Project, lines: Lines) -> List[str]:
 
 
 def put_tox(project: Project, lines: Lines) -> List[str]:
-    """Older projects name what their tests need in tox.ini only."""
+    """Older projects name what their tests need in tox.ini only. This reading applies if tox is not followed."""
     deps = (project.ini("tox.ini") or {}).get("testenv", {}).get("deps")
     plain = [line for line in strings(deps)
              if "{" not in line and not re.match(r"[\w.,!-]+:\s", line) and not line.startswith("#")]

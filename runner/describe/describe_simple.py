@@ -37,7 +37,7 @@ def has_say(project: Project, folder: str, name: str) -> bool:
 def is_simple(project: Project, settings: Dict[str, Any], run: Dict[str, Any], lists: List[Dict[str, Any]]) -> bool:
     is_plugin = find_metadata_folder(project) or "pytest11" in run["own"].get("entry_points", {})  # or may be one
     if settings["section"] is not None or run["tests"] or is_plugin or "PYTEST_" in str(run["env"]) or \
-            any(PLUGIN.search(found["text"]) for found in lists):
+            run.get("command") or any(PLUGIN.search(found["text"]) for found in lists):
         return False
     seen = 0
     for folder, folders, files in os.walk(project.root):

@@ -8,6 +8,7 @@ import os
 import sys
 
 SITE = "/work/.site"  # the testmesh.pth of every environment reads this folder (runner/env/build_command.c)
+TOP = "{testmesh:root}"  # as in runner/describe/describe_tox_run.py
 VAULT = ".testmesh-formats"  # as in runner/formats/__init__.py
 
 
@@ -113,7 +114,7 @@ def read_variables(job, record, root):
         secrets = os.fsdecode(os.read(record, size)).split("\0")[:-1] if size else []
         job["secrets"] = dict(text.split("=", 1) for text in secrets)
         asked = dict(text.split("=", 1) for text in job["asked"]["variables"])
-        own = read_run(root).get("env", {})
+        own = {name: value.replace(TOP, root) for name, value in read_run(root).get("env", {}).items()}
         if "PYTHONHASHSEED" in job["env"]:  # fixed for the instructor's tests
             own.pop("PYTHONHASHSEED", None)
         job["variables"] = {**own, **asked, **job["secrets"]}
@@ -273,16 +274,27 @@ def has_src_layout(src):
 
 
 def pose_for(job, root, paths):
-    """Returns the arguments of pytest: those of the request, and `paths` unless the request names its own."""
-    home = find_home(job, root)
-    folder = home.get("folder", "")
+    """Returns the arguments of pytest: those of tox and of the request, and `paths` unless the request names its own."""
+    home, command = find_home(job, root), read_run(root).get("command")
+    folder, first = home.get("folder", ""), []
     if home and job["kind"] != "discover" and all(module in home["outside"] for module in modules_of(job)):
         folder, paths = "", paths and modules_of(job)
+    elif command:
+        folder, first = follow_command(job, root, command)
     elif home:
         paths = [os.path.relpath(path, folder) for path in paths if path not in home["outside"]]
-    arguments = list(job["args"]) + ([] if job["asked"]["is_command"] else paths)
+    arguments = first + list(job["args"]) + ([] if job["asked"]["is_command"] else paths)
     pose_as_pytest(root, arguments, job["asked"]["directory"] or folder)
     return arguments
+
+
+def follow_command(job, root, command):
+    """Returns the directory and the arguments of tox's test command (describe_tox_run.py). The request's paths replace
+    its paths."""
+    for folder in (command["directory"], ""):
+        if job["asked"]["directory"] or names_paths(job, os.path.join(root, folder)):
+            return folder, command["options"]
+    return command["directory"], command["args"]
 
 
 def find_home(job, root):
@@ -303,6 +315,7 @@ def run_module(job, root, stream, parts):
     if job["given"]:
         return parts["given"].run(job, root, stream)
     recorder = parts["plugin"].Recorder(stream, root, job)
+    recorder.picks = recorder.picks or bool(read_run(root).get("command"))
     arguments = pose_for(job, root, read_run(root).get("tests", []) if recorder.picks else [job["module"]])
     # The project's own -x and --maxfail stop no counting; those of whoever asked come behind.
     return parts["plugin"].run(root, ["--maxfail=0"] + arguments, recorder)

@@ -80,6 +80,7 @@ static const struct doc_req random_req = {
                 .fetch = {random_given, 2},
                 .variables = {random_variables, 1},
                 .services = 1,
+                .has_own_command = true,
                 .tox = "py311",
                 .setup = "make",
                 .as_of = "2020-08-07"},

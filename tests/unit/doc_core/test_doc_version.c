@@ -90,6 +90,7 @@ static const struct {
     {"options", "tox", 5},
     {"options", "setup", 5},
     {"options", "as_of", 5},
+    {"options", "own_command", 5},
     {"req", "given_setup", 5},
     {"req", "given_as_of", 5},
     {"req", "kept", 5},

@@ -1,0 +1,159 @@
+"""Reads a command line that runs pytest or Django's test runner: a part of describe.py. It opens no file."""
+import os
+import re
+import shlex
+from typing import Callable, Dict, Iterator, List, NamedTuple, Tuple
+
+PYTHON = re.compile(r"python[\d.]*")
+COVERAGE = re.compile(r"coverage[\d.-]*")
+DJANGO = re.compile(r"django|django-admin(\.py)?|manage(\.py)?")
+INSTALLER = re.compile(r"(?<![\w.-])(?:(?:pip[\d.]*|uv|poetry|pdm|pipenv|flit|conda|mamba|maturin|setup\.py) "
+                       r"(?:[^ ;&|]+ ){0,4}(?:install|uninstall|sync|add|develop)|pip-sync|easy_install)(?![\w.-])")
+
+# Each of the patterns VALUED_* matches the options that take the next word as their value.
+VALUED_LAUNCHER = re.compile(r"-[WX]|--(source|omit|include|rcfile|data-file|concurrency|context|debug)")
+VALUED_DJANGO = re.compile(r"-[kptv]|--(settings|pythonpath|pattern|(exclude-)?tag|verbosity|parallel|shuffle|durations"
+                           r"|testrunner|top-level-directory|configuration)")
+VALUED_REPORTING = (r"-[rn]|--(cov|cov-(report|context)|junit-?(xml|prefix)|html|result-?log|report-log|alluredir|tb"
+                    r"|color|durations(-min)?|verbosity|show-capture|basetemp|maxfail|(num|max)processes|dist)")
+VALUED_PYTEST = re.compile(VALUED_REPORTING + r"|-[kmpocW]|--(ignore(-glob)?|deselect|rootdir|confcutdir|config-file"
+                           r"|override-ini|doctest-glob|import-mode|d[sc]|cov-(config|fail-under))")
+# These options change no outcome: they shape a report, end the run early, or divide the work.
+REPORTING = re.compile(VALUED_REPORTING + r"|-[vqlx]|--(verbose|quiet|showlocals|exitfirst|no-header|no-summary"
+                       r"|cov-(append|branch)|no-cov-on-fail|self-contained-html|disable-(pytest-)?warnings)")
+DJANGO_REPORTING = re.compile(r"-[vbt]|--(verbosity|no-?input|failfast|parallel|keepdb|buffer|timing|durations"
+                              r"|traceback|(no|force)-color|top-level-directory)")
+
+
+class Launch(NamedTuple):
+    """A command without `python`, `python -m` and `coverage run`."""
+    program: str  # a path or a module
+    words: List[str]
+    flags: List[str]  # of the interpreter, each with its value
+
+    @property
+    def name(self) -> str:
+        return os.path.basename(self.program)
+
+    @property
+    def is_django(self) -> bool:
+        return bool(DJANGO.fullmatch(self.name)) and self.words[:1] == ["test"]
+
+    @property
+    def is_test(self) -> bool:
+        return self.is_django or self.name in ("pytest", "py.test") and \
+            {"--version", "-V", "--collect-only", "--co"}.isdisjoint(self.words)
+
+
+class Argument(NamedTuple):
+    name: str  # of the option; "" for a positional argument
+    value: str
+    words: List[str]  # as pytest gets them
+
+
+class Tests(NamedTuple):
+    """A test command in the terms of pytest."""
+    arguments: List[Argument]
+    env: Dict[str, str]
+    import_paths: List[str]
+    left_out: List[str]
+
+
+def is_installer(command: List[str]) -> bool:
+    return bool(INSTALLER.search(" ".join(command)))
+
+
+def read_launch(command: List[str]) -> Launch:
+    """The command may start with the "-" by which tox ignores its exit code."""
+    words, flags = command[command[:1] == ["-"]:], []
+    while words:
+        is_python = PYTHON.fullmatch(os.path.basename(words[0]))
+        if not is_python and not (COVERAGE.fullmatch(os.path.basename(words[0])) and words[1:2] == ["run"]):
+            return Launch(words[0], words[1:], flags)
+        del words[:1 if is_python else 2]
+        while words and words[0].startswith("-") and words[0] != "-c":
+            word = words.pop(0)
+            module = re.fullmatch(r"-([bBEIOsu]*)m(.*)", word)
+            if module:
+                word = module[1] and "-" + module[1]
+                words[:0] = filter(None, [module[2]])
+            elif words and VALUED_LAUNCHER.fullmatch(word):
+                word += words.pop(0)
+            if word and is_python:
+                flags.append(word)
+    return Launch("", [], flags)
+
+
+def split(words: List[str], takes: Callable[[str, str], object]) -> Iterator[Argument]:
+    """`takes` says whether an option takes the word after it as its value."""
+    left = [word for word in words if word != "--"]
+    while left:
+        word = left.pop(0)
+        if re.match(r"-[vqlxs]\w", word):
+            word, left = word[:2], ["-" + word[2:], *left]
+        name = word.partition("=")[0] if word.startswith("--") else word[:2]
+        if not word.startswith("-"):
+            yield Argument("", word, [word])
+        elif word == name and left and not left[0].startswith("-") and takes(name, left[0]):
+            yield Argument(name, left[0], [word, left.pop(0)])
+        else:
+            yield Argument(name, word[len(name):].lstrip("="), [word])
+
+
+def read_flags(flags: List[str]) -> Tuple[Dict[str, str], List[str]]:
+    """Returns the variables that have the effect of an interpreter's flags, and the flags that have none."""
+    env = {"PYTHONWARNINGS": ",".join(flag[2:] for flag in flags if flag.startswith("-W")),
+           "PYTHONDEVMODE": "1" * ("-Xdev" in flags)}
+    return ({name: value for name, value in env.items() if value},
+            ["python " + flag for flag in flags if not re.fullmatch(r"-W.*|-Xdev|-[BEIsu]+", flag)])
+
+
+def read_pytest(launch: Launch, exists: Callable[[str], bool]) -> Tests:
+    """The word after an unknown option counts as its value unless it is a path that `exists`."""
+    def takes(name: str, word: str) -> object:
+        return VALUED_PYTEST.fullmatch(name) or not (
+            REPORTING.fullmatch(name) or name in ("-s", "--pyargs") or exists(word.partition("::")[0]))
+
+    env, left_out = read_flags(launch.flags)
+    arguments = [one for one in split(launch.words, takes) if not REPORTING.fullmatch(one.name)]
+    env.update(("DJANGO_SETTINGS_MODULE", one.value) for one in arguments if one.name == "--ds")
+    return Tests(arguments, env, [], left_out)
+
+
+def read_django(launch: Launch, exists: Callable[[str], bool], roots: List[str]) -> Tests:
+    """Returns the arguments with which pytest-django runs the same tests. `roots` are the folders on the import path.
+    Raises ValueError for an unknown label."""
+    def take(*names: str) -> List[str]:
+        values = [one.value for one in rest if one.name in names]
+        rest[:] = [one for one in rest if one.name not in names]
+        return values
+
+    rest = list(split(launch.words[1:], lambda name, _: VALUED_DJANGO.fullmatch(name)))
+    env, left_out = read_flags(launch.flags)
+    env.update(("DJANGO_SETTINGS_MODULE", value) for value in take("--settings"))
+    env.update(("DJANGO_CONFIGURATION", value) for value in take("--configuration"))
+    folders = take("--pythonpath") + [os.path.dirname(launch.program) or "."] * (launch.name == "manage.py")
+    tags = " or ".join(take("--tag"))
+    # Django runs only the classes of unittest, which pytest collects whatever their names are.
+    options = [("-o", "python_files=" + ["test*.py", *take("-p", "--pattern")][-1]),
+               ("-o", "python_classes="), ("-o", "python_functions="),
+               ("-m", " and ".join(["(%s)" % tags] * bool(tags) + ["not " + tag for tag in take("--exclude-tag")]))]
+    paths = [find_label(label, folders + roots, exists) for label in take("")] or ["."]
+    return Tests([Argument(name, value, [name, value]) for name, value in options if value] +
+                 [Argument("", path, [path]) for path in paths], env, folders,
+                 left_out + [shlex.join(one.words) for one in rest if not DJANGO_REPORTING.fullmatch(one.name)])
+
+
+def find_label(label: str, folders: List[str], exists: Callable[[str], bool]) -> str:
+    """Turns a label of Django, such as shop.tests.Cart.test_sum, into a path or a node id."""
+    if exists(label):
+        return label
+    parts = label.split(".")
+    for folder in (".", *folders):
+        if exists(os.path.join(folder, *parts)):
+            return os.path.normpath(os.path.join(folder, *parts))
+        for count in range(len(parts), max(len(parts) - 3, 0), -1):
+            file = os.path.normpath(os.path.join(folder, *parts[:count]) + ".py")
+            if exists(file):
+                return "::".join([file, *parts[count:]])
+    raise ValueError("names the tests %s, which are not among the project's files" % label)

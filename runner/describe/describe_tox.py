@@ -1,0 +1,136 @@
+"""Chooses the environment of tox that a project's tests follow: a part of describe.py.
+
+ask_tox_script.py has the form of tox's answer. Code of the project may have written it, so every type is checked."""
+import fnmatch
+import re
+from typing import Any, Dict, List, NamedTuple, Optional, Tuple
+
+from describe_asked import Asked
+from describe_command import COVERAGE, is_installer, read_launch
+from describe_project import Project, strings, table
+from describe_questions import ask
+from describe_run import own_metadata
+from describe_settings import Settings
+from describe_tox_run import Run, read_run, show
+
+TOX = "tox>=4.25,<5"  # 4.25 is the last version for Python 3.8.
+WORDS_MAX = 1000
+# With these keys, mostly of plugins, an environment has packages that the answer lacks.
+PACKAGE_KEY = re.compile(r"(?!(deps|dependency_groups|no_default_groups|constrain_package_deps)$)"
+                         r"(\w*deps|\w*groups|pylock)")
+UNUSED_KEYS = ("install_command", "extra_setup_commands", "uv_sync_flags", "docker")
+ALWAYS_PASSES = ("erase", "combine", "xml", "html", "json", "lcov")  # subcommands of coverage
+
+
+class Tox(NamedTuple):
+    file: str
+    name: str
+    values: Dict[str, Any]  # of the environment, unchecked
+    run: Run
+
+    def start_run(self, project: Project) -> Dict[str, Any]:
+        """Takes the place of find_run(), whose guesses tox makes needless."""
+        return {"env": {}, "tests": [], "own": own_metadata(project), "command": self.run.command,
+                "paths": self.run.import_paths}
+
+    def passes(self, variable: str) -> bool:
+        """Whether tox would hand a variable of its caller to the tests."""
+        return any(fnmatch.fnmatch(variable.upper(), one.upper()) for one in strings(self.values.get("pass_env")))
+
+    @property
+    def leaves_out_collectstatic(self) -> bool:
+        return any("collectstatic" in command for command in commands_of(self.values, "commands"))
+
+
+def find_file(project: Project) -> Optional[str]:
+    """The file with tox's settings, in tox's order. Many a tox.ini configures only flake8 or pytest."""
+    for name, section in (("tox.ini", r"tox|testenv(:.*)?"), ("setup.cfg", "tox:tox")):
+        if project.exists(name) and re.search(r"(?m)^[ \t]*\[(%s)\]" % section, project.read(name) or ""):
+            return name
+    if table(project.pyproject, "tool", "tox"):
+        return "pyproject.toml"
+    return "tox.toml" if project.exists("tox.toml") else None
+
+
+def find_tox(project: Project, settings: Settings, asked: Asked) -> Tuple[Optional[Tox], Optional[str]]:
+    """Returns the environment, if one is used, and a refusal if the request names one that cannot be used."""
+    name = asked.tox or settings.tox or ""
+    if not asked.has_recipes or asked.given or name.lower() == "none":
+        return None, None
+    file = find_file(project)
+    if file and not settings.names_requirements:
+        answer = ask(project, "tox", "the packages, variables and command of the tests", [TOX],
+                     {"file": file, "name": name})
+        try:
+            return None if answer is None else choose(project, file, answer, bool(name), asked), None
+        except ValueError as error:
+            why = "%s is not followed: %s" % (file, error)
+    elif name:
+        why = "the tox environment %s is not used: %s" % (
+            name, "testmesh.ini names the packages" if file else "the project has no settings for tox")
+    else:
+        return None, None
+    if asked.tox and not settings.names_requirements:
+        return None, why
+    project.note(why)
+    return None, None
+
+
+def choose(project: Project, file: str, answer: Dict[str, Any], is_named: bool, asked: Asked) -> Tox:
+    """Returns the first environment that qualifies. Raises ValueError with the reason if none does."""
+    if "error" in answer:
+        raise ValueError("tox failed, so none of its commands ran: %s" % answer["error"])
+    refused = []
+    for values in map(table, items(answer.get("environments"))):
+        name = " ".join(str(values.get("name")).split())[:100]
+        try:
+            run = qualify(project, values, is_named, asked)
+        except ValueError as error:
+            refused.append((values, "its environment %s %s" % (name, error)))
+            continue
+        if not values.get("fits"):
+            project.note("the tox environment %s is meant for another Python or platform; see --python" % name)
+        left_out = run.left_out + [key for key in UNUSED_KEYS if key in strings(values.get("keys"))] + [
+            show(command) for command in commands_of(values, "commands", "commands_post") if may_fail_too(command)]
+        if left_out:
+            project.note("left out of the tox environment %s: %s" % (name, "; ".join(left_out)))
+        return Tox(file, name, values, run)
+    values, why = max(refused, key=lambda one: nearness(one[0]), default=({}, "it has no environment"))
+    commands = "; ".join(map(show, commands_of(values, "commands_pre", "commands")))
+    raise ValueError(why + (commands and ". These commands did not run: " + commands))
+
+
+def qualify(project: Project, values: Dict[str, Any], is_named: bool, asked: Asked) -> Run:
+    """Raises ValueError with the end of a sentence about the environment."""
+    if "error" in values:
+        raise ValueError("cannot be read: %s" % values["error"])
+    commands, before = commands_of(values, "commands"), commands_of(values, "commands_pre")
+    tests = [at for at, command in enumerate(commands) if read_launch(command).is_test]
+    if len(tests) != 1:
+        raise ValueError("has %s pytest or Django test command" % ("more than one" if tests else "no"))
+    if any(map(is_installer, before + commands[:tests[0]])):
+        raise ValueError("calls an installer")
+    for key in filter(PACKAGE_KEY.fullmatch, strings(values.get("keys"))):
+        raise ValueError("selects packages with the key %s" % key)
+    if not values.get("fits") and not is_named:
+        raise ValueError("is meant for another Python or platform (--tox NAME selects it anyway)")
+    return read_run(project, values, before, read_launch(commands[tests[0]]), asked)
+
+
+def nearness(values: Dict[str, Any]) -> Tuple[bool, bool]:
+    """Orders the refused environments, so that a note speaks of the tests and not of a linter."""
+    return "test" in str(values.get("commands", "test")), bool(values.get("fits"))
+
+
+def items(value: object) -> List[Any]:
+    return value[:WORDS_MAX] if isinstance(value, list) else []
+
+
+def commands_of(values: Dict[str, Any], *keys: str) -> List[List[str]]:
+    return [list(map(str, items(command))) for key in keys for command in items(values.get(key)) if items(command)]
+
+
+def may_fail_too(command: List[str]) -> bool:
+    """Whether the command is neither the test command nor bookkeeping of coverage.py."""
+    launch = read_launch(command)
+    return not launch.is_test and not (COVERAGE.fullmatch(launch.name) and "".join(launch.words[:1]) in ALWAYS_PASSES)

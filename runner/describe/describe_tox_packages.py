@@ -1,0 +1,99 @@
+"""The packages of a tox environment, in the versions that the project has locked or pinned: a part of describe.py."""
+import contextlib
+import re
+from typing import Any, Dict, Iterator, List, Tuple
+
+from describe_asked import extras_of, groups_of
+from describe_locks import locked, pylock_lines, uv_pins
+from describe_project import JUNK, Project, normalise, strings, table
+from describe_reader import read_lines
+from describe_requirements import TEST_GROUPS, Lines, from_requirements_files, own_dependencies
+from describe_tools import from_poetry
+from describe_tox import Tox
+from describe_tox_run import ROOT
+from packaging.requirements import Requirement
+from packaging.specifiers import SpecifierSet
+
+
+def tox_requirements(project: Project, tox: Tox) -> Dict[str, Any]:
+    """Returns a list like that of find_requirements()."""
+    lines, values = Lines(project), tox.values
+    lines.files.append(tox.file)
+    for key in ("deps", "constraints"):
+        rows = [re.sub(r"(file://)?" + re.escape(ROOT), ".", row) for row in strings(values.get(key))]
+        lines.put_text("\n".join(rows), "%s %s" % (tox.file, key), 0, key == "constraints")
+    put_own(project, tox, lines)
+    if tox.run.is_django:
+        lines.put(["pytest-django"], "Django's test command")
+    lines.put_settings()
+    pinned = put_pins(project, lines, str(values.get("python")))
+    return {"source": tox.file + (pinned and " + " + pinned), "why": "the tox environment " + tox.name,
+            "files": lines.files, "text": lines.text(), "constraints": "".join(row + "\n" for row in lines.constraints)}
+
+
+def put_own(project: Project, tox: Tox, lines: Lines) -> None:
+    """Adds the project's dependencies, extras and dependency groups, as far as the environment installs them."""
+    def put(kind: str, names: List[str], known: Dict[str, List[str]]) -> None:
+        for name in names:
+            if normalise(name) in known:
+                lines.put_list(known[normalise(name)], "%s %s" % (kind, name))
+            else:
+                project.note("%s names the %s %s, which was not found" % (tox.file, kind, name))
+
+    values, groups = tox.values, groups_of(project)
+    if values.get("installs_project") or values.get("is_synced"):
+        own = own_dependencies(project)
+        lines.put_list(own.base or next(from_poetry(project)).lines, own.source or "pyproject.toml")
+        put("extra", strings(values.get("extras")), extras_of(project))
+    names = strings(values.get("groups"))
+    if values.get("is_synced") and not names:
+        default = table(project.pyproject, "tool", "uv").get("default-groups", ["dev"])
+        names = [name for name in groups if default == "all" or name in map(normalise, strings(default))]
+    put("dependency group", names, groups)
+
+
+def find_pins(project: Project) -> Tuple[str, List[str]]:
+    """Returns the name and the lines of the first lock file, or else of the usual requirement files."""
+    name = project.nearest("uv.lock")
+    if name:
+        return "uv.lock", uv_pins(project, project.toml(name) or {})
+    if project.exists("pylock.toml"):
+        return "pylock.toml", pylock_lines(project.toml("pylock.toml") or {}, TEST_GROUPS)
+    name, pins = locked(project)
+    if pins:
+        return name, pins
+    lines, count = Lines(project), len(project.notes)
+    from_requirements_files(project, lines)
+    del project.notes[count:]  # These lists are not installed, so their flaws do not matter.
+    return "pinned requirements", lines.parts + lines.constraints
+
+
+def put_pins(project: Project, lines: Lines, python: str) -> str:
+    """Adds the pins as constraints, unless the environment asks for another version. Returns their source, or ""."""
+    source, rows = find_pins(project)
+    wanted: Dict[str, SpecifierSet] = {}
+    for one in read_active(lines.parts + lines.constraints, python):
+        wanted[one.name] = one.specifier & wanted.get(one.name, "")
+    kept: List[str] = []
+    overruled: List[str] = []
+    for one in read_active(rows, python):
+        version = re.fullmatch(r"==([\w.!+]+)", str(one.specifier))
+        if version:
+            is_allowed = one.name not in wanted or wanted[one.name].contains(version[1], prereleases=True)
+            (kept if is_allowed else overruled).append(one.name + version[0])
+    if overruled:
+        project.note("the tox environment asks for other versions than %s: %s" % (source, ", ".join(overruled)))
+        source = "a part of " + source  # uv can export only the whole lock.
+    if kept:
+        lines.constraints += [lines.mark(1, source), *kept]
+    return source if kept else ""
+
+
+def read_active(rows: List[str], python: str) -> Iterator[Requirement]:
+    """Yields the valid requirements whose markers hold for this release of Python, such as 3.11.7."""
+    environment = {"python_version": python.rpartition(".")[0], "python_full_version": python}
+    for line in read_lines("\n".join(rows), [])[0].splitlines():
+        with contextlib.suppress(*JUNK):
+            found = Requirement(line.partition(" --hash")[0])
+            if not found.marker or found.marker.evaluate(environment):
+                yield found
