@@ -83,6 +83,8 @@ static enum stage_result start(struct prepare_work *work)
     note_lines(work, buf_str(&notes));
     struct env_request request = {.requirements = buf_str(&wanted),
                                   .constraints = list->constraints,
+                                  .overrides = list->overrides,
+                                  .is_resolved = list->is_resolved,
                                   .python = at->attempt > 0 ? work->other_python : work->python,
                                   .name = work->project,
                                   .is_strict = packages->is_strict,

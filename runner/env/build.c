@@ -435,7 +435,7 @@ static void take_look(struct build *self, const struct buf *text)
     owned_json *found = json_in_parse(buf_str(text), text->len, &err);
     if (found == NULL) {
         fail_here(self, err.text);
-    } else if (self->is_direct &&
+    } else if (self->is_direct && !build_is_resolved(self) &&
                !requirements_cover(self->spec.requirements, json_in_str(found, "installed", "?"))) {
         give_turn(self);
         next(self, BUILD_RESOLVE);

@@ -39,6 +39,8 @@ struct build_spec {
     bool is_strict;      /* else what cannot be installed is left out */
     const char *leave_out; /* as in env_request; NULL: the build decides */
     const char *as_of;     /* as in env_request; only with uv */
+    const char *overrides; /* these two as in env_request */
+    bool is_resolved;
     /* Called with the lines of all packages that there will be, once they are known; with NULL when
      * that is over, and others may be chosen. Updates `content`. True: an environment with just
      * these is there, or is about to be; the build ends with is_elsewhere. */

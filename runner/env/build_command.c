@@ -1,6 +1,7 @@
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
 #include "runner/env/build_inner.h"
+#include "runner/env/env_uv.h"
 #include "runner/env/indexes.h"
 #include "runner/env/pyc.h"
 #include "runner/env/requirements.h"
@@ -17,7 +18,6 @@
 #define CACHE_JAIL "/cache"
 #define TEMP_JAIL  "/build"
 #define OUT_JAIL   "/out"
-#define UV_JAIL    "/opt/uv/uv"
 
 extern const unsigned char dated_py[];
 extern const unsigned char pip_hook_py[];
@@ -93,7 +93,7 @@ static struct seen look(struct build_command *self, const struct build *build)
 {
     const struct build_spec *spec = &build->spec;
     if (is_jailed(build))
-        return (struct seen){ENV_ROOT, IN_JAIL, CACHE_JAIL, TEMP_JAIL, UV_JAIL};
+        return (struct seen){ENV_ROOT, IN_JAIL, CACHE_JAIL, TEMP_JAIL, ENV_UV};
     return (struct seen){
         .tree = tree(build),
         .in = keep(self, mem_printf("%s/in", spec->work)),
@@ -125,7 +125,7 @@ static void bind_all(struct build_command *self, const struct build *build)
         uses_shared_cache(build) ? spec->cache : keep(self, mem_printf("%s/cache", spec->work));
     bind_path(self, &(struct jail_bind){cache, CACHE_JAIL, true, false});
     if (spec->uv != NULL)
-        bind_path(self, &(struct jail_bind){.source = spec->uv, .target = UV_JAIL});
+        bind_path(self, &(struct jail_bind){.source = spec->uv, .target = ENV_UV});
     for (size_t i = 0; i < spec->settings->bind_count; i++) {
         const char *path = spec->settings->binds[i];
         /* A jail has its own copy of the machine's certificates, and /usr. */
@@ -190,6 +190,10 @@ static void take_lists(struct build_command *self, const struct build *build,
         arg(self, list_path(self, build, seen, "requirements.txt"));
         arg(self, "-c");
         arg(self, list_path(self, build, seen, "constraints.txt"));
+        if (build_is_resolved(build))
+            arg(self, "--no-deps");
+        else if (build->spec.uv != NULL && *build->spec.overrides != '\0')
+            arg(self, keep(self, mem_printf("--override=%s/overrides.txt", seen->in)));
     }
 }
 
@@ -455,6 +459,8 @@ int build_inputs_write(const struct build *build, struct err *err)
         rc = write_list(build, "constraints.txt", build->spec.constraints, "", err);
     if (rc == 0)
         rc = write_list(build, "probe.txt", "pytest\n", "", err);
+    if (rc == 0 && *build->spec.overrides != '\0')
+        rc = write_list(build, "overrides.txt", build->spec.overrides, "", err);
     return rc == 0 ? write_list(build, "pins.txt", buf_str(&build->pins), "", err) : rc;
 }
 

@@ -78,6 +78,14 @@ struct build {
 /* What BUILD_PLUGINS prints: in the work folder, and in the environment when it is whole. */
 #define BUILD_REWRITTEN ".rewritten"
 
+/* Whether this step ignores the dependencies that packages declare. That ends with the first line
+ * that cannot be installed, since another version may need other packages. */
+static inline bool build_is_resolved(const struct build *self)
+{
+    return self->spec.is_resolved && self->step != BUILD_SIFT &&
+           self->result.omitted.lines.len == 0;
+}
+
 #define BUILD_INDEX_TRIES 3
 
 #define BUILD_EXIT_NO_DATES 99 /* UNABLE in dated.py */

@@ -67,6 +67,8 @@ static struct describe_list take_list(const json_t *from)
     struct describe_list list = {
         .requirements = mem_strdup(json_in_str(from, "text", "")),
         .constraints = mem_strdup(json_in_str(from, "constraints", "")),
+        .overrides = mem_strdup(json_in_str(from, "overrides", "")),
+        .is_resolved = json_in_bool(from, "is_resolved", false),
         .source = mem_strndup(json_in_str(from, "source", "none"), NOTE_MAX),
         .why = mem_strndup(json_in_str(from, "why", ""), NOTE_MAX),
     };
@@ -88,6 +90,7 @@ static void free_list(struct describe_list *self)
     free(self->rows);
     free(self->requirements);
     free(self->constraints);
+    free(self->overrides);
     free(self->source);
     free(self->why);
 }

@@ -41,6 +41,8 @@ struct describe_row {
 struct describe_list {
     char *requirements; /* text for requirements_check(); empty where nothing is asked for */
     char *constraints;  /* the same form, empty mostly; narrows versions and adds nothing */
+    char *overrides;    /* this and `is_resolved` are as in struct env_request */
+    bool is_resolved;
     char *source;       /* "requirements.txt", "pyproject.toml [dependency-groups] test", "none" */
     char *why;          /* one sentence for the report */
     struct describe_row *rows;

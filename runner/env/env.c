@@ -118,6 +118,8 @@ static void start_build(struct env_store *self, struct entry *entry)
         .is_strict = entry->wish.is_strict,
         .leave_out = entry->wish.leave_out,
         .as_of = entry->wish.as_of,
+        .overrides = entry->wish.overrides,
+        .is_resolved = entry->wish.is_resolved,
         .chosen = env_same_chosen,
     };
     env_disk_expire_cache(self);
@@ -254,6 +256,9 @@ void env_identity(const struct env_store *self, const struct python *python,
                python->executable, python->platform, self->uv != NULL ? "uv" : "pip",
                self->config.runtime_dir != NULL ? ENV_ROOT : self->config.dir);
     buf_printf(out, "index:\n%s%s", self->settings.index, wish->indexes);
+    /* Such an environment may lack dependencies, so it must not serve a plain list of its pins. */
+    if (wish->is_resolved || *wish->overrides != '\0')
+        buf_printf(out, "resolved: %d\noverrides:\n%s", wish->is_resolved, wish->overrides);
 }
 
 static void make_key(const struct env_store *self, const struct wish *wanted,
@@ -279,6 +284,9 @@ int env_store_read(const struct env_store *self, const struct describe_list *lis
                                        .allowed_indexes = self->config.allowed_indexes,
                                        .allow_urls = self->config.allow_urls,
                                        .is_strict = is_strict};
+    if (self->uv == NULL && list->overrides != NULL && *list->overrides != '\0' &&
+        !list->is_resolved)
+        buf_puts(notes, "[tool.uv] override-dependencies is ignored: the node does not have uv\n");
     return list_policy_apply(&policy, list, requirements, notes, err);
 }
 
@@ -297,7 +305,11 @@ static int read_request(const struct env_store *self, const struct env_request *
     out->constraints = mem_strdup(request->constraints != NULL ? request->constraints : "");
     out->requirements =
         mem_printf("%s%s", wanted, requirements_have(wanted, "pytest") ? "" : "pytest\n");
+    out->overrides = mem_strdup(request->overrides != NULL ? request->overrides : "");
     int rc = requirements_check(out->requirements, self->config.allow_urls, err);
+    out->is_resolved = rc == 0 && request->is_resolved && requirements_are_pins(out->requirements);
+    if (rc == 0)
+        rc = requirements_check(out->overrides, false, err);
     return rc == 0 ? requirements_check(out->constraints, self->config.allow_urls, err) : rc;
 }
 
@@ -360,6 +372,8 @@ static struct entry *entry_of(struct env_store *self, const struct wish *key_wis
         .requirements = mem_strdup(key_wish->requirements),
         .constraints = mem_strdup(key_wish->constraints),
         .indexes = mem_strdup(key_wish->indexes),
+        .overrides = mem_strdup(key_wish->overrides),
+        .is_resolved = key_wish->is_resolved,
         .is_strict = key_wish->is_strict,
         .as_of = key_wish->as_of != NULL ? mem_strdup(key_wish->as_of) : NULL,
         .leave_out = key_wish->leave_out != NULL ? mem_strdup(key_wish->leave_out) : NULL};

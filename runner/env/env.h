@@ -202,6 +202,11 @@ struct env_request {
     /* "2020-06-01": the packages of that day in UTC (dated.py); NULL: the newest. If the installer
      * or the index cannot do that, the request fails with BLAME_CLUSTER and ENV_NO_DATES. */
     const char *as_of;
+    /* Lines that replace every requirement on their packages; may be NULL. pip ignores them. */
+    const char *overrides;
+    /* The requirements include all of their dependencies. If they are pins, pytest among them, they
+     * are installed without a look at the dependencies that the packages declare. */
+    bool is_resolved;
 };
 
 /* Called once per env_acquire(), from the loop and never from within it. Exactly one of the two is

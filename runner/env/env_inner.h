@@ -24,6 +24,8 @@ struct wish {
     char *requirements;
     char *constraints;
     char *indexes; /* URLs of further indexes, one on each line */
+    char *overrides;
+    bool is_resolved;
     bool is_strict;
     char *leave_out; /* as in env_request */
     char *as_of;     /* likewise */
@@ -34,6 +36,7 @@ static inline void env_wish_fini(struct wish *self)
     free(self->requirements);
     free(self->constraints);
     free(self->indexes);
+    free(self->overrides);
     free(self->as_of);
     free(self->leave_out);
 }
