@@ -15,7 +15,8 @@
      "near": str|null,              if no tests are found: why, and files that nearly match
      "requirements": {"source": str, "files": [str], "why": str,
                       "text": str, "constraints": str,   plain lines for an installer, and
-                      "rows": [{…}]},                    the others: see describe_reader.py
+                      "rows": [{…}],                     the others: see describe_reader.py
+                      "overrides": str, "is_resolved": bool},   optional, see describe_uv.py
      "full": the same with what else the project says; null for no more
      "run": {"paths": [str],        folders of the upload with packages that others of it import
              "env": {str: str}, "tests": [str], "own": {},   see describe_run.py; null for nothing
@@ -62,6 +63,7 @@ from describe_tests import find_candidates, find_near, find_test_files, pytest_s
 from describe_tools import wanted_python
 from describe_tox import find_tox
 from describe_tox_packages import tox_requirements
+from describe_uv import follow_uv
 from describe_variables import find_variables
 
 
@@ -165,7 +167,6 @@ def describe_folder(project, asked, packages, ini_files):
     stated = {**tox.run.env, **services.env} if tox else services.env
     run["env"].update(find_variables(project, stated, testmesh, asked.given))
     run["paths"] = keep_own(project, own, better + [requirements]) + source_roots(project) + run.get("paths", [])
-    requirements = in_plain_form(requirements, project.notes)
     required = testmesh.python or own.python
     own_required, is_class = required, asked.class_python is not None
     if is_class:
@@ -180,6 +181,9 @@ def describe_folder(project, asked, packages, ini_files):
     python = choose_python(required, releases) or python
     if is_class and python and not choose_python(own_required, [python]):
         project.note("the project asks for Python %s, but the whole class runs on %s" % (own_required, python))
+    if asked.has_recipes and not testmesh.names_requirements:
+        follow_uv(project, better + [requirements], python or "".join(versions[:1]))
+    requirements = in_plain_form(requirements, project.notes)
     return {
         "name": own.name,
         "pytest": settings,

@@ -179,7 +179,7 @@ class Lines:
         bounds = [" ".join(line.split()) for line in strings(uv.get("constraint-dependencies"))]
         if bounds:
             self.constraints += [self.mark(1, "[tool.uv] constraint-dependencies")] + bounds
-        if uv.get("override-dependencies"):
+        if uv.get("override-dependencies") and not self.project.has_recipes:
             self.project.note("[tool.uv] override-dependencies is ignored")
 
     def text(self) -> str:

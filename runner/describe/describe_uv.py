@@ -1,0 +1,126 @@
+"""Replaces the requirements that uv.lock covers by uv's export of them: a part of describe.py.
+
+A list that consists only of the export has "is_resolved", and is installed as it is. Further lines, such as pytest-cov
+for a request with coverage, are resolved together with it. Without an export, the lock only constrains the versions.
+Every resolution follows the list's "overrides", which are the override-dependencies of uv in plain form.
+"""
+import re
+from typing import Any, Dict, FrozenSet, List, Optional, Set, Tuple
+
+from packaging.requirements import Requirement
+from packaging.specifiers import SpecifierSet
+
+from describe_local import find_parts
+from describe_project import JUNK, Project, normalise, strings, table
+from describe_questions import ask
+from describe_reader import INDEX_MARK, choose_python, read_lines
+from describe_requirements import Lines, dependency_groups, expand_group, own_dependencies
+from describe_sources import applies, name_of, tables
+
+PIN = re.compile(r"[\w.-]+==")
+FALLBACK = "uv.lock only constrains the versions, and the packages are resolved again: %s"
+
+Wish = Tuple[str, FrozenSet[str], SpecifierSet]  # the name, extras and versions of a requirement
+
+
+def follow_uv(project: Project, lists: List[Dict[str, Any]], python: str) -> None:
+    """Changes the lists, which are not yet in plain form. `python` is the version that they are for, or ""."""
+    if "override-dependencies" in table(project.pyproject, "tool", "uv"):
+        add_overrides(project, lists)
+    apply_export(project, lists, python)
+
+
+def add_overrides(project: Project, lists: List[Dict[str, Any]]) -> None:
+    lines = Lines(project)
+    lines.put_list(strings(table(project.pyproject, "tool", "uv").get("override-dependencies")),
+                   "[tool.uv] override-dependencies")
+    text, rows = read_lines(lines.text(), project.notes)
+    for row in rows:
+        project.note("%(place)s: ignored: %(words)s" % row)
+    for found in lists:
+        found["overrides"] = text
+
+
+def apply_export(project: Project, lists: List[Dict[str, Any]], python: str) -> None:
+    lists = [found for found in lists if '#line 1 "uv.lock"' in found["constraints"]]
+    lock = project.toml(project.nearest("uv.lock") or "") if lists else None
+    if not lock:
+        return
+    platforms = strings(lock.get("supported-markers")) or [""]
+    if python and not choose_python(lock.get("requires-python"), [python]) or \
+            not any(applies({"marker": marker}) for marker in platforms):
+        project.note(FALLBACK % "it is for another Python or platform")
+        return
+    for found in lists:
+        failure = export_list(project, lock, found)
+        if failure:
+            project.note(FALLBACK % failure)
+
+
+def export_list(project: Project, lock: Dict[str, Any], found: Dict[str, Any]) -> Optional[str]:
+    """Returns the reason if the export cannot be used."""
+    lines = found["text"].splitlines()
+    options, covered = choose_export(project, lock, set(lines))
+    if not covered:
+        return None
+    recorded = recorded_wishes(lock)
+    changed = sorted(line for line in covered if read_wish(line) not in recorded)
+    if changed:
+        return "it was not made for the requirement %s; run `uv lock`" % changed[0].partition("#")[0].strip()
+    answer = ask(project, "uv", "the packages of uv.lock", ["uv"], {"options": options})
+    if answer is None:
+        return None
+    if not isinstance(answer.get("text"), str):
+        return "uv did not export it: %s" % answer.get("error", "its answer is invalid")
+    exported = strings(answer["text"])
+    indexes = {name_of(line): line[line.index(" " + INDEX_MARK):] for line in lines if " " + INDEX_MARK in line}
+    pins = [line + indexes.get(name_of(line), "") for line in exported if PIN.match(line)]
+    others = ["#" if line in covered else line for line in lines]  # the lines keep their numbers
+    found["text"] = "\n".join([*others, '#line 1 "the export of uv.lock"', *pins, ""])
+    found["is_resolved"] = not any(map(name_of, others)) and not any(" @ " in line for line in exported)
+    return None
+
+
+def choose_export(project: Project, lock: Dict[str, Any], wanted: Set[str]) -> Tuple[List[str], Set[str]]:
+    """Returns the options that select the extras and groups whose lines are all `wanted`, and the lines that this
+    export covers. Packages from git, URLs and folders keep their own lines, for the rules about such sources."""
+    elsewhere = {str(package.get("name")) for package in tables(lock.get("package"))
+                 if "registry" not in table(package, "source")}
+
+    def of_index(lines: List[str]) -> Set[str]:
+        return {line for line in lines if name_of(line) and name_of(line) not in elsewhere and "@" not in
+                line.partition(INDEX_MARK)[0]}
+
+    own, groups = own_dependencies(project), dependency_groups(project)
+    members = [line for part in find_parts(project, "") if part.name in elsewhere for line in part.needs]
+    if not of_index(own.base) <= wanted:
+        return [], set()
+    choices = {"--group=" + name: own.resolve(expand_group(project, groups, name)) for name in groups}
+    choices.update(("--extra=" + name, own.expand(name)) for name in own.extras)
+    options = ["--all-packages"] if project.exists("uv.lock") else []
+    covered = of_index(own.base + members) & wanted
+    for option, lines in choices.items():
+        if of_index(lines) <= wanted and not of_index(lines) <= covered:
+            options.append(option)
+            covered |= of_index(lines)
+    return options, covered
+
+
+def read_wish(line: str) -> Optional[Wish]:
+    try:
+        found = Requirement(re.split(r"[;#]", line)[0])
+    except JUNK:
+        return None
+    return normalise(found.name), frozenset(map(normalise, found.extras)), found.specifier
+
+
+def recorded_wishes(lock: Dict[str, Any]) -> Set[Wish]:
+    """The requirements for which the lock was made. uv's own check of them may need the network, or a build."""
+    manifest = table(lock, "manifest")
+    lists = [manifest.get("requirements"), *table(manifest, "dependency-groups").values()]
+    for package in tables(lock.get("package")):
+        metadata = table(package, "metadata")
+        lists += [metadata.get("requires-dist"), *table(metadata, "requires-dev").values()]
+    lines = ("%s[%s]%s" % (row.get("name"), ",".join(strings(row.get("extras"))), row.get("specifier", ""))
+             for rows in lists for row in tables(rows))
+    return set(filter(None, map(read_wish, lines)))
