@@ -175,6 +175,29 @@ static void add_rows(struct list *self, const struct result_rows *rows)
         add(self, rows->items[i].why, rows->items[i].path);
 }
 
+/* Appends a section with lines such as "shop: 69 skipped: needs a database". */
+static void put_skips(const struct result *result, bool all, struct buf *out)
+{
+    const json_t *projects = json_object_get(result->json, "projects");
+    owned_json *texts = json_array(); /* The list borrows them. */
+    struct list list = {0};
+    for (size_t i = 0; i < result->project_count; i++) {
+        const struct result_project *project = &result->projects[i];
+        const json_t *rows =
+            json_object_get(json_object_get(projects, project->name), "skip_reasons");
+        for (size_t j = 0; j < json_array_size(rows); j++) {
+            const json_t *row = json_array_get(rows, j);
+            json_t *text = json_sprintf("%lld skipped: %s", (long long)json_in_int(row, "count", 0),
+                                        json_in_str(row, "reason", "other reasons"));
+            if (json_array_append_new(texts, text) == 0)
+                add(&list, json_string_value(text), project->label);
+        }
+    }
+    buf_puts(out, list.count > 0 ? "\nSkipped tests:\n" : "");
+    put_lines(&list, result->id, all, out);
+    free(list.items);
+}
+
 void notes_put(const struct result *result, bool all, struct buf *out)
 {
     struct list projects = {0};
@@ -197,6 +220,7 @@ void notes_put(const struct result *result, bool all, struct buf *out)
     put_lines(&projects, result->id, all, &lines);
     put_lines(&remarks, result->id, all, &lines);
     put_ignored(&ignored, all, &lines);
+    put_skips(result, all, out);
     if (lines.len > 0)
         buf_printf(out, "\nNotes:\n%s", buf_str(&lines));
     free(projects.items);

@@ -17,7 +17,7 @@ char *notes_unquote(const struct result *result, const char *message);
 
 /* Appends a section "Notes:", each note once with whom it is about; nothing where there is none.
  * Unless `all` it is short: large groups are counted, rare notes cut, and what the table of marks
- * says is left out. */
+ * says is left out. The section "Skipped tests:" precedes it in the same form. */
 void notes_put(const struct result *result, bool all, struct buf *out);
 
 #endif

@@ -178,6 +178,7 @@ export function results(id, name, { chosen, isStudent } = {}) {
         notes,
         [
           own.requirements && !own.requirements.startsWith('none:') && 'Packages from ' + own.requirements,
+          ...(own.skip_reasons ?? []).map(({ count, reason }) => `${count} skipped: ${reason ?? 'other reasons'}`),
           ...(own.notes ?? []),
         ]
           .filter(Boolean)

@@ -2,6 +2,7 @@
 #include "node/eval/internal.h"
 
 #include "node/eval/divide.h"
+#include "node/score/skips.h"
 #include "proto/base/clock.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
@@ -284,6 +285,10 @@ void attempt_over(struct attempt *attempt, struct job_result *result)
         uint32_t slice_ms[SLICES];
         divide_record(doc_slices(plan, work->m), &result->verdict.slices, slice_ms, &rec);
         add_ending(attempt, doc->req, result, &rec);
+        owned_mem char *skips = doc_has_recipes(doc->req) && rec.tally.skipped > 0
+                                    ? skips_of_tests(&result->cases)
+                                    : NULL;
+        rec.skips = skips;
         owned_mem char *why = add_disturbance(attempt, doc->req, result, &rec);
         if (doc->req->grading && doc->req->grading->seed)
             add_details(&functions, result, work->p >= doc_student_count(doc->req), &rec);

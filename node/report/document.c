@@ -4,6 +4,7 @@
 #include "node/doc/put.h"
 #include "node/marks/mark.h"
 #include "node/score/as_of.h"
+#include "node/score/skips.h"
 #include "proto/base/clock.h"
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
@@ -260,6 +261,7 @@ static void put_project(struct json_out *out, const struct view *view,
     json_out_key_uint(out, "failed", project->tally.failed);
     json_out_key_uint(out, "errors", project->tally.errors);
     json_out_key_uint(out, "skipped", project->tally.skipped);
+    skips_put(summary, project, out);
     if (project->failed_skips > 0)
         json_out_key_uint(out, "failed_skips", project->failed_skips);
     json_out_key_str(out, "status", summary_phase_name(project->phase));

@@ -2,5 +2,5 @@
 testmesh_room(score_core
     SOURCES summary.c parts.c weights.c marking.c marks.c doubts.c doubts_files.c doubts_lines.c kept_weights.c
             no_sandbox.c as_of.c
-            identity.c share.c totals.c
+            identity.c share.c skips.c totals.c
     USES doc_core)
