@@ -46,6 +46,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     check_list(&found.list, false);
     check_list(&found.list, true);
     check_list(&found.build, false);
+    if (found.question.key != NULL) {
+        assert(found.question.json != NULL && strpbrk(found.question.key, " \n") == NULL);
+        check_list(&found.question.packages, false);
+    }
     if (found.full.requirements != NULL)
         check_list(&found.full, true);
     return 0;
