@@ -212,9 +212,9 @@ static void tell_plan(struct project *project, const struct prepared *prepared, 
                             .python = prepared->python[0] ? prepared->python : NULL,
                             .services = prepared->services,
                             .replacing = doc_words_of(&project->prepared->replacing),
+                            .recipe = {.choices = prepare_choices(prepared)},
                             .modules = modules,
                             .module_count = module_count};
-    plan.recipe.choices.unanswered = prepare_unanswered(prepared);
     add_rules(project, prepared, notes, &plan);
     __attribute__((cleanup(divide_fini))) struct division division = {0};
     add_parts(project, prepared, notes, &division, &plan);

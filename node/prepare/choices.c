@@ -4,6 +4,19 @@
 
 #include <assert.h>
 #include <stdio.h>
+#include <string.h>
+
+void choices_bind(struct choices *self, const struct doc_choices *made)
+{
+    *self = (struct choices){.is_bound = true, .is_without_tox = made->tox_failure != NULL};
+    if (made->tox_failure)
+        (void)snprintf(self->tox_note, sizeof self->tox_note, "%s", made->tox_failure);
+}
+
+bool choices_are_equal(const char *left, const char *right)
+{
+    return left && right ? strcmp(left, right) == 0 : left == right;
+}
 
 static bool is_step_of_tox(const struct choices_failure *failure)
 {
@@ -28,6 +41,8 @@ static void give_up_tox(struct choices *self, const struct choices_failure *fail
 bool choices_fall_back(struct choices *self, const struct choices_failure *failure)
 {
     assert(failure->blame != BLAME_NONE && failure->message);
+    if (self->is_bound)
+        return false;
     if (failure->blame == BLAME_CLUSTER || self->is_without_tox || !is_step_of_tox(failure))
         return false;
     give_up_tox(self, failure);

@@ -10,6 +10,7 @@
 
 /* Zeroed, they give the first recipe. */
 struct choices {
+    bool is_bound; /* they must not change */
     bool is_without_tox;
     char tox_note[DOC_TEXT_MAX]; /* why tox's recipe was given up; may be empty */
 };
@@ -21,6 +22,12 @@ struct choices_failure {
     const char *message;
     const struct recipe *recipe;
 };
+
+/* Takes the choices of an earlier preparation. Copies their texts. */
+void choices_bind(struct choices *self, const struct doc_choices *made);
+
+/* Compares two texts of `struct doc_choices`, which may be NULL. */
+bool choices_are_equal(const char *left, const char *right);
 
 /* Returns true, and changes `self`, if another recipe is to be tried. */
 bool choices_fall_back(struct choices *self, const struct choices_failure *failure);

@@ -1,7 +1,7 @@
 /* order: chooses the next stage of a preparation. Pure.
  *
- * A stage of stages.tbl runs once for each of its items: a list of packages, a service, a set-up
- * command. Most stages have one item, and a stage without items is skipped. */
+ * A stage of stages.tbl runs once for each of its items: a list of packages or a service.
+ * Most stages have one item, and a stage without items is skipped. */
 #ifndef NODE_PREPARE_ORDER_H
 #define NODE_PREPARE_ORDER_H
 

@@ -105,11 +105,22 @@ static void add_layer(struct opt_list *layers, const char *path)
     opt_list_add(layers, path);
 }
 
+static void replace_tree(struct prepare_work *work, const char *path)
+{
+    if (work->tree) /* a repeated second half */
+        return;
+    work->tree = mem_strdup(path);
+    opt_list_fini(&work->below);
+    opt_list_fini(&work->above);
+}
+
 static void close_item(struct prepare_work *work)
 {
     enum stage_layer layer = stages[work->order.row]->layer;
     struct prepare_output *output = &work->output;
-    if (output->is_kept && layer != STAGE_NO_LAYER)
+    if (output->is_kept && layer == STAGE_AS_TREE)
+        replace_tree(work, output->path);
+    else if (output->is_kept && layer != STAGE_NO_LAYER)
         add_layer(layer == STAGE_BELOW_TREE ? &work->below : &work->above, output->path);
     if (output->fresh)
         prepare_remove(work->host, output->fresh);
@@ -176,7 +187,7 @@ static void forget_results(struct prepare_work *work)
     mem_free_at(&work->run);
     mem_free_at(&work->services);
     work->service_count = 0;
-    work->tree = work->src;
+    mem_free_at(&work->tree);
     work->is_installed = self->is_undivided = false;
     self->fault = (struct doc_fault){0};
     mem_free_at(&work->fault);
@@ -202,7 +213,7 @@ static bool fall_back(struct prepare_work *work, enum blame blame)
                                       .blame = blame,
                                       .message = work->failure.message,
                                       .recipe = &work->self.recipe};
-    return !work->plan.list && choices_fall_back(&work->choices, &failure);
+    return choices_fall_back(&work->choices, &failure);
 }
 
 /* Returns true if the next item is to start now. Otherwise `work` may have been freed. */
@@ -282,6 +293,14 @@ static void on_operation(void *arg, const struct operation_end *end)
 
 /* ---- the start ------------------------------------------------------------------------------- */
 
+static void keep_given_files(struct prepare_work *work, const struct doc_grading *grading)
+{
+    size_t count = grading->file_count;
+    work->given_files =
+        (struct doc_words){arena_texts(work->arena, grading->files, count, DOC_PATH_MAX), count};
+    work->has_formats = doc_has_format(grading);
+}
+
 static void keep_request(struct prepare_work *work, const struct prepare_spec *spec)
 {
     struct doc_req req = {0};
@@ -305,6 +324,8 @@ static void keep_request(struct prepare_work *work, const struct prepare_spec *s
         const char *left_out = spec->plan->left_out ? spec->plan->left_out : "";
         work->plan.list = arena_text(work->arena, spec->plan->requirements, DOC_TEXT_MAX);
         work->plan.leave_out = arena_text(work->arena, left_out, DOC_LEFT_OUT_MAX);
+        work->plan.tox = arena_text(work->arena, spec->plan->recipe.choices.tox, DOC_TEXT_MAX);
+        choices_bind(&work->choices, &spec->plan->recipe.choices);
         work->plan.unanswered =
             arena_text(work->arena, spec->plan->recipe.choices.unanswered, DOC_TEXT_MAX);
     }
@@ -313,6 +334,8 @@ static void keep_request(struct prepare_work *work, const struct prepare_spec *s
     work->keeps_own = work->compares && spec->req->grading->keeps_own;
     if (spec->overlay_path && spec->req && spec->req->grading)
         work->placement = arena_text(work->arena, spec->req->grading->placement, DOC_PLACEMENT_MAX);
+    if (work->has_given_tests && spec->given_count > 0 && (req.given_setup || req.options.setup))
+        keep_given_files(work, spec->req->grading);
     if (spec->secrets)
         (void)variables_take(&work->secrets, spec->secrets->bytes, spec->secrets->len);
 }
@@ -340,7 +363,6 @@ struct prepared *prepare_start(struct prepare_host *host, const struct prepare_s
     work->unit = units_hold(work, unit_name(&spec->tree, spec->overlay_path ? &spec->overlay : NULL,
                                             spec->req ? spec->req->grading : NULL));
     work->src = mem_printf("%s/src", work->unit);
-    work->tree = work->src;
     work->settings = mem_printf("%s/settings", work->unit);
     work->done = done;
     work->arg = arg;
@@ -372,13 +394,17 @@ bool prepare_fits_plan(const struct prepared *self, const struct doc_plan *plan)
 {
     return !plan->python ||
            (strcmp(plan->python, self->python) == 0 && plan->services == self->services &&
+            choices_are_equal(plan->recipe.choices.tox, self->recipe.tox) &&
             answers_agree(&self->work->answers, plan->recipe.choices.unanswered) &&
             strcmp(plan->left_out ? plan->left_out : "", self->env->missing) == 0);
 }
 
-const char *prepare_unanswered(const struct prepared *self)
+struct doc_choices prepare_choices(const struct prepared *self)
 {
-    return self->work->answers.unanswered.data;
+    const struct choices *choices = &self->work->choices;
+    return (struct doc_choices){.tox = self->recipe.tox,
+                                .tox_failure = choices->is_without_tox ? choices->tox_note : NULL,
+                                .unanswered = self->work->answers.unanswered.data};
 }
 
 bool prepare_is_damaged(const struct prepared *self)

@@ -13,6 +13,7 @@
  *   DIR/<unit>/describe-….json  what the project says of itself
  *   DIR/<unit>/pyc-…/           byte code for one environment, a layer over src (codes.h)
  *   DIR/<unit>/installed-…/     what `install = editable` left (stage_install.c)
+ *   DIR/<unit>/set-up-…/        the tree after the set-up commands (stage_setup.c)
  *   DIR/<unit>/collected-…      what pytest collected from, by environment and arguments
  *   DIR/<program>/built/        a compiled program of a search (stage_search.c)
  *   DIR/<unit>/….manifest       of each of these; checked at the first use after a start (units.c)
@@ -24,9 +25,9 @@
 #ifndef NODE_PREPARE_PREPARE_H
 #define NODE_PREPARE_PREPARE_H
 
+#include "node/doc/doc.h"
 #include "node/prepare/recipe.h"
 #include "node/prepare/variables.h"
-#include "node/doc/doc.h"
 #include "proto/base/opt.h"
 #include "runner/env/describe.h"
 #include "runner/env/env.h"
@@ -137,8 +138,8 @@ void prepare_modules(struct prepared *self, unsigned slot, prepare_done_fn *done
 /* Says whether it has the plan's Python and services, and lacks the same packages. */
 bool prepare_fits_plan(const struct prepared *self, const struct doc_plan *plan);
 
-/* The value of `doc_choices.unanswered`; borrowed. */
-const char *prepare_unanswered(const struct prepared *self);
+/* The choices for its plan. Borrows from `self`. */
+struct doc_choices prepare_choices(const struct prepared *self);
 
 /* Says whether damage has been found in its folders or its environment. It must not run tests then;
  * a half that is under way ends as cancelled, and a new preparation gets sound files. */

@@ -79,6 +79,8 @@ struct prepare_work {
     struct hash overlay;
     char **given; /* test modules that came with the overlay */
     size_t given_count;
+    struct doc_words given_files; /* its other Python files; only with a set-up command */
+    bool has_formats;
     bool compares;         /* the overlay with the project */
     const char *placement; /* the rules of placement.h; or NULL */
     bool keeps_own;        /* the project's folder of tests */
@@ -102,7 +104,7 @@ struct prepare_work {
     bool is_cancelled;
     unsigned slot;                /* of the current stage, if it has one */
     unsigned lent_slot;           /* of prepare_modules() */
-    const char *tree;             /* `src`, or the folder that has replaced it */
+    char *tree;                   /* the output that has replaced `src`; or NULL */
     struct opt_list below, above; /* the layers around the tree, bottom first */
     prepare_done_fn *done;
     void *arg;

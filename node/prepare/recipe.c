@@ -99,6 +99,12 @@ static struct recipe_services choose_services(const struct recipe_inputs *inputs
 static struct recipe_setup choose_setup(const struct recipe_inputs *inputs)
 {
     const struct describe_setup *own = &inputs->project->setup;
+    const struct doc_req *req = inputs->req;
+    const char *const *asked = req->options.setup ? &req->options.setup : &req->given_setup;
+    if (*asked) /* an empty text stands for no command */
+        return (struct recipe_setup){.source =
+                                         req->options.setup ? RECIPE_REQUEST : RECIPE_INSTRUCTOR,
+                                     .commands = {asked, **asked != '\0'}};
     return (struct recipe_setup){.source = own->count > 0 ? RECIPE_PROJECT : RECIPE_DEFAULT,
                                  .commands = {(const char *const *)own->commands, own->count},
                                  .folder = own->folder,
@@ -133,6 +139,7 @@ void recipe_init(struct recipe *self, const struct recipe_inputs *inputs)
                             .build = choose_build(project),
                             .services = choose_services(inputs),
                             .setup = choose_setup(inputs),
+                            .manage = project->manage,
                             .pytest = choose_pytest(&req->options),
                             .project_settings = project->run};
     for (size_t i = 0; i < req->given_variables.count; i++)
@@ -140,13 +147,6 @@ void recipe_init(struct recipe *self, const struct recipe_inputs *inputs)
     for (size_t i = 0; i < req->options.variables.count; i++)
         if (!first_is_variable(req->options.variables.items[i]))
             add_variable(&self->variables, RECIPE_REQUEST, req->options.variables.items[i]);
-    if (project->manage) /* a Django project whose pages name static files by a manifest */
-        self->commands[self->command_count++] =
-            (struct recipe_command){.source = RECIPE_PROJECT,
-                                    .name = "collectstatic",
-                                    .layer = "static",
-                                    .kind = JOB_COLLECT,
-                                    .argument = project->manage};
 }
 
 void recipe_fill_job(const struct recipe *self, const struct doc_options *options,

@@ -11,7 +11,6 @@
 #include "runner/job/engine.h"
 
 #define RECIPE_LISTS_MAX     2
-#define RECIPE_COMMANDS_MAX  1
 #define RECIPE_VARIABLES_MAX (2 * DOC_WORDS_MAX)
 
 /* Of a part with several sources, the last one in this order. */
@@ -64,15 +63,6 @@ struct recipe_variables {
     size_t count;
 };
 
-/* A job that runs before the tests, which see the files that it writes. */
-struct recipe_command {
-    enum recipe_source source;
-    const char *name;  /* for notes */
-    const char *layer; /* its cache key, together with the tree and the environment */
-    enum job_kind kind;
-    const char *argument;
-};
-
 /* Shell commands that run before the tests, which see the tree as the last command leaves it. */
 struct recipe_setup {
     enum recipe_source source;
@@ -96,9 +86,8 @@ struct recipe {
     struct recipe_build build;
     struct recipe_services services;
     struct recipe_variables variables;
-    struct recipe_command commands[RECIPE_COMMANDS_MAX];
-    size_t command_count;
     struct recipe_setup setup;
+    const char *manage; /* a manage.py whose `collectstatic` the tests need; or NULL */
     struct recipe_pytest pytest;
     /* The variables, paths and arguments of RECIPE_PROJECT, as JSON for payload.py; or NULL. */
     const char *project_settings;
@@ -106,6 +95,7 @@ struct recipe {
 
 /* The choices of an existing plan. Zeroed if there is no plan, or if it names no Python. */
 struct recipe_plan {
+    const char *tox; /* as in struct recipe; bound together with `list` */
     const char *python;
     uint32_t services;
     const char *list;       /* as recipe_name_list() has it; NULL: the packages are not bound */

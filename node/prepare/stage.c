@@ -98,10 +98,23 @@ void stage_release_env(struct prepare_work *work)
 
 /* ---- cached folders -------------------------------------------------------------------------- */
 
+const char *stage_tree(const struct prepare_work *work)
+{
+    return work->tree ? work->tree : work->src;
+}
+
+void stage_hash_words(struct hash_state *state, const char *const *words, size_t count)
+{
+    hash_update(state, &count, sizeof count);
+    for (size_t i = 0; i < count; i++)
+        hash_update(state, words[i], strlen(words[i]) + 1);
+}
+
 char *stage_layer_key(const struct prepare_work *work, const char *kind)
 {
     assert(work->self.env);
-    struct hash hash = hash_of(work->project, strlen(work->project));
+    owned_mem char *names = mem_printf("%s%s", work->project, work->tree ? work->tree : "");
+    struct hash hash = hash_of(names, strlen(names));
     char name[HASH_HEX];
     return mem_printf("%s/%s-%.32s-%.16s", work->unit, kind, work->self.env->key,
                       hash_hex(&hash, name));
@@ -166,7 +179,7 @@ struct job_spec stage_job(struct prepare_work *work, enum job_kind kind, const s
     assert(order_slot(&work->order) != ORDER_SLOT_NONE);
     return (struct job_spec){.kind = kind,
                              .environment = environment_of(work, env),
-                             .layers = {work->src},
+                             .layers = {stage_tree(work)},
                              .layer_count = 1,
                              .output_dir = work->output.fresh,
                              .project = work->project,
@@ -198,7 +211,7 @@ void prepare_fill(const struct prepared *self, struct job_spec *spec)
     push_existing(spec, &work->below);
     if (work->run)
         push_layer(spec, work->run);
-    push_layer(spec, work->src);
+    push_layer(spec, stage_tree(work));
     push_existing(spec, &work->above);
 }
 

@@ -17,6 +17,7 @@ enum stage_layer {
     STAGE_NO_LAYER,
     STAGE_BELOW_TREE, /* it replaces no file of the project or the instructor */
     STAGE_ABOVE_TREE,
+    STAGE_AS_TREE, /* it replaces the tree and the layers of the earlier stages */
 };
 
 struct stage {
@@ -68,6 +69,12 @@ void stage_name_python(struct prepare_work *work, const char *version);
 void stage_release_env(struct prepare_work *work);
 
 /* ---- cached folders -------------------------------------------------------------------------- */
+
+/* The folder with the project's files: `work->src`, or the output that has replaced it. */
+const char *stage_tree(const struct prepare_work *work);
+
+/* Adds a list of texts to the hash for a key. */
+void stage_hash_words(struct hash_state *state, const char *const *words, size_t count);
 
 /* The key of a layer of the tree. It includes the environment and the project's name, since a job's
  * output may contain the paths of both. Returns owned. */

@@ -7,6 +7,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #define MODULES_FILE_MAX (16u << 20)
 
@@ -29,14 +30,7 @@ static bool has_say(const struct prepare_work *work)
 static bool needs_pytest(const struct prepare_work *work)
 {
     return work->given_count == 0 &&
-           (!work->self.describe.is_simple || has_say(work) || work->is_installed);
-}
-
-static void hash_words(struct hash_state *state, const char *const *words, size_t count)
-{
-    hash_update(state, &count, sizeof count);
-    for (size_t i = 0; i < count; i++)
-        hash_update(state, words[i], strlen(words[i]) + 1);
+           (!work->self.describe.is_simple || has_say(work) || work->is_installed || work->tree);
 }
 
 /* By everything that the job is given. Returns owned; NULL with secrets, which leave no trace. */
@@ -45,6 +39,7 @@ static char *modules_path(struct prepare_work *work)
     const struct recipe *recipe = &work->self.recipe;
     const struct doc_options *options = &work->req->options;
     const char *const texts[] = {work->self.env->key,
+                                 work->tree ? work->tree : "",
                                  work->run ? work->run : "",
                                  work->services ? work->services : "",
                                  recipe->pytest.directory ? recipe->pytest.directory : "",
@@ -56,14 +51,14 @@ static char *modules_path(struct prepare_work *work)
     if (work->secrets.len > 0 || !needs_pytest(work))
         return NULL;
     hash_init(&state);
-    hash_words(&state, texts, countof(texts));
-    hash_words(&state, recipe->pytest.args.items,
-               recipe->pytest.is_command ? recipe->pytest.args.count : 0);
+    stage_hash_words(&state, texts, countof(texts));
+    stage_hash_words(&state, recipe->pytest.args.items,
+                     recipe->pytest.is_command ? recipe->pytest.args.count : 0);
     size_t others = recipe->variables.count; /* the request's come last */
     while (others > 0 && recipe->variables.sources[others - 1] == RECIPE_REQUEST)
         others--;
-    hash_words(&state, recipe->variables.items + others, recipe->variables.count - others);
-    hash_words(&state, recipe->variables.items, others);
+    stage_hash_words(&state, recipe->variables.items + others, recipe->variables.count - others);
+    stage_hash_words(&state, recipe->variables.items, others);
     hash_final(&state, &key);
     return mem_printf("%s/collected-%.32s", work->unit, hash_hex(&key, hex));
 }
@@ -135,6 +130,13 @@ static int compare_paths(const void *left, const void *right)
     return strcmp(*(const char *const *)left, *(const char *const *)right);
 }
 
+static bool was_removed(const struct prepare_work *work, const char *path)
+{
+    owned_mem char *whole = work->tree ? mem_printf("%s/%s", work->tree, path) : NULL;
+    struct stat st;
+    return whole && lstat(whole, &st) != 0;
+}
+
 /* Names the files that have tests and are not among the modules. */
 static void note_unrun(struct prepare_work *work)
 {
@@ -147,7 +149,8 @@ static void note_unrun(struct prepare_work *work)
     qsort(paths, self->module_count, sizeof *paths, compare_paths);
     for (size_t i = 0; i < self->describe.test_file_count; i++) {
         const char *path = self->describe.test_files[i];
-        if (bsearch(&path, paths, self->module_count, sizeof *paths, compare_paths))
+        if (bsearch(&path, paths, self->module_count, sizeof *paths, compare_paths) ||
+            was_removed(work, path))
             continue;
         if (names.len < UNRUN_BYTES_MAX)
             buf_printf(&names, "%s%s", names.len > 0 ? ", " : "", path);

@@ -10,6 +10,10 @@ static enum stage_result start(struct prepare_work *work)
         stage_note(work, mem_strdup(work->choices.tox_note));
     if (project->refusal)
         return stage_fail_modules(work, BLAME_PROJECT, project->refusal);
+    if (work->plan.list && !choices_are_equal(work->plan.tox, project->tox))
+        return stage_fail(work, BLAME_CLUSTER,
+                          "tox gives this node another environment than the node that prepared the "
+                          "project first");
     recipe_init(&work->self.recipe,
                 &(struct recipe_inputs){.project = project, .req = work->req, .plan = work->plan});
     return STAGE_DONE;

@@ -1,51 +1,134 @@
-/* stage_setup: runs the recipe's set-up commands in the environment of the tests. A command that
- * fails costs a note. The files that each writes are a layer:
+/* stage_setup: runs the recipe's set-up commands in the environment of the tests, without secrets
+ * (runner/harness/commands.py). A layer could not remove files, so the whole tree that they leave
+ * is stored, and replaces the unpacked one:
  *
- *   DIR/<unit>/<layer>-<environment>-<folder's name>/ */
+ *   DIR/<unit>/set-up-<hash of all that the commands see>/ */
 #include "node/prepare/stage.h"
 
 #include "proto/base/mem.h"
+#include "runner/cache/cache_manifest.h"
 
-static const struct recipe_command *command_of(const struct prepare_work *work)
+#include <string.h>
+
+#define TASK       ".testmesh-task" /* as in commands.py */
+#define TAIL_BYTES 500              /* of the output, in a message; the log has all of it */
+
+static void put_words(struct json_out *json, const char *name, struct doc_words words)
 {
-    return &work->self.recipe.commands[work->order.item];
+    json_out_key(json, name);
+    json_out_open_array(json);
+    for (size_t i = 0; i < words.count; i++)
+        json_out_str(json, words.items[i]);
+    json_out_close_array(json);
 }
 
-static enum stage_result leave_out(struct prepare_work *work, const char *why)
+static void put_task(const struct prepare_work *work, struct buf *out)
 {
-    stage_note(work, mem_printf("%s: %.800s", command_of(work)->name, why));
-    return STAGE_DONE;
+    const struct recipe_setup *setup = &work->self.recipe.setup;
+    struct json_out json;
+    json_out_init(&json, out);
+    json_out_open_object(&json);
+    put_words(&json, "commands", setup->commands);
+    json_out_key_str(&json, "folder", setup->folder ? setup->folder : "");
+    json_out_key_uint(&json, "bytes_max", work->host->config.limits.tmp_bytes);
+    put_words(&json, "modules",
+              (struct doc_words){(const char *const *)work->given, work->given_count});
+    put_words(&json, "files", work->given_files);
+    json_out_key_bool(&json, "has_formats", work->has_formats);
+    json_out_close_object(&json);
 }
 
-static size_t count(const struct prepare_work *work) { return work->self.recipe.command_count; }
+static size_t count(const struct prepare_work *work)
+{
+    return work->self.recipe.setup.commands.count > 0;
+}
 
 static char *key(struct prepare_work *work)
 {
-    return stage_layer_key(work, command_of(work)->layer);
+    const struct recipe *recipe = &work->self.recipe;
+    owned_buf task = BUF_INIT;
+    put_task(work, &task);
+    const char *const texts[] = {buf_str(&task),
+                                 work->project,
+                                 work->self.env->key,
+                                 work->self.env->left_out,
+                                 recipe->project_settings ? recipe->project_settings : "",
+                                 work->services ? work->services : "",
+                                 work->is_installed ? "installed" : ""};
+    struct hash_state state;
+    struct hash hash;
+    char hex[HASH_HEX];
+    hash_init(&state);
+    stage_hash_words(&state, texts, countof(texts));
+    stage_hash_words(&state, recipe->variables.items, recipe->variables.count);
+    hash_final(&state, &hash);
+    return mem_printf("%s/set-up-%.32s", work->unit, hash_hex(&hash, hex));
 }
 
 static enum stage_result start(struct prepare_work *work)
 {
     struct err err = ERR_INIT;
     if (stage_open_output(work, &err))
-        return leave_out(work, err.text);
-    struct job_spec spec = stage_job(work, command_of(work)->kind, work->self.env);
+        return stage_fail_modules(work, BLAME_CLUSTER, err.text);
+    owned_mem char *path = mem_printf("%s/" TASK, work->output.fresh);
+    owned_buf task = BUF_INIT;
+    put_task(work, &task);
+    if (cache_write_file(path, task.data, task.len, 0644, &err))
+        return stage_fail_modules(work, BLAME_CLUSTER, err.text);
+    struct job_spec spec = stage_job(work, JOB_SETUP, work->self.env);
     prepare_fill(&work->self, &spec);
-    spec.args[spec.arg_count++] = command_of(work)->argument;
+    spec.asked.variables = work->self.recipe.variables.items;
+    spec.asked.variable_count = work->self.recipe.variables.count;
+    if (spec.limits.wall_ms < work->host->module_ms)
+        spec.limits.wall_ms = work->host->module_ms;
     return stage_start_job(work, &spec);
+}
+
+/* Returns `why` and the last lines of the output; owned. */
+static char *with_tail(const char *why, const struct buf *output)
+{
+    const char *text = buf_str(output), *end = text + output->len;
+    while (end > text && end[-1] == '\n')
+        end--;
+    if (end - text > TAIL_BYTES) {
+        const char *line = memchr(end - TAIL_BYTES, '\n', TAIL_BYTES);
+        text = line ? line + 1 : end - TAIL_BYTES;
+    }
+    return mem_printf("%s%s%.*s", why, end > text ? ": " : "", (int)(end - text), text);
+}
+
+/* A secret's value may also stand in the project's files, so the output is masked. The tree of a
+ * student's own tests lacks the instructor's files, which the command may need. */
+static enum stage_result fail(struct prepare_work *work, const char *why, struct buf *output)
+{
+    variables_mask(&work->secrets, output);
+    buf_append(&work->self.setup_log, buf_str(output), output->len);
+    owned_mem char *message = with_tail(why, output);
+    variables_mask_text(&work->secrets, message);
+    if (!work->has_given_tests || work->given_count > 0)
+        return stage_fail_modules(work, BLAME_PROJECT, message);
+    stage_note(work, steal_ptr(&message));
+    return STAGE_DONE;
 }
 
 static enum stage_result finish(struct prepare_work *work, const struct operation_end *end)
 {
+    struct job_result *job = end->job;
     struct err err = ERR_INIT;
-    if (end->job->verdict.outcome != OUTCOME_PASSED)
-        return leave_out(work, end->job->verdict.message);
-    owned_json *report = stage_read_report(end->job);
-    const char *error = json_in_str(report, "error", report ? NULL : "it gave no response");
+    if (job->verdict.outcome != OUTCOME_PASSED) {
+        owned_mem char *why = mem_printf("the set-up command: %s", job->verdict.message);
+        return job->verdict.blame == BLAME_CLUSTER ? stage_fail_modules(work, BLAME_CLUSTER, why)
+                                                   : fail(work, why, &job->output.kept);
+    }
+    owned_json *report = stage_read_report(job);
+    const char *error = json_in_str(report, "error", NULL);
+    const char *fault = json_in_str(report, "fault", report ? NULL : "the set-up gave no response");
     if (error)
-        return leave_out(work, error);
-    return stage_keep_output(work, &err) ? leave_out(work, err.text) : STAGE_DONE;
+        return fail(work, error, &job->output.kept);
+    if (fault || stage_keep_output(work, &err))
+        return stage_fail_modules(work, BLAME_CLUSTER, fault ? fault : err.text);
+    return STAGE_DONE;
 }
 
 const struct stage stage_setup = {
-    .count = count, .key = key, .start = start, .finish = finish, .layer = STAGE_BELOW_TREE};
+    .count = count, .key = key, .start = start, .finish = finish, .layer = STAGE_AS_TREE};

@@ -61,7 +61,7 @@ def begin(job, root, stream, parts):
     records, given = parts["records"], job["given"]
     stream.send(records.BEGIN, records.VERSION)
     if not given:
-        if job["kind"] != "describe" and os.path.isdir(os.path.join(root, VAULT)):
+        if job["kind"] not in ("describe", "setup") and os.path.isdir(os.path.join(root, VAULT)):
             import shutil
 
             shutil.rmtree(os.path.join(root, VAULT), ignore_errors=True)  # a build runs the project's code, too
@@ -368,6 +368,14 @@ def collect(job, root, stream, parts):
     return 0
 
 
+def set_up(job, root, stream, parts):
+    import json
+
+    stream.send_blob(json.dumps(parts["commands"]().run(root, job, stream.fd)).encode())
+    stream.send(parts["records"].END, 0, 0, 0, 0)
+    return 0
+
+
 def reads_given(job):
     """Whether a description needs the formats of an instructor's tests."""
     return job["output"] or "--given" in job["args"]
@@ -411,6 +419,7 @@ def run_rounds(job, root, stream, parts):
 
 
 NEED_PYTEST = ("run", "together", "discover")
-WITH_VARIABLES = NEED_PYTEST + ("collect",)
+WITH_VARIABLES = NEED_PYTEST + ("collect", "setup")
 KINDS = {"run": run_module, "together": run_together, "discover": discover, "compile": compile_tree, "ask": ask,
-         "describe": describe, "install": install, "collect": collect, "build": build, "rounds": run_rounds}
+         "describe": describe, "install": install, "collect": collect, "build": build, "rounds": run_rounds,
+         "setup": set_up}

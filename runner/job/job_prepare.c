@@ -179,7 +179,8 @@ static int check_spec(const struct job_spec *spec, struct err *err)
     if ((spec->kind == JOB_SCRIPT) != (spec->script != NULL))
         return err_set(err, ERR_INVALID, "a script is for running as one");
     bool has_output = spec->kind == JOB_COMPILE || spec->kind == JOB_INSTALL ||
-                      spec->kind == JOB_COLLECT || spec->kind == JOB_BUILD;
+                      spec->kind == JOB_COLLECT || spec->kind == JOB_BUILD ||
+                      spec->kind == JOB_SETUP;
     if (has_output != (spec->output_dir != NULL) && spec->kind != JOB_DESCRIBE) /* a survey */
         return err_set(err, ERR_INVALID, "an output folder is for what makes a layer");
     if (spec->given && spec->kind != JOB_RUN && spec->kind != JOB_TOGETHER)

@@ -86,6 +86,7 @@ enum job_kind {
     JOB_BUILD,    /* a program of a search, or the data of a service, into a layer */
     JOB_ROUNDS,   /* a batch of a search */
     JOB_ASK,      /* a question to a tool, which may run code of the project */
+    JOB_SETUP,    /* the project's set-up commands; stores the tree that they leave */
 };
 
 /* How the job came to its end, as the supervisor saw it. */

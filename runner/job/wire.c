@@ -49,7 +49,7 @@ static const char *kind_name(enum job_kind kind)
 {
     static const char *const names[] = {"run",     "discover", "compile", "describe", "install",
                                         "collect", "together", "script",  "build",    "rounds",
-                                        "ask"};
+                                        "ask",     "setup"};
     return names[kind];
 }
 

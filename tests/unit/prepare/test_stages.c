@@ -24,6 +24,11 @@
     PROJECT("\"questions\": [{\"key\": \"" tool "-1\", \"tool\": \"" tool "\","                    \
             "\"requires\": {\"text\": \"" tool "\"}}],")
 
+#define SET_UP(is_of_tox)                                                                          \
+    PROJECT(                                                                                       \
+        "\"tox\": \"py311\", \"setup\": {\"commands\": [\"a\", \"b\"], \"is_of_tox\": " is_of_tox  \
+        "},")
+
 static const struct stage *const stages[] = {
 #define STAGE(name, slot, remedy) &stage_##name,
 #include "node/prepare/stages.tbl"
@@ -50,8 +55,9 @@ static const struct {
     [ORDER_ROW_build_packages] = {{1, BLAME_NONE, 1}, {1, BLAME_CLUSTER, 1}, false},
     [ORDER_ROW_service_data] = {{1, BLAME_CLUSTER, 0}, {1, BLAME_CLUSTER, 0}, false},
     [ORDER_ROW_install] = {{1, BLAME_NONE, 1}, {1, BLAME_CLUSTER, 1}, false},
+    [ORDER_ROW_setup] = {{1, BLAME_PROJECT, 1}, {2, BLAME_CLUSTER, 1}, false},
     [ORDER_ROW_compile] = {{1, BLAME_NONE, 1}, {1, BLAME_NONE, 1}, false},
-    [ORDER_ROW_setup] = {{1, BLAME_NONE, 1}, {2, BLAME_NONE, 1}, false},
+    [ORDER_ROW_static] = {{1, BLAME_NONE, 1}, {2, BLAME_NONE, 1}, false},
     [ORDER_ROW_collect] = {{1, BLAME_NONE, 1}, {2, BLAME_CLUSTER, 1}, false},
     [ORDER_ROW_programs] = {{1, BLAME_NONE, 1}, {1, BLAME_CLUSTER, 0}, true},
 };
@@ -61,6 +67,7 @@ static struct world {
     struct event_base *base;
     struct prepare_host *host;
     struct doc_req req;
+    const struct doc_plan *plan;
     const char *description;
     const char *asking; /* the description without answers; NULL: the same */
     bool is_search;
@@ -92,6 +99,8 @@ static void start(void)
     struct prepare_spec spec = {.project = "p",
                                 .bundle_path = "bundle",
                                 .req = &world.req,
+                                .plan = world.plan,
+                                .is_of_plan = true,
                                 .search = world.is_search ? &search : NULL};
     world.has_ended = world.is_second_half = false;
     world.prepared = prepare_start(world.host, &spec, on_half, NULL);
@@ -102,12 +111,13 @@ static void open_world(const char *description, bool is_search)
     static const char *const pythons[] = {"3.11", "3.12", "3.13"};
     const char *tmp = getenv("TMPDIR");
     fake = (struct fake){0};
-    world = (struct world){
-        .dir = mem_printf("%s/stages-XXXXXX", tmp ? tmp : "/tmp"),
-        .base = event_base_new(),
-        .req = {.services = service_find("redis"), .pythons = {pythons, countof(pythons)}},
-        .description = description,
-        .is_search = is_search};
+    world = (struct world){.dir = mem_printf("%s/stages-XXXXXX", tmp ? tmp : "/tmp"),
+                           .base = event_base_new(),
+                           .req = {.rules = DOC_RULES_RECIPES,
+                                   .services = service_find("redis"),
+                                   .pythons = {pythons, countof(pythons)}},
+                           .description = description,
+                           .is_search = is_search};
     assert_non_null(mkdtemp(world.dir));
     struct prepare_config config = {.base = world.base,
                                     .dir = world.dir,
@@ -157,7 +167,8 @@ static void end_operation(enum blame blame)
         fake_end_env(blame, "");
     } else {
         assert(fake.job_done);
-        assert_int_equal(fake.slot, world.is_second_half ? LENT_SLOT : QUEUED_SLOT);
+        bool is_lent = order_slot(&world.prepared->work->order) == ORDER_SLOT_LENT;
+        assert_int_equal(fake.slot, is_lent ? LENT_SLOT : QUEUED_SLOT);
         world.jobs += blame == BLAME_NONE;
         fake_end_job(blame, fake.kind == JOB_DESCRIBE ? next_description() : "{\"installed\": 1}");
     }
@@ -208,10 +219,15 @@ static bool has_note(const char *text)
     return false;
 }
 
+static const char *project_for(enum order_row row)
+{
+    return row == ORDER_ROW_setup ? SET_UP("false") : PROJECT("");
+}
+
 static void fail_stage(enum order_row row, enum blame blame, struct failing expected)
 {
     unsigned operations = 0;
-    open_world(PROJECT(""), cases[row].is_search);
+    open_world(project_for(row), cases[row].is_search);
     for (; operations <= expected.operations && run_to(row); operations++)
         end_operation(blame);
     if (operations == 0 || operations != expected.operations)
@@ -261,7 +277,7 @@ static void test_every_job_fails_to_start(void **state)
     for (enum order_row row = 0; row < ORDER_ROW_collect; row++) {
         if (!stages[row]->finish)
             continue;
-        open_world(PROJECT(""), false);
+        open_world(project_for(row), false);
         assert_true(run_to(row));
         fake.refuses_jobs = true;
         expect_end(BLAME_CLUSTER, "injected");
@@ -276,7 +292,7 @@ static void test_every_stage_is_cancelled(void **state)
     static const enum blame before[] = {BLAME_NONE, BLAME_PROJECT, BLAME_CLUSTER};
     for (enum order_row row = 0; row < ORDER_ROWS; row++) {
         for (size_t i = 0; stages[row]->finish && i < countof(before); i++) {
-            open_world(PROJECT(""), cases[row].is_search);
+            open_world(project_for(row), cases[row].is_search);
             assert_true(run_to(row));
             if (before[i])
                 end_operation(before[i]);
@@ -538,6 +554,80 @@ static void test_only_the_tools_own_answer_is_cached(void **state)
     }
 }
 
+static void test_the_set_up_tree_replaces_the_earlier_layers(void **state)
+{
+    (void)state;
+    static const char *const names[] = {"/static-", "/run-", "/set-up-", "/pyc-"};
+    struct job_spec spec = {.kind = JOB_RUN};
+    open_world(SET_UP("false"), false);
+    expect_end(BLAME_NONE, "");
+    world.jobs = 0;
+    world.has_ended = false;
+    prepare_modules(world.prepared, LENT_SLOT, on_half, NULL);
+    expect_end(BLAME_NONE, "");
+    assert_int_equal(world.jobs, 0);
+    prepare_fill(world.prepared, &spec);
+    assert_int_equal(spec.layer_count, countof(names));
+    for (size_t i = 0; i < countof(names); i++)
+        assert_non_null(strstr(strrchr(spec.layers[i], '/'), names[i]));
+    close_world();
+}
+
+static void fail_step_of_tox(enum order_row row, enum blame blame)
+{
+    while (!world.prepared->work->choices.is_without_tox && run_to(row))
+        end_operation(blame);
+    world.description = PROJECT("");
+}
+
+static void test_only_the_projects_fault_gives_up_tox(void **state)
+{
+    (void)state;
+    static const enum order_row rows[] = {ORDER_ROW_packages, ORDER_ROW_setup};
+    for (size_t i = 0; i < countof(rows); i++) {
+        open_world(SET_UP("true"), false);
+        fail_step_of_tox(rows[i], BLAME_PROJECT);
+        expect_end(BLAME_NONE, "");
+        assert_true(has_note("without `a`, `b`, ") && has_note("injected"));
+        assert_null(prepare_choices(world.prepared).tox);
+        assert_non_null(prepare_choices(world.prepared).tox_failure);
+        close_world();
+
+        open_world(SET_UP("true"), false);
+        fail_step_of_tox(rows[i], BLAME_CLUSTER);
+        expect_end(BLAME_CLUSTER, "injected");
+        close_world();
+    }
+}
+
+static void open_with_plan(const char *description, struct doc_choices choices)
+{
+    static struct doc_plan plan = {.python = "3.11", .requirements = ""};
+    open_world(description, false);
+    plan.services = world.req.services;
+    plan.recipe.choices = choices;
+    world.plan = &plan;
+    restart_node();
+}
+
+static void test_a_plan_binds_the_choice_of_tox(void **state)
+{
+    (void)state;
+    open_with_plan(SET_UP("true"), (struct doc_choices){.tox = "py311"});
+    fail_step_of_tox(ORDER_ROW_setup, BLAME_PROJECT);
+    expect_end(BLAME_PROJECT, "injected");
+    close_world();
+
+    open_with_plan(SET_UP("true"), (struct doc_choices){.tox = "other"});
+    expect_end(BLAME_CLUSTER, "another environment");
+    close_world();
+
+    open_with_plan(PROJECT(""), (struct doc_choices){.tox_failure = "it failed"});
+    expect_end(BLAME_NONE, "");
+    assert_true(world.prepared->work->choices.is_without_tox && has_note("it failed"));
+    close_world();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -556,6 +646,9 @@ int main(void)
         cmocka_unit_test(test_another_python_comes_before_another_list),
         cmocka_unit_test(test_the_python_with_more_packages_wins),
         cmocka_unit_test(test_a_build_gets_more_packages_once),
+        cmocka_unit_test(test_the_set_up_tree_replaces_the_earlier_layers),
+        cmocka_unit_test(test_only_the_projects_fault_gives_up_tox),
+        cmocka_unit_test(test_a_plan_binds_the_choice_of_tox),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

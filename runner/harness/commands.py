@@ -1,0 +1,189 @@
+"""Runs a project's set-up commands, and stores the whole tree that they leave (node/prepare/stage_setup.c).
+
+The commands run in a child that has neither the record socket nor the output folder. The files of testmesh and the
+instructor's Python files are stored before they start, so they cannot change those. The instructor's test modules and
+answers are absent while they run. The node puts the task into the output folder:
+
+    {"commands": [str], "folder": str, "bytes_max": int,
+     "modules": [str], "files": [str], "has_formats": bool}      of the instructor's tests
+"""
+from __future__ import annotations
+
+import contextlib
+import ctypes
+import errno
+import json
+import os
+import re
+import shutil
+import stat
+import subprocess
+import traceback
+from typing import TYPE_CHECKING, Any, Callable, Iterator
+
+if TYPE_CHECKING:  # server.py supplies these at run time
+    import describe_skip as skip
+    import payload
+
+TASK = ".testmesh-task"
+PLACE = ".testmesh"
+DEPTH_MAX = 100  # each level takes two descriptors
+ENTRY_BYTES = 1024  # the least that an entry counts
+PR_SET_DUMPABLE = 4
+OF_THE_NODE = (errno.ENOSPC, errno.EDQUOT, errno.EIO, errno.EROFS, errno.ENFILE)
+MODULE = re.compile(r"test_.*\.py|.*_test\.py")
+
+
+class Unusable(Exception):
+    """The commands have left a tree that cannot be stored."""
+
+
+def run(root: str, job: dict[str, Any], record_fd: int) -> dict[str, Any]:
+    """Returns {} for success, {"error": text} for the project's fault, or {"fault": text} for the node's."""
+    ctypes.CDLL(None).prctl(PR_SET_DUMPABLE, 0, 0, 0, 0)  # or the commands find our descriptors in /proc
+    output = job["output_fd"]
+    with open(os.open(TASK, os.O_RDONLY, dir_fd=output), "rb") as file:
+        task = json.load(file)
+    os.unlink(TASK, dir_fd=output)
+    given = list_given(root, task)
+    fixed = {PLACE, payload.VAULT, *given}
+    folders = {path[:at] for path in given for at, letter in enumerate(path) if letter == "/"}
+    settings, modules = payload.read_run(root), list_modules(root)
+    copy = Copy(task["bytes_max"])
+    try:
+        with opened(root, os.O_DIRECTORY) as top:
+            copy.folder(top, output, "", lambda path: path in folders or path in fixed or path.split("/")[0] in fixed)
+            shutil.rmtree(os.path.join(root, payload.VAULT), ignore_errors=True)
+            for path in given.intersection(task["modules"]):
+                if path.endswith(".py"):
+                    os.unlink(os.path.join(root, path))
+            error = run_in_child(root, task, (output, record_fd))
+            if error:
+                return {"error": error}
+            copy.folder(top, output, "", lambda path: path not in fixed)
+        if settings and not given:
+            update_lists(root, settings, list_modules(root) - modules, output)
+    except Unusable as why:
+        return {"error": "the files of the set-up command cannot be kept: %s" % why}
+    except OSError as why:
+        return {"fault": "the files of the set-up command could not be stored: %s" % why}
+    return {}
+
+
+def list_given(root: str, task: dict[str, Any]) -> set[str]:
+    """The instructor's files in the tree. A module of a format may be the student's file, or no file."""
+    paths = {path for path in task["modules"] + task["files"] if os.path.isfile(os.path.join(root, path))}
+    if not task["has_formats"]:
+        return paths
+    with open(os.path.join(root, payload.VAULT, "formats.json"), "rb") as file:
+        return paths.intersection(json.load(file)["given"])
+
+
+def run_in_child(root: str, task: dict[str, Any], private_fds: tuple[int, int]) -> str:
+    """Returns why a command failed, or "". Even the tests' import path may run code of the project, in a .pth file."""
+    reader, writer = os.pipe()
+    child = os.fork()
+    if child == 0:
+        status = 1
+        try:
+            for fd in private_fds:
+                os.close(fd)
+            payload.pose_as_pytest(root, [])
+            os.write(writer, run_commands(os.path.join(root, task["folder"]), task["commands"]).encode())
+            status = 0
+        except Exception:
+            traceback.print_exc()
+        finally:
+            os._exit(status)
+    os.close(writer)
+    with open(reader, encoding="utf-8", errors="replace") as file:
+        error = file.read(1000)
+    return "the set-up command did not finish" if os.waitpid(child, 0)[1] else error
+
+
+def run_commands(folder: str, commands: list[str]) -> str:
+    os.makedirs(folder, exist_ok=True)  # an empty folder is not sent
+    for command in commands:
+        # In a session of its own, `kill 0` ends only the command.
+        status = subprocess.call(["/bin/sh", "-ec", command], cwd=folder, stdin=subprocess.DEVNULL,
+                                 start_new_session=True)
+        if status != 0:
+            return "the set-up command `%.300s` ended with %s %d" % (
+                command, "status" if status > 0 else "signal", abs(status))
+    return ""
+
+
+def list_modules(root: str) -> set[str]:
+    found: set[str] = set()
+    for folder, folders, files in os.walk(root):
+        folders[:] = filter(skip.is_searched, folders) if folder.count("/") < DEPTH_MAX else []
+        found.update(os.path.relpath(os.path.join(folder, name), root) for name in filter(MODULE.fullmatch, files))
+    return found
+
+
+def update_lists(root: str, settings: dict[str, Any], created: set[str], output: int) -> None:
+    """The description may have listed the test files, before the commands created or removed some."""
+    def updated(paths: list[str], more: set[str]) -> list[str]:
+        return [path for path in paths if os.path.exists(os.path.join(root, path))] + sorted(more)
+
+    home = settings.get("home")
+    if home:
+        home["outside"] = updated(home["outside"],
+                                  {path for path in created if not path.startswith(home["folder"] + "/")})
+    if settings.get("tests"):
+        settings["tests"] = updated(settings["tests"], created)
+    with opened(PLACE, os.O_DIRECTORY, output) as place, \
+            open(os.open("run.json", os.O_WRONLY | os.O_TRUNC | os.O_NOFOLLOW, dir_fd=place), "w") as file:
+        json.dump(settings, file)
+
+
+@contextlib.contextmanager
+def opened(name: str, flags: int, folder: int | None = None, mode: int = 0o644) -> Iterator[int]:
+    fd = os.open(name, flags | os.O_NOFOLLOW | os.O_NONBLOCK, mode, dir_fd=folder)
+    try:
+        yield fd
+    finally:
+        os.close(fd)
+
+
+class Copy:
+    """Copies files, folders and links, but no byte code. A process of the commands may still change the tree, so no
+    link is followed and no entry is replaced."""
+
+    def __init__(self, bytes_max: int) -> None:
+        self.bytes_left = bytes_max
+
+    def folder(self, source: int, target: int, prefix: str, is_wanted: Callable[[str], bool]) -> None:
+        if prefix.count("/") >= DEPTH_MAX:
+            raise Unusable("their folders are nested too deeply")
+        for name in os.listdir(source):
+            if name == "__pycache__" or not is_wanted(prefix + name):
+                continue
+            try:
+                self.entry(source, target, prefix + name, is_wanted)
+            except OSError as error:
+                if error.errno in OF_THE_NODE:
+                    raise
+                raise Unusable("%.300a: %s" % (prefix + name, error.strerror)) from None
+
+    def entry(self, source: int, target: int, path: str, is_wanted: Callable[[str], bool]) -> None:
+        name = os.path.basename(path)
+        found = os.lstat(name, dir_fd=source)
+        self.bytes_left -= max(found.st_size, ENTRY_BYTES)
+        if self.bytes_left < 0:
+            raise Unusable("they are too large (see the node's option --module-disk)")
+        if stat.S_ISLNK(found.st_mode):
+            os.symlink(os.readlink(name, dir_fd=source), name, dir_fd=target)
+        elif stat.S_ISDIR(found.st_mode):
+            with contextlib.suppress(FileExistsError):
+                os.mkdir(name, 0o755, dir_fd=target)
+            with opened(name, os.O_DIRECTORY, source) as old, opened(name, os.O_DIRECTORY, target) as new:
+                self.folder(old, new, path + "/", is_wanted)
+        elif stat.S_ISREG(found.st_mode):
+            mode = 0o755 if found.st_mode & stat.S_IXUSR else 0o644
+            with opened(name, os.O_RDONLY, source) as old, \
+                    opened(name, os.O_WRONLY | os.O_CREAT | os.O_EXCL, target, mode) as new:
+                left = found.st_size
+                while sent := os.sendfile(new, old, None, left):
+                    left -= sent
+                os.utime(new, ns=(found.st_mtime_ns, found.st_mtime_ns))
