@@ -34,6 +34,7 @@
      "manage": str|null,            a manage.py whose `collectstatic` its tests need
      "questions": [{…}],            still open, see describe_questions.py; until then the rest is provisional
      "tox": str|null,               the environment of tox that the description follows
+     "setup": {"commands": [str], "folder": str, "is_of_tox": bool}|null,    see describe_setup.py
      "refusal": str|null,           why the request cannot be met
      "notes": [str]}
 
@@ -58,6 +59,7 @@ from describe_requirements import find_requirements, own_dependencies
 from describe_run import find_run, manifest_command
 from describe_services import find_services
 from describe_settings import find_mistake, load_files, nearest_files, read_python, read_settings
+from describe_setup import find_setup
 from describe_simple import count_python, is_simple
 from describe_tests import find_candidates, find_near, find_test_files, pytest_settings
 from describe_tools import wanted_python
@@ -165,7 +167,7 @@ def describe_folder(project, asked, packages, ini_files):
     refusal = add_asked(project, asked, better + [requirements], packages) or tox_refusal
     services = find_services(project, testmesh.services, asked, requirements["text"])
     stated = {**tox.run.env, **services.env} if tox else services.env
-    run["env"].update(find_variables(project, stated, testmesh, asked.given))
+    run["env"].update(find_variables(project, stated, testmesh, asked.given, services.stopped))
     run["paths"] = keep_own(project, own, better + [requirements]) + source_roots(project) + run.get("paths", [])
     required = testmesh.python or own.python
     own_required, is_class = required, asked.class_python is not None
@@ -208,7 +210,7 @@ def describe_folder(project, asked, packages, ini_files):
         "build": find_build(project, not testmesh.names_requirements),
         "manage": manifest_command(project) if not tox or tox.leaves_out_collectstatic else None,
         "tox": tox and tox.name,
-        "setup": tox and tox.run.setup,
+        "setup": find_setup(project, testmesh, asked.given) or (tox and tox.run.setup),
         "questions": list(project.questions.values()),
         "refusal": None if project.questions else refusal,
         "notes": project.notes,

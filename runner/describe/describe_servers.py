@@ -16,6 +16,7 @@ class Server(NamedTuple):
     account: Dict[str, Tuple[str, ...]]
     default: str  # the user, password and database where none is named
     variables: Dict[str, str]  # with {user}, {password}, {database}, {port}, and {url} for all that follows "://"
+    signs: str  # a regular expression that is found in NAME=VALUE of a project's variables for this server
 
 
 SERVERS = (
@@ -27,11 +28,14 @@ SERVERS = (
                     "database": ("POSTGRES_DB", "POSTGRESQL_DATABASE")},
            default="postgres",
            variables={"DATABASE_URL": "postgresql://{url}", "PGHOST": "localhost", "PGPORT": "{port}",
-                      "PGUSER": "{user}", "PGPASSWORD": "{password}", "PGDATABASE": "{database}"}),
+                      "PGUSER": "{user}", "PGPASSWORD": "{password}", "PGDATABASE": "{database}"},
+           signs=r"^\w+=(postgres(ql)?|postgis|pg?sql)(\+\w+)?://|^\w*POSTGRES|^PG_?(HOST|PORT|USER|PASS|DATABASE)|"
+                 r"^\w*(DB|DATABASE|SQL)_(HOST|PORT|USER|PASS|ENGINE=.*post)"),
     Server(name="redis", aliases=("valkey",), port=6379,
            programs=("/usr/bin/redis-server", "/usr/bin/valkey-server"), packages="redis-server or valkey-server",
            images=r"redis(-stack(-server)?)?|valkey",
            account={"password": ("--requirepass",)},
            default="",
-           variables={"REDIS_URL": "redis://{url}0"}),
+           variables={"REDIS_URL": "redis://{url}0"},
+           signs=r"^\w+=(rediss?|valkey)://|^\w*(REDIS|VALKEY)(_|=)"),
 )

@@ -40,6 +40,7 @@ class Account(NamedTuple):
 class Services(NamedTuple):
     wanted: List[Dict[str, Any]]  # as node/prepare/stage_services.c reads them
     env: Dict[str, str]  # for the tests
+    stopped: List[Server]  # by `services = none`
 
 
 def find_services(project: Project, key: Optional[str], asked: Asked, requirements: str) -> Services:
@@ -50,7 +51,8 @@ def find_services(project: Project, key: Optional[str], asked: Asked, requiremen
         project.note("testmesh.ini: with an instructor's tests only their key services applies")
     explicit = list(dict.fromkeys(asked.services + ([] if is_class else own)))[:NAMES_MAX]
     containers = [] if is_class or (key is not None and not explicit) else find_containers(project)
-    found = Services([], {})
+    is_none = project.has_recipes and key is not None and not own
+    found = Services([], {}, [server for server in SERVERS if is_none and server.name not in explicit])
     for server in SERVERS:
         of_server = [container for container in containers if server_of(container) is server]
         if server.name in explicit or (of_server and key is None):

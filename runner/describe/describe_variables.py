@@ -1,14 +1,17 @@
 """Values for the environment variables that a project cannot do without: a part of describe.py.
 
 By hand, people copy .env.example before they run the tests, and CI sets variables in its workflow. A value is taken
-from there only if the code reads the variable without a default, and a note names each one."""
+from there only if the code reads the variable without a default, and a note names each one. In an evaluation
+with recipes, a variable that only switches to another branch is not taken."""
 import os
 import re
-from typing import Dict, Iterable, List, NamedTuple, Set
+from typing import Dict, Iterable, List, NamedTuple, Sequence, Set
 
 from describe_environ import ASKS, DEFAULT, NEEDED, SWITCH, Code, find_uses
 from describe_project import Project, strings, table
+from describe_servers import Server
 from describe_settings import Settings
+from describe_switches import find_switches
 from describe_tests import SET_UP_BY, find_pytest_settings, walk_near
 from describe_workflow import find_test_jobs
 
@@ -32,19 +35,21 @@ class Source(NamedTuple):
     values: Dict[str, str]
 
 
-def find_variables(project: Project, of_services: Dict[str, str], own: Settings, is_given: bool) -> Dict[str, str]:
+def find_variables(project: Project, of_services: Dict[str, str], own: Settings, is_given: bool,
+                   stopped: Sequence[Server]) -> Dict[str, str]:
     """The guesses, replaced by `of_services`, replaced by the [env] of the project's testmesh.ini.
-    `is_given`: an instructor's tests decide."""
+    `is_given`: an instructor's tests decide. `stopped`: the servers that `services = none` has turned off."""
     sources = [source for source in find_sources(project) if source.values]
     found = {**class_variables(project, set(of_services)), **of_services} if is_given else {**of_services, **own.env}
     if is_given and own.has_own_env:
         project.note("testmesh.ini: with an instructor's tests only their section [env] applies")
     if sources:
-        found.update(guess(project, sources, set(found), is_given))
+        found.update(guess(project, sources, set(found), is_given, stopped))
     return found
 
 
-def guess(project: Project, sources: List[Source], known: Set[str], is_given: bool) -> Dict[str, str]:
+def guess(project: Project, sources: List[Source], known: Set[str], is_given: bool,
+          stopped: Sequence[Server]) -> Dict[str, str]:
     code = Code(python_texts(project), "\n".join(python_texts(project, "conftest.py")))
     uses = find_uses(code, {name for source in sources for name in source.values} - known)
     own = set_by_project(project, code) if uses else set()
@@ -52,21 +57,29 @@ def guess(project: Project, sources: List[Source], known: Set[str], is_given: bo
                                          for use in (NEEDED, SWITCH, ASKS, DEFAULT))
     of_jobs = {name for source in sources if source.is_job for name in source.values}
     needed |= asked & of_jobs  # an example's value would turn on a part of the deployment, such as another database
+    branches = find_switches(code, needed) if project.has_recipes else set()
+    needed -= branches
     if is_given:
         note_names(project, needed, "{names} not guessed; only the [env] of the instructor's tests applies")
         return {}
     reserved = set(filter(RESERVED.match, needed))
     found: Dict[str, str] = {}
     for source in sources:
-        names = sorted(needed.intersection(source.values) - reserved - set(found))
+        names = sorted(needed.intersection(source.values) - reserved - set(found) - of_servers(source.values, stopped))
         cause = "" if source.is_job else "the project has no .env; "
         note_names(project, names, cause + "{names} from " + source.name)
         found.update((name, source.values[name]) for name in names)
     for left_out, why in ((reserved, "reserved and never guessed"),
+                          (needed - reserved - set(found), "for a service and not guessed with services = none"),
+                          (branches, "read only to choose a branch and not guessed"),
                           (switches, "read by a skip condition and not guessed"),
                           (optional & of_jobs, "read with a default and not taken from the CI workflow")):
         note_names(project, left_out, "{names} %s; to set a value, use [env] in testmesh.ini" % why)
     return found
+
+
+def of_servers(values: Dict[str, str], servers: Sequence[Server]) -> Set[str]:
+    return {name for name, value in values.items() for server in servers if re.search(server.signs, name + "=" + value)}
 
 
 def python_texts(project: Project, end: str = ".py") -> List[str]:
