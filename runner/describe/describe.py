@@ -56,7 +56,7 @@ from describe_project import Project
 from describe_questions import load_answers
 from describe_reader import choose_python, read_lines
 from describe_requirements import find_requirements, own_dependencies
-from describe_run import find_run, manifest_command
+from describe_run import find_run, find_tests, manifest_command
 from describe_services import find_services
 from describe_settings import find_mistake, load_files, nearest_files, read_python, read_settings
 from describe_setup import find_setup
@@ -164,10 +164,12 @@ def describe_folder(project, asked, packages, ini_files):
     own = own_dependencies(project)
     better = [] if tox else find_better(project, requirements)
     run = tox.start_run(project) if tox else find_run(project, settings, candidates, asked.given)
+    if tox and asked.has_own_command:
+        run["tests"] = find_tests(project, settings, candidates, tox.run.is_django)
     refusal = add_asked(project, asked, better + [requirements], packages) or tox_refusal
     services = find_services(project, testmesh.services, asked, requirements["text"])
     stated = {**tox.run.env, **services.env} if tox else services.env
-    run["env"].update(find_variables(project, stated, testmesh, asked.given, services.stopped))
+    run["env"].update(find_variables(project, stated, testmesh, asked.given, services.stopped, tox and tox.passes))
     run["paths"] = keep_own(project, own, better + [requirements]) + source_roots(project) + run.get("paths", [])
     required = testmesh.python or own.python
     own_required, is_class = required, asked.class_python is not None

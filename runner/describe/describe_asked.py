@@ -5,7 +5,7 @@ from typing import Any, Dict, List, NamedTuple, Optional, Sequence
 from describe_local import find_parts
 from describe_project import Project, normalise, table
 from describe_reader import choose_python
-from describe_requirements import Lines, expand_group, own_dependencies
+from describe_requirements import Lines, dependency_groups, expand_group, own_dependencies
 from describe_tools import entries, poetry_extras
 
 
@@ -53,7 +53,7 @@ def asked_python(asked: Asked, required: Optional[str]) -> str:
 
 
 def groups_of(project: Project) -> Dict[str, List[str]]:
-    standard = {normalise(name): rows for name, rows in table(project.pyproject, "dependency-groups").items()}
+    standard = dependency_groups(project)
     poetry = table(project.pyproject, "tool", "poetry", "group")
     return {**{normalise(name): entries(project, table(group, "dependencies")) for name, group in poetry.items()},
             **{name: own_dependencies(project).resolve(expand_group(project, standard, name)) for name in standard}}

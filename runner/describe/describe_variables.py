@@ -5,7 +5,7 @@ from there only if the code reads the variable without a default, and a note nam
 with recipes, a variable that only switches to another branch is not taken."""
 import os
 import re
-from typing import Dict, Iterable, List, NamedTuple, Sequence, Set
+from typing import Callable, Dict, Iterable, List, NamedTuple, Optional, Sequence, Set
 
 from describe_environ import ASKS, DEFAULT, NEEDED, SWITCH, Code, find_uses
 from describe_project import Project, strings, table
@@ -35,12 +35,13 @@ class Source(NamedTuple):
     values: Dict[str, str]
 
 
-def find_variables(project: Project, of_services: Dict[str, str], own: Settings, is_given: bool,
-                   stopped: Sequence[Server]) -> Dict[str, str]:
-    """The guesses, replaced by `of_services`, replaced by the [env] of the project's testmesh.ini.
-    `is_given`: an instructor's tests decide. `stopped`: the servers that `services = none` has turned off."""
-    sources = [source for source in find_sources(project) if source.values]
-    found = {**class_variables(project, set(of_services)), **of_services} if is_given else {**of_services, **own.env}
+def find_variables(project: Project, stated: Dict[str, str], own: Settings, is_given: bool,
+                   stopped: Sequence[Server], passes: Optional[Callable[[str], bool]]) -> Dict[str, str]:
+    """The guesses, replaced by those `stated` by tox and services, replaced by the project's [env].
+    `is_given`: an instructor's tests decide. `stopped`: the servers that `services = none` has turned off.
+    `passes` says which variables of a CI job reach the tests; None for all."""
+    sources = [source for source in find_sources(project, passes) if source.values]
+    found = {**class_variables(project, set(stated)), **stated} if is_given else {**stated, **own.env}
     if is_given and own.has_own_env:
         project.note("testmesh.ini: with an instructor's tests only their section [env] applies")
     if sources:
@@ -86,10 +87,11 @@ def python_texts(project: Project, end: str = ".py") -> List[str]:
     return [project.read(path) or "" for path in walk_near(project) if path.endswith(end)]
 
 
-def find_sources(project: Project) -> List[Source]:
+def find_sources(project: Project, passes: Optional[Callable[[str], bool]]) -> List[Source]:
     """The first source that has a variable decides. Jobs with servers come first, since those servers are started."""
     jobs = sorted(find_test_jobs(project), key=lambda job: not job.services)
-    sources = [Source("the job %s of %s" % (job.name, job.file), True, job.env) for job in jobs]
+    sources = [Source("the job %s of %s" % (job.name, job.file), True,
+                      {name: job.env[name] for name in filter(passes, job.env)}) for job in jobs]
     sources += [Source(name, False, read_dotenv(project, name)) for name in example_files(project)]
     return [source._replace(values={key: value for key, value in list(source.values.items())[:NAMES_MAX]
                                     if len(value) <= VALUE_MAX and re.fullmatch(r"[A-Za-z_]\w*", key, re.A)})
