@@ -351,6 +351,7 @@ static void start(struct project *project, const struct doc *doc, bool is_own)
                                .bundle_path = project->bundle_path,
                                .bundle = source.bundle,
                                .tree = source.tree,
+                               .committed_s = source.committed_s,
                                .overlay_path = has_overlay ? project->overlay_path : NULL,
                                .overlay = doc->req->overlay,
                                .req = doc->req,

@@ -5,12 +5,14 @@
 #ifndef NODE_PREPARE_CHOICES_H
 #define NODE_PREPARE_CHOICES_H
 
+#include "node/prepare/aged.h"
 #include "node/prepare/order.h"
 #include "node/prepare/recipe.h"
 
 /* Zeroed, they give the first recipe. */
 struct choices {
     bool is_bound; /* they must not change */
+    struct aged aged;
     bool is_without_tox;
     char tox_note[DOC_TEXT_MAX]; /* why tox's recipe was given up; may be empty */
 };

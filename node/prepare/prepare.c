@@ -316,6 +316,8 @@ static void keep_request(struct prepare_work *work, const struct prepare_spec *s
                                .given_python = spec->req->given_python};
     work->arena = arena_new(1024);
     work->req = doc_copy_req(work->arena, &req);
+    if (spec->req)
+        aged_init(&work->choices.aged, spec->req, spec->committed_s);
     if (spec->plan && spec->plan->python) {
         work->plan.python = arena_text(work->arena, spec->plan->python, DOC_NAME_MAX);
         work->plan.services = spec->plan->services;
@@ -395,6 +397,7 @@ bool prepare_fits_plan(const struct prepared *self, const struct doc_plan *plan)
     return !plan->python ||
            (strcmp(plan->python, self->python) == 0 && plan->services == self->services &&
             choices_are_equal(plan->recipe.choices.tox, self->recipe.tox) &&
+            choices_are_equal(plan->recipe.choices.as_of, self->recipe.packages.as_of) &&
             answers_agree(&self->work->answers, plan->recipe.choices.unanswered) &&
             strcmp(plan->left_out ? plan->left_out : "", self->env->missing) == 0);
 }
@@ -404,6 +407,9 @@ struct doc_choices prepare_choices(const struct prepared *self)
     const struct choices *choices = &self->work->choices;
     return (struct doc_choices){.tox = self->recipe.tox,
                                 .tox_failure = choices->is_without_tox ? choices->tox_note : NULL,
+                                .as_of = self->recipe.packages.as_of,
+                                .todays_error =
+                                    aged_date(&choices->aged) ? choices->aged.todays_error : NULL,
                                 .unanswered = self->work->answers.unanswered.data};
 }
 

@@ -89,6 +89,7 @@ struct prepare_spec {
     const char *bundle_path;
     struct hash bundle;
     struct hash tree;
+    uint32_t committed_s;     /* as in struct doc_project */
     const char *overlay_path; /* NULL: none */
     struct hash overlay;
     /* The test modules that came with the overlay: these are the project's, whatever pytest would

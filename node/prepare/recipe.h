@@ -36,8 +36,9 @@ struct recipe_packages {
     const struct describe_list
         *lists[RECIPE_LISTS_MAX]; /* the first that can be installed counts */
     size_t list_count;
-    bool is_strict; /* this and `leave_out` are as in struct env_request */
+    bool is_strict; /* this and the next two are as in struct env_request */
     const char *leave_out;
+    const char *as_of;
 };
 
 /* The installation of the project itself. */

@@ -41,6 +41,24 @@ static void put_services(const struct prepare_work *work, struct buf *out)
             buf_printf(out, "--service=%s\n", all[i].name);
 }
 
+/* A node tries the date of a commit with one of its own Pythons; the plan then binds the others. */
+static void put_date(const struct prepare_work *work, struct buf *out)
+{
+    const struct doc_req *req = work->req;
+    const char *named = req->options.as_of ? req->options.as_of : req->given_as_of;
+    const char *date = named ? named : aged_date(&work->choices.aged);
+    if (date)
+        buf_printf(out, "--as-of=%s\n", date);
+    if (!date || named)
+        return;
+    size_t count = 0;
+    const struct python *own = env_store_pythons(work->host->config.envs, &count);
+    if (work->plan.python)
+        buf_printf(out, "--dated-python=%s\n", work->plan.python);
+    for (size_t i = 0; i < count && !work->plan.python; i++)
+        buf_printf(out, "--dated-python=%s\n", own[i].version);
+}
+
 static void put_words(const char *flag, struct doc_words words, struct buf *out)
 {
     for (size_t i = 0; i < words.count; i++)
@@ -66,6 +84,7 @@ static void put_arguments(const struct prepare_work *work, struct buf *out)
 {
     const struct doc_options *options = &work->req->options;
     put_pythons(work, out);
+    put_date(work, out);
     put_services(work, out);
     if (options->python)
         buf_printf(out, "--python=%s\n", options->python);

@@ -88,6 +88,7 @@ static enum stage_result start(struct prepare_work *work)
                                   .python = at->attempt > 0 ? work->other_python : work->python,
                                   .name = work->project,
                                   .is_strict = packages->is_strict,
+                                  .as_of = packages->as_of,
                                   .leave_out = packages->leave_out};
     operation_acquire(&work->operation, envs, &request);
     return STAGE_PENDING;
@@ -143,6 +144,9 @@ static enum stage_result finish(struct prepare_work *work, const struct operatio
     }
     if (env)
         return use_env(work, env);
+    if (work->choices.aged.state == AGED_TRYING && strcmp(failure->reason, ENV_NO_DATES) == 0)
+        return stage_fail(work, BLAME_PROJECT, "%s",
+                          failure->message); /* This only ends the trial. */
     enum stage_result result = stage_fail_modules(work, failure->blame, failure->message);
     work->failure.log = failure->log ? mem_strdup(failure->log) : NULL;
     return result == STAGE_FAILED ? STAGE_REJECTED : result;

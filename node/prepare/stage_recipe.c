@@ -8,6 +8,8 @@ static enum stage_result start(struct prepare_work *work)
     const struct describe *project = &work->self.describe;
     if (*work->choices.tox_note)
         stage_note(work, mem_strdup(work->choices.tox_note));
+    if (*work->choices.aged.note)
+        stage_note(work, mem_strdup(work->choices.aged.note));
     if (project->refusal)
         return stage_fail_modules(work, BLAME_PROJECT, project->refusal);
     if (work->plan.list && !choices_are_equal(work->plan.tox, project->tox))

@@ -59,6 +59,7 @@ static const struct {
     [ORDER_ROW_compile] = {{1, BLAME_NONE, 1}, {1, BLAME_NONE, 1}, false},
     [ORDER_ROW_static] = {{1, BLAME_NONE, 1}, {2, BLAME_NONE, 1}, false},
     [ORDER_ROW_collect] = {{1, BLAME_NONE, 1}, {2, BLAME_CLUSTER, 1}, false},
+    [ORDER_ROW_imports] = {{1, BLAME_NONE, 1}, {2, BLAME_CLUSTER, 1}, false},
     [ORDER_ROW_programs] = {{1, BLAME_NONE, 1}, {1, BLAME_CLUSTER, 0}, true},
 };
 
@@ -98,6 +99,7 @@ static void start(void)
     static const struct doc_search search = {.rounds = 1};
     struct prepare_spec spec = {.project = "p",
                                 .bundle_path = "bundle",
+                                .committed_s = 1,
                                 .req = &world.req,
                                 .plan = world.plan,
                                 .is_of_plan = true,
@@ -114,6 +116,7 @@ static void open_world(const char *description, bool is_search)
     world = (struct world){.dir = mem_printf("%s/stages-XXXXXX", tmp ? tmp : "/tmp"),
                            .base = event_base_new(),
                            .req = {.rules = DOC_RULES_RECIPES,
+                                   .created_ms = UINT64_C(1) << 41,
                                    .services = service_find("redis"),
                                    .pythons = {pythons, countof(pythons)}},
                            .description = description,
@@ -221,6 +224,8 @@ static bool has_note(const char *text)
 
 static const char *project_for(enum order_row row)
 {
+    if (row == ORDER_ROW_imports)
+        return PROJECT("\"is_date_open\": true,");
     return row == ORDER_ROW_setup ? SET_UP("false") : PROJECT("");
 }
 

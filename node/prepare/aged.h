@@ -1,0 +1,46 @@
+/* aged: decides whether an old commit gets the packages of its time. Pure.
+ *
+ *   OPEN ─ most modules cannot be imported ─> TRYING ─ more can be imported ─> KEPT
+ *     └─ otherwise ─> TODAY <─ otherwise, or the preparation fails ─┘
+ *
+ * Only imports count. The outcomes of tests never choose a recipe. */
+#ifndef NODE_PREPARE_AGED_H
+#define NODE_PREPARE_AGED_H
+
+#include "node/doc/doc.h"
+
+#define AGED_ERROR_MAX 400 /* bytes */
+
+enum aged_state { AGED_TODAY, AGED_OPEN, AGED_TRYING, AGED_KEPT };
+
+/* Zeroed, it has decided for today's packages. */
+struct aged {
+    enum aged_state state;
+    char date[DOC_DATE_TEXT];
+    size_t todays_imported;
+    char todays_error[AGED_ERROR_MAX];
+    char note[2 * AGED_ERROR_MAX]; /* why a date was tried in vain; may be empty */
+};
+
+/* Counts of test modules. A module that skips itself is neither imported nor failed. */
+struct aged_imports {
+    size_t modules, imported, failed;
+    const char *error; /* of a failed one; only the first line is used */
+};
+
+/* For a project without a plan. The state is OPEN if the request and the commit allow a date. */
+void aged_init(struct aged *self, const struct doc_req *req, uint32_t committed_s);
+
+/* Takes over the decision of another preparation. */
+void aged_bind(struct aged *self, const struct doc_choices *choices);
+
+/* The date that the preparation has to use now, borrowed; or NULL. */
+const char *aged_date(const struct aged *self);
+
+/* In the states OPEN and TRYING. Returns true if aged_date() has changed. */
+bool aged_take_imports(struct aged *self, const struct aged_imports *imports);
+
+/* In the state TRYING: returns to today's packages. */
+void aged_give_up(struct aged *self, const char *why);
+
+#endif

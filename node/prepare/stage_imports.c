@@ -1,0 +1,38 @@
+/* stage_imports: lets pytest import the test modules of an old commit, so that aged.h can decide
+ * on the date of its packages. No test runs. */
+#include "node/prepare/stage.h"
+
+#include "proto/base/mem.h"
+
+static size_t count_probes(const struct prepare_work *work)
+{
+    enum aged_state state = work->choices.aged.state;
+    return state == AGED_TRYING || (state == AGED_OPEN && work->self.describe.is_date_open);
+}
+
+static enum stage_result start(struct prepare_work *work)
+{
+    struct job_spec spec = stage_job(work, JOB_DISCOVER, work->self.env);
+    prepare_fill(&work->self, &spec);
+    recipe_fill_job(&work->self.recipe, &work->req->options, &work->secrets, &spec);
+    spec.asked.imports = true;
+    return stage_start_job(work, &spec);
+}
+
+/* A job without a report has crashed or met a limit, which is no reason for another date. */
+static enum stage_result finish(struct prepare_work *work, const struct operation_end *end)
+{
+    const struct job_result *result = end->job;
+    if (result->verdict.blame == BLAME_CLUSTER)
+        return stage_fail_modules(work, BLAME_CLUSTER, result->verdict.message);
+    owned_json *report = stage_read_report(result);
+    owned_mem char *error = mem_strdup(json_in_str(report, "error", result->verdict.message));
+    variables_mask_text(&work->secrets, error);
+    const struct aged_imports imports = {.modules = (size_t)json_in_int(report, "modules", 0),
+                                         .imported = (size_t)json_in_int(report, "imported", 0),
+                                         .failed = (size_t)json_in_int(report, "failed", 0),
+                                         .error = error};
+    return aged_take_imports(&work->choices.aged, &imports) ? STAGE_REVISED : STAGE_DONE;
+}
+
+const struct stage stage_imports = {.count = count_probes, .start = start, .finish = finish};
