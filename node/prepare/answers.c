@@ -29,7 +29,7 @@ json_t *answers_make_error(const char *why)
 
 void answers_add(struct answers *self, const char *key, unsigned python, const json_t *answer)
 {
-    assert(self->count < ANSWERS_MAX && (self->count == 0 || self->python == python));
+    assert(self->count < ANSWERS_MAX && !answers_are_stale(self, python));
     assert(json_is_object(answer));
     struct json_out out;
     buf_printf(&self->lines, "%s ", key);
@@ -58,6 +58,11 @@ bool answers_agree(const struct answers *self, const char *unanswered)
             return false;
     }
     return true;
+}
+
+bool answers_are_stale(const struct answers *self, unsigned python)
+{
+    return self->count > 0 && self->python != python;
 }
 
 bool answers_discard(struct answers *self)

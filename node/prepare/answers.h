@@ -38,6 +38,9 @@ bool answers_lack(const char *unanswered, const char *key);
 /* Says whether each answer is an error exactly if `unanswered` has its key. */
 bool answers_agree(const struct answers *self, const char *unanswered);
 
+/* Says whether there are answers for another minor version than `python`. */
+bool answers_are_stale(const struct answers *self, unsigned python);
+
 /* Forgets all answers. Returns false if that has happened ANSWERS_MAX times: the choice of the
  * Python then depends on the answers, which is a bug. */
 bool answers_discard(struct answers *self);

@@ -13,6 +13,7 @@
 struct choices {
     bool is_bound; /* they must not change */
     struct aged aged;
+    unsigned unfit_python; /* a wished minor version that has lost to the default; or 0 */
     bool is_without_tox;
     char tox_note[DOC_TEXT_MAX]; /* why tox's recipe was given up; may be empty */
 };

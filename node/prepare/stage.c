@@ -90,6 +90,13 @@ void stage_name_python(struct prepare_work *work, const char *version)
                        doc_python_minor(version));
 }
 
+void stage_note_other_python(struct prepare_work *work, const char *other)
+{
+    stage_note(work, mem_printf("Python %s is used: some requirements cannot be "
+                                "installed for %s, which the project names",
+                                other, work->python));
+}
+
 void stage_release_env(struct prepare_work *work)
 {
     if (work->held_env)

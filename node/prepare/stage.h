@@ -65,6 +65,9 @@ void stage_use_candidates(struct prepare_work *work);
 /* Sets `self.python` to the minor version, if the request lists the Pythons of the mesh. */
 void stage_name_python(struct prepare_work *work, const char *version);
 
+/* Notes that the version `other` replaces `work->python`, which was a wish. */
+void stage_note_other_python(struct prepare_work *work, const char *other);
+
 /* Releases `work->held_env`, if any. */
 void stage_release_env(struct prepare_work *work);
 

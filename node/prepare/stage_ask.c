@@ -31,7 +31,7 @@ static const char *python_of(const struct prepare_work *work)
 /* A revised recipe may have another Python. */
 static bool are_stale(const struct prepare_work *work)
 {
-    return work->answers.count > 0 && work->answers.python != doc_python_minor(python_of(work));
+    return answers_are_stale(&work->answers, doc_python_minor(python_of(work)));
 }
 
 static size_t count_revisions(const struct prepare_work *work)

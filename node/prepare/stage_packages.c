@@ -107,9 +107,7 @@ static const struct env *choose_env(struct prepare_work *work, const struct env 
         return steal_ptr(&work->held_env);
     }
     if (second)
-        stage_note(work, mem_printf("Python %s is used: some requirements cannot be "
-                                    "installed for %s, which the project names",
-                                    other, work->python));
+        stage_note_other_python(work, other);
     stage_release_env(work);
     work->python = other;
     return second;
@@ -131,6 +129,15 @@ static enum stage_result use_env(struct prepare_work *work, const struct env *en
     return STAGE_DONE;
 }
 
+/* The tools have answered for the wished Python, and may say something else for the default. */
+static enum stage_result ask_again(struct prepare_work *work, const struct env *env)
+{
+    if (env)
+        env_release(work->host->config.envs, env);
+    work->choices.unfit_python = work->answers.python;
+    return STAGE_REVISED;
+}
+
 static enum stage_result finish(struct prepare_work *work, const struct operation_end *end)
 {
     const struct env *env = end->env;
@@ -138,6 +145,8 @@ static enum stage_result finish(struct prepare_work *work, const struct operatio
     bool lacks_packages = env ? *env->left_out != '\0' : failure->blame == BLAME_PROJECT;
     if (work->order.attempt > 0) {
         env = choose_env(work, env);
+        if (answers_are_stale(&work->answers, doc_python_minor(work->python)))
+            return ask_again(work, env);
     } else if (lacks_packages && work->other_python) {
         work->held_env = env;
         return STAGE_AGAIN;

@@ -52,6 +52,12 @@ static enum stage_result start(struct prepare_work *work)
     const char *other = python->is_wish ? default_python(work) : NULL;
     if (other && strcmp(other, work->python) != 0)
         work->other_python = other;
+    if (work->other_python && doc_python_minor(work->python) == work->choices.unfit_python) {
+        stage_note_other_python(work, other);
+        stage_name_python(work, other);
+        work->python = other;
+        work->other_python = NULL;
+    }
     return STAGE_DONE;
 }
 
