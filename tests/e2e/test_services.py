@@ -213,3 +213,24 @@ def test_the_client_asks_for_a_service_and_doctor_lists_them(serving: Node, tmp_
     assert "run.sh starts no server. On the mesh, the service redis" in repro.stderr, repro
     assert "postgresql, redis" in client("run", str(tmp_path / "p"), "--service", "mysql").stderr
     assert "postgresql at /usr/lib/postgresql/" in client("doctor").stdout
+
+
+def test_the_database_of_a_second_job_stays_optional(serving: Node) -> None:
+    workflow = """
+jobs:
+  test: {steps: [{run: pytest}]}
+  test-postgres:
+    services: {db: {image: "postgres:16"}}
+    env: {DATABASE_URL: "postgres://postgres:postgres@localhost/postgres"}
+    steps: [{run: pip install psycopg}, {run: pytest}]
+"""
+    test = """
+import os
+
+def test_select():
+    if os.getenv("DATABASE_URL"):
+        import psycopg
+        psycopg.connect(os.getenv("DATABASE_URL"))
+"""
+    project = run(serving, {"p/test_store.py": test, "p/.github/workflows/ci.yml": workflow})["p"]
+    assert project["nota"] == 20 and any("DATABASE_URL is read only to" in note for note in project["notes"]), project
