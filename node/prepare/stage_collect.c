@@ -1,6 +1,7 @@
 /* stage_collect: lets pytest list the modules, unless the list is known without it. */
 #include "node/prepare/stage.h"
 
+#include "node/prepare/asked.h"
 #include "proto/base/file.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
@@ -165,11 +166,30 @@ static void note_unrun(struct prepare_work *work)
                                     buf_str(&names)));
 }
 
+/* A warning filter that one module sets on import lasts while pytest collects the others. A part of
+ * the suite would lack it, and pass where pytest fails. */
+static void keep_with_filter(struct prepare_work *work)
+{
+    struct prepared *self = &work->self;
+    const char *path = self->describe.error_filter;
+    bool has_followers = false;
+    for (size_t i = 0; path && i + 1 < self->module_count; i++)
+        has_followers |= strcmp(self->modules[i].path, path) == 0;
+    if (!has_followers || work->req->options.dist != DOC_DIST_AS_SET || self->describe.divides ||
+        !asked_fits_one_process(self->modules, self->module_count))
+        return;
+    self->is_undivided = true;
+    stage_note(work, mem_printf("the suite runs in one process, because importing %s turns "
+                                "warnings into errors for the modules after it",
+                                path));
+}
+
 /* Whoever has no module learns what would have been one. */
 static void finish_discovery(struct prepare_work *work)
 {
     struct describe *describe = &work->self.describe;
     weigh_lone_module(work);
+    keep_with_filter(work);
     if (work->self.module_count == 0 && describe->near)
         stage_note(work, steal_ptr(&describe->near));
     else if (!work->self.recipe.pytest.is_command)

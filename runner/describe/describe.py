@@ -12,6 +12,7 @@
      "test_files": [str],           files that have tests by their text, candidates or not
      "simple": bool,                there are some, and pytest would find the same and nothing else
      "python_bytes": int,           of its sources
+     "error_filter": str|null,      a module of tests whose import turns warnings into errors
      "near": str|null,              if no tests are found: why, and files that nearly match
      "requirements": {"source": str, "files": [str], "why": str,
                       "text": str, "constraints": str,   plain lines for an installer, and
@@ -61,7 +62,7 @@ from describe_services import find_services
 from describe_settings import find_mistake, load_files, nearest_files, read_python, read_settings
 from describe_setup import find_setup
 from describe_simple import count_python, is_simple
-from describe_tests import find_candidates, find_near, find_test_files, pytest_settings
+from describe_tests import find_candidates, find_error_filter, find_near, find_test_files, pytest_settings
 from describe_tools import wanted_python
 from describe_tox import find_tox
 from describe_tox_packages import tox_requirements
@@ -196,6 +197,8 @@ def describe_folder(project, asked, packages, ini_files):
         "test_files": [] if tox and asked.paths else find_test_files(project, run["tests"] or candidates),
         "simple": bool(candidates) and not cut and is_simple(project, settings, run, better + [requirements]),
         "python_bytes": count_python(project),
+        "error_filter": find_error_filter(project, run["tests"] or candidates)
+        if asked.has_recipes and not asked.given else None,
         "near": find_near(project, settings, run["tests"] or candidates),
         "requirements": requirements,
         "full": beyond(in_plain_form(better[0], []), requirements) if better else None,
