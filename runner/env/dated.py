@@ -18,6 +18,8 @@ LEAST = "pytest>=6.2.5\n"
 EARLIEST = {"pytest": "2021-08-31", "py": "2021-11-05", "pluggy": "2019-11-22", "attrs": "2019-10-16",
             "iniconfig": "2020-10-17", "toml": "2018-10-05", "packaging": "2019-01-21", "pyparsing": "2019-04-08",
             "six": "2018-12-11"}
+if sys.version_info >= (3, 12):  # Before 7.3.2, pytest uses names of `ast` that warn here, and are gone in 3.14.
+    EARLIEST.update(pytest="2023-06-11", six="2021-05-06")
 BUILD_TOOLS = {"setuptools", "wheel", "pip", "setuptools-scm", "cython", "flit-core", "poetry-core", "hatchling"}
 
 PIN = re.compile(r"(?m)^([a-z0-9-]+)(?:\[[^\]]*\])?(?:\S*,)?===?[^\s,*]+(?![^\s,])")

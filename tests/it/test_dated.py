@@ -40,7 +40,7 @@ def index() -> Iterator[Index]:
             index.add_wheel("lib", version, day=day)
             index.add_wheel("app", version, [f"lib>={version}"], day=day)
             index.add_wheel("setuptools", version, more={f"tool{version}.py": ""}, day=day)
-        for version, day in (("5.4", "2020-03-12"), ("6.2.5", "2021-08-30"), ("7.0", "2022-02-04")):
+        for version, day in (("5.4", "2020-03-12"), ("6.2.5", "2021-08-30"), ("7.0", "2023-12-04")):
             index.add_wheel("pytest", version, day=day)
         index.add_wheel("young", day="2023-01-01")
         index.add_wheel("undated")
@@ -61,7 +61,7 @@ def resolve(index: Index, folder: Path, wanted: str, date: str = "2020-06-01",
 
 @pytest.mark.parametrize("wanted, date, chosen", [
     ("app\npytest\nsetuptools", "2020-06-01", "app==1 lib==1 pytest==6.2.5 setuptools==1"),
-    ("app\npytest", "2022-06-01", "app==3 lib==3 pytest==7.0"),
+    ("app\npytest", "2024-01-01", "app==3 lib==3 pytest==7.0"),
     ("app==3\nundated==1.0", "2020-06-01", "app==3 lib==3 undated==1.0"),
     ("lib\nyoung\npytest>=7", "2020-06-01", "lib==1 pytest==7.0 young==1.0"),
     ("lib\nbuilt", "2020-06-01", "built==1.0 lib==1")])
@@ -89,6 +89,7 @@ def test_a_folder_of_wheels_serves_only_if_the_index_lacks_a_package(index: Inde
     assert resolve(index, tmp_path, "local", UV_FIND_LINKS=".").stdout == "local==9\n"
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("ini, flags, date, python", [
     ("", [], None, "3.11"),
     ("as_of = 2021-10-03", [], "2021-10-03", "3.9"),
