@@ -45,7 +45,7 @@ def load_hooks(root: str, backend: str, paths: Sequence[str]) -> Any:
 
 def find_missing(hooks: Any, kind: str) -> List[str]:
     """The further packages that the backend needs to build a "wheel" or an "editable"."""
-    wanted = getattr(hooks, "get_requires_for_build_" + kind, lambda settings: [])(None)
+    wanted: List[str] = getattr(hooks, "get_requires_for_build_" + kind, lambda settings: [])(None)
     return [text for text in wanted if not is_there(text)][:MISSING_MAX]
 
 

@@ -19,7 +19,10 @@ import stat
 import subprocess
 import sys
 import zipfile
-from typing import Any, Dict, Set
+from typing import TYPE_CHECKING, Any, Dict, Set
+
+if TYPE_CHECKING:
+    import ask_backend_hooks as backends
 
 PLACE = ".testmesh"
 BYTES_MAX = 128 << 20
@@ -27,11 +30,6 @@ FILES_MAX = 10000
 ANSWER_MAX = 32768
 WALK_MAX = 100000
 PR_SET_DUMPABLE = 4
-
-# What tools are told that would ask git for the version of a project: an upload has no history.
-VERSION = "0.1.dev0"
-VERSION_VARIABLES = ("SETUPTOOLS_SCM_PRETEND_VERSION", "PDM_BUILD_SCM_VERSION", "PBR_VERSION",
-                     "POETRY_DYNAMIC_VERSIONING_BYPASS", "UV_DYNAMIC_VERSIONING_BYPASS")
 
 SCRIPT = "#!%s\nimport sys\nfrom %s import %s\nif __name__ == '__main__':\n    sys.exit(%s())\n"
 
@@ -148,51 +146,14 @@ def words_of(error):
 
 
 def run_backend(root, backend, paths, wheels):
-    import importlib
-
-    name_version(root)
-    sys.argv[:] = ["setup.py"]
-    sys.path[:0] = [os.path.join(root, path) for path in paths]
-    module, _, attributes = backend.partition(":")
-    hooks = importlib.import_module(module)
-    for name in filter(None, attributes.split(".")):
-        hooks = getattr(hooks, name)
+    backends.name_version(root)
+    hooks = backends.load_hooks(root, backend, paths)
     if not hasattr(hooks, "build_editable"):
         return {"error": "%s cannot install a project in editable form (PEP 660)" % backend}
-    wanted = getattr(hooks, "get_requires_for_build_editable", lambda settings: [])(None)
-    missing = [text for text in wanted if not is_there(text)]
+    missing = backends.find_missing(hooks, "editable")
     if missing:
-        return {"requires": missing[:100]}
+        return {"requires": missing}
     return {"wheel": hooks.build_editable(wheels, None, None)}
-
-
-def name_version(root: str) -> None:
-    if os.path.exists(os.path.join(root, "PKG-INFO")):
-        return  # an sdist knows it
-    for name in VERSION_VARIABLES:
-        os.environ.setdefault(name, VERSION)
-    path = os.path.join(root, "pyproject.toml")
-    if os.path.exists(path):  # this tool has a setting in place of a variable
-        with open(path, encoding="utf-8") as file:
-            text = file.read()
-        if "default-version" not in text:
-            with open(path, "w", encoding="utf-8") as file:
-                file.write(re.sub(r"(?m)^(\[tool\.versioningit\])", r'\1\ndefault-version = "%s"' % VERSION, text))
-
-
-def is_there(text):
-    import importlib.metadata
-
-    from packaging.requirements import Requirement  # pytest's, which every environment has
-
-    requirement = Requirement(text)
-    if requirement.marker and not requirement.marker.evaluate({"extra": ""}):
-        return True
-    try:
-        importlib.metadata.distribution(requirement.name)
-        return True
-    except importlib.metadata.PackageNotFoundError:
-        return False
 
 
 class Layer:

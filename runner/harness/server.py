@@ -122,7 +122,8 @@ def load_parts():
     parts["ask"] = lambda: load_archive("ask")
     parts["survey"] = lambda: load_archive(SURVEY)
     parts["formats"] = lambda: load("formats", grades=load("grades"), records=parts["records"], source=parts["source"])
-    for name in ("installer", "build", "rounds", "run_main"):
+    parts["installer"] = lambda: load("installer", backends=load("ask_backend_hooks"))
+    for name in ("build", "rounds", "run_main"):
         parts[name] = lambda name=name: load(name, services=parts["services"])
     parts["started"], parts["missed"] = STARTED, MISSED
     parts["codes"] = CODES

@@ -9,11 +9,11 @@ testmesh_room(job
             runtime.c engine_cores.c job_time.c job_early.c
     USES job_core child jail PkgConfig::EVENT)
 
-# The files that runtime.c writes to disk: the harness, two tables that it shares with describe.py, the byte code of
+# The files that runtime.c writes to disk: the harness, three modules that it shares with describe.py, the byte code of
 # these, and describe.zip.
 file(GLOB harness CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/runner/harness/*.py)
-foreach(table servers skip)
-    list(APPEND harness ${PROJECT_SOURCE_DIR}/runner/describe/describe_${table}.py)
+foreach(module ask_backend_hooks describe_servers describe_skip)
+    list(APPEND harness ${PROJECT_SOURCE_DIR}/runner/describe/${module}.py)
 endforeach()
 set(compiled ${harness})
 list(REMOVE_ITEM compiled ${PROJECT_SOURCE_DIR}/runner/harness/server.py) # it is run from its source
