@@ -74,7 +74,8 @@ static json_t *describe(const struct inspect_options *self, const struct unpack 
     owned_fd int fd = memfd_create("describe.zip", MFD_CLOEXEC);
     owned_mem char *program = mem_printf("/proc/%d/fd/%d", (int)getpid(), fd);
     owned_mem char *settings = mem_printf("--settings=%s", unpack->settings ? unpack->settings : "");
-    const char *const argv[] = {self->python, "-I", program, unpack->tree, settings, flag, NULL};
+    const char *const argv[] = {self->python, "-I",        program, unpack->tree,
+                                settings,     "--recipes", flag,    NULL};
     const struct local_run spec = {
         .argv = argv, .timeout_ms = DESCRIBE_MS, .output_max = DESCRIBE_MAX};
     owned_buf out = BUF_INIT;
@@ -179,6 +180,14 @@ static void put_project(const char *name, const char *root, const json_t *descri
     put_tests(described, has_given, limit, out);
     size_t i;
     json_t *note;
+    json_array_foreach(json_object_get(described, "questions"), i, note)
+    {
+        const char *tool = json_in_str(note, "tool", "?");
+        owned_mem char *text =
+            mem_printf("%s, for %s", strcmp(tool, "backend") == 0 ? "the build backend" : tool,
+                       json_in_str(note, "purpose", "?"));
+        put_line("asks later", text, out);
+    }
     json_array_foreach(json_object_get(described, "services"), i, note)
     {
         owned_mem char *text = mem_printf("%s: %s", json_in_str(note, "name", "?"),
@@ -324,7 +333,8 @@ static int add_project(struct inspection *self, const json_t *project, struct er
     if (failure != NULL)
         described = json_pack("{s:s}", "failure", failure);
     else if (unpack_project(&self->unpack, project, err) == 0)
-        described = describe(self->options, &self->unpack, NULL, self->parts, err);
+        described = describe(self->options, &self->unpack, self->has_given ? "--given" : NULL,
+                             self->parts, err);
     if (described == NULL)
         return err->code;
     self->modules += json_array_size(candidates_of(described));

@@ -17,6 +17,7 @@ from describe_project import COMPUTES, JUNK, LINES_MAX, Project, normalise, stri
 from describe_questions import Answer, ask
 from describe_run import find_metadata_folder, stated_version
 
+UNKNOWN = "0+unknown"  # the version that Versioneer gives without git
 EXTRA = re.compile(r"""\bextra\s*==\s*["']([^"']+)""")
 
 
@@ -39,7 +40,8 @@ def read_sdist(project: Project, computed: Set[str]) -> Set[str]:
     requirements says nothing about them; setuptools then has them in its folder."""
     text, folder = project.read("PKG-INFO") or "", find_metadata_folder(project)
     is_silent = re.search(r"(?im)^(Metadata-Version: (1\.|2\.[01]$)|Dynamic: requires-dist)", text)
-    stated = computed & ({VERSION, REQUIREMENTS} if folder or "\nRequires-Dist:" in text or not is_silent else {VERSION})
+    has_requirements = folder or "\nRequires-Dist:" in text or not is_silent
+    stated = computed & ({VERSION, REQUIREMENTS} if has_requirements else {VERSION})
     files = {"METADATA": text, "requires.txt": folder and project.read(os.path.join(folder, "requires.txt"))}
     return stated if take_files(project, files, stated) else set()
 
@@ -48,14 +50,14 @@ def read_backend(project: Project, computed: Set[str]) -> None:
     names = [part for part in PARTS if part in computed]
     purpose = "the project's " + " and ".join(filter(None, (", ".join(names[:-1]), names[-1])))
     answer = ask_backend(project, purpose)
-    if answer is None:
+    if answer is None:  # `inspect` names the question, and gives no advice for the lists
         if REQUIREMENTS in computed:
             project.metadata["requires"] = {}
     elif not take_files(project, table(answer, "files"), computed):
         is_zero = VERSION in computed and not stated_version(project)
         project.note("the build backend did not give %s%s: %s" % (
             purpose, ", so the version is 0" * is_zero, answer.get("error", "its answer is invalid")))
-    elif VERSION in computed and answer.get("is_version_made_up"):
+    elif VERSION in computed and (answer.get("is_version_made_up") or project.metadata["version"] == UNKNOWN):
         project.note("the project's version comes from its git history, which the tests do not get; %s is used"
                      % project.metadata["version"])
 

@@ -85,7 +85,8 @@ def test_an_old_sdist_states_its_requirements(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("answer", [
     {"error": ["no"]}, {}, {"files": 1}, {"files": {"METADATA": 1}}, {"requires": ["more"]},
-    {"files": {"METADATA": "Name: shop\nVersion: 1/../2\n"}}, {"files": {"METADATA": HEAD, "entry_points.txt": "[a]\nb"}},
+    {"files": {"METADATA": "Name: shop\nVersion: 1/../2\n"}},
+    {"files": {"METADATA": HEAD, "entry_points.txt": "[a]\nb"}},
 ], ids=json.dumps)
 def test_without_an_answer_the_settings_count(tmp_path: Path, answer: Any) -> None:
     found = read(tmp_path, COMPUTING, answer)

@@ -633,6 +633,51 @@ static void test_a_plan_binds_the_choice_of_tox(void **state)
     close_world();
 }
 
+static void test_tools_are_asked_again_for_another_python(void **state)
+{
+    (void)state;
+    open_world(WISHING, false);
+    world.asking = PROJECT("\"python\": \"3.12\", \"is_python_wish\": true,"
+                           "\"questions\": [{\"key\": \"tox-1\"}],");
+    end_packages("full", "3.12.1", BLAME_NONE, "a\n");
+    end_packages("full", "3.11.2", BLAME_NONE, "");
+    assert_true(run_to(ORDER_ROW_ask));
+    assert_string_equal(fake.python, "3.11.2");
+    fake_end_job(BLAME_NONE, "{}");
+    expect_answers("tox-1 {}\n");
+    assert_true(has_note("Python 3.11.2 is used"));
+    close_world();
+}
+
+static void test_a_plan_binds_nodes_with_and_without_uv(void **state)
+{
+    (void)state;
+    struct doc_plan plan = {
+        .python = "3.11", .requirements = "full.txt: ", .services = service_find("redis")};
+    open_world(PROJECT(""), false);
+    world.asking = ASKING("uv");
+    expect_answers("uv-1 {\"error\":\"the node does not have uv\"}\n");
+    assert_string_equal(prepare_choices(world.prepared).unanswered, "uv-1\n");
+    assert_false(prepare_fits_plan(world.prepared, &plan));
+
+    world.plan = &plan;
+    restart_node();
+    while (run_to(ORDER_ROW_ask))
+        fake_end_job(BLAME_NONE, "{\"error\": \"too old\"}");
+    assert_string_equal(fake.requirements, "uv");
+    expect_end(BLAME_CLUSTER, "too old");
+
+    fake.uv = "/bin/uv";
+    restart_node();
+    assert_false(run_to(ORDER_ROW_tool_packages));
+    expect_answers("uv-1 {\"installed\":1}\n");
+
+    plan.recipe.choices.unanswered = "uv-1\n";
+    restart_node();
+    expect_answers("uv-1 {\"error\":\"it failed in the project's first preparation\"}\n");
+    close_world();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -643,6 +688,8 @@ int main(void)
         cmocka_unit_test(test_cancelled_in_the_queue),
         cmocka_unit_test(test_a_slot_arrives_after_the_cancellation),
         cmocka_unit_test(test_no_job_runs_twice),
+        cmocka_unit_test(test_tools_are_asked_again_for_another_python),
+        cmocka_unit_test(test_a_plan_binds_nodes_with_and_without_uv),
         cmocka_unit_test(test_only_the_tools_own_answer_is_cached),
         cmocka_unit_test(test_a_restart_rebuilds_only_a_damaged_unit),
         cmocka_unit_test(test_a_damaged_program_is_compiled_again),
