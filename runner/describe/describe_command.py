@@ -65,7 +65,8 @@ def is_installer(command: List[str]) -> bool:
 
 def read_launch(command: List[str]) -> Launch:
     """The command may start with the "-" by which tox ignores its exit code."""
-    words, flags = command[command[:1] == ["-"]:], []
+    words = command[1:] if command[:1] == ["-"] else list(command)
+    flags: List[str] = []
     while words:
         is_python = PYTHON.fullmatch(os.path.basename(words[0]))
         if not is_python and not (COVERAGE.fullmatch(os.path.basename(words[0])) and words[1:2] == ["run"]):
