@@ -12,6 +12,9 @@
 #include <inttypes.h>
 #include <string.h>
 
+static_assert(3 * DOC_WORDS_MAX + DOC_PATHS_MAX < JOB_ARGS_MAX,
+              "a job takes all Pythons, extras, groups and paths of a request");
+
 static void put_pythons(const struct prepare_work *work, struct buf *out)
 {
     const struct doc_words *mesh = &work->req->pythons;

@@ -169,7 +169,7 @@ def describe_folder(project, asked, packages, ini_files):
         run["tests"] = find_tests(project, settings, candidates, tox.run.is_django)
     refusal = add_asked(project, asked, better + [requirements], packages) or tox_refusal
     services = find_services(project, testmesh.services, asked, requirements["text"])
-    stated = {**tox.run.env, **services.env} if tox else services.env
+    stated = tox.variables(project, services.env) if tox else services.env
     run["env"].update(find_variables(project, stated, testmesh, asked.given, services.stopped, tox and tox.passes))
     run["paths"] = keep_own(project, own, better + [requirements]) + source_roots(project) + run.get("paths", [])
     required = testmesh.python or own.python

@@ -12,8 +12,10 @@ from describe_questions import ask
 from describe_run import own_metadata
 from describe_settings import Settings
 from describe_tox_run import Run, read_run, show
+from describe_variables import note_names
 
-TOX = "tox>=4.25,<5"  # 4.25 is the last version for Python 3.8.
+# 4.25 is the last version for Python 3.8. The script uses internals of tox, so test a version before you admit it.
+TOX = "tox>=4.25,<4.72"
 WORDS_MAX = 1000
 # With these keys, mostly of plugins, an environment has packages that the answer lacks.
 PACKAGE_KEY = re.compile(r"(?!(deps|dependency_groups|no_default_groups|constrain_package_deps)$)"
@@ -32,6 +34,12 @@ class Tox(NamedTuple):
         """Takes the place of find_run(), whose guesses tox makes needless."""
         return {"env": {}, "tests": [], "own": own_metadata(project), "command": self.run.command,
                 "paths": self.run.import_paths}
+
+    def variables(self, project: Project, of_services: Dict[str, str]) -> Dict[str, str]:
+        """The variables of a service win, because only the request or testmesh.ini can have asked for them."""
+        note_names(project, (name for name, value in self.run.env.items() if of_services.get(name, value) != value),
+                   "{names} from the named service, not from " + self.file)
+        return {**self.run.env, **of_services}
 
     def passes(self, variable: str) -> bool:
         """Whether tox would hand a variable of its caller to the tests."""

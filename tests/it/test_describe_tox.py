@@ -118,6 +118,12 @@ def test_variables_steps_and_the_note(tmp_path: Path) -> None:
     assert describe(tmp_path, one, files={"testmesh.ini": "setup = make\n"})["setup"]["commands"] == ["make"]
 
 
+def test_a_named_service_replaces_a_variable_with_a_note(tmp_path: Path) -> None:
+    found = describe(tmp_path, environment(set_env={"REDIS_URL": "a"}), flags="--service=redis")
+    assert found["run"]["env"]["REDIS_URL"].startswith("redis://")
+    assert found["notes"] == ["REDIS_URL is from the named service, not from tox.ini"]
+
+
 def test_a_threshold_that_is_not_checked_is_named(tmp_path: Path) -> None:
     [note] = describe(tmp_path, environment("pytest --cov"), files={".coveragerc": "fail_under = 90\n"})["notes"]
     assert "threshold" in note
