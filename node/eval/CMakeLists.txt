@@ -1,5 +1,5 @@
 testmesh_room(eval
-    SOURCES attempt.c batch.c shift.c clones.c clones_source.c executor.c project.c secret.c statuses.c packages.c
+    SOURCES attempt.c batch.c shift.c clones.c clones_source.c executor.c project.c secret.c statuses.c
             early.c divide.c
     USES prepare git suite_core)
 

@@ -2,12 +2,12 @@
 #include "node/prepare/asked.h"
 #include "node/eval/divide.h"
 #include "node/eval/internal.h"
-#include "node/eval/packages.h"
 
 #include "proto/base/clock.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
 #include "proto/base/path.h"
+#include "runner/env/packages.h"
 
 #include <assert.h>
 #include <event2/event.h>

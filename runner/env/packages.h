@@ -1,6 +1,6 @@
 /* packages: what an environment holds, as a list that installs the same again. */
-#ifndef NODE_EVAL_PACKAGES_H
-#define NODE_EVAL_PACKAGES_H
+#ifndef ENV_PACKAGES_H
+#define ENV_PACKAGES_H
 
 #include "proto/base/buf.h"
 #include "runner/env/env.h"

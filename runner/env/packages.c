@@ -1,4 +1,4 @@
-#include "node/eval/packages.h"
+#include "runner/env/packages.h"
 
 #include "proto/base/mem.h"
 
