@@ -13,7 +13,7 @@ testmesh_room(cli_core
         link.c
         link_list.c
         merge.c
-        notes.c
+        notes.c recipes.c
         report.c
         result.c
         seen.c

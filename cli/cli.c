@@ -3,6 +3,7 @@
 #include "cli/address.h"
 #include "cli/help.h"
 #include "cli/terminal.h"
+#include "cli/text.h"
 #include "cli/verb.h"
 #include "cli/warnings.h"
 #include "proto/base/mem.h"
@@ -10,6 +11,7 @@
 #include <curl/curl.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #define HELP_WIDTH_MAX 100
 
@@ -30,6 +32,17 @@ void verb_print(const struct buf *text)
 {
     if (fwrite(buf_str(text), 1, text->len, stdout) != text->len || fflush(stdout) != 0)
         exit(CLI_CLUSTER);
+}
+
+void verb_print_safe(const struct buf *text)
+{
+    if (!isatty(STDOUT_FILENO)) {
+        verb_print(text);
+        return;
+    }
+    owned_buf safe = BUF_INIT;
+    text_safe_lines(buf_str(text), text->len, &safe);
+    verb_print(&safe);
 }
 
 void verb_say(const struct buf *text)

@@ -8,6 +8,7 @@
 #include "cli/left.h"
 #include "cli/merge.h"
 #include "cli/notes.h"
+#include "cli/recipes.h"
 #include "cli/report.h"
 #include "cli/seen.h"
 #include "cli/slowest.h"
@@ -467,6 +468,7 @@ static void show_end(struct follow *self)
     slowest_put(&self->result, &table);
     slowest_suggest(&self->result, &table);
     buf_putc(&table, '\n');
+    recipes_put(&self->result, &table);
     report_table(&self->result, terminal_width(&self->terminal), self->terminal.colour, &table);
     notes_put(&self->result, false, &table);
     terminal_print(&self->terminal, &table);

@@ -1,12 +1,10 @@
 #include "cli/client.h"
-#include "cli/text.h"
 #include "cli/verb.h"
 #include "cli/which.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 
 #include <time.h>
-#include <unistd.h>
 
 struct logs_options {
     struct verb_shared shared;
@@ -36,18 +34,6 @@ static const struct opt_table table = {
     .row_count = countof(rows),
 };
 
-/* A file gets the bytes as they were; a terminal gets nothing that it would obey. */
-static void print_log(const struct buf *log)
-{
-    if (!isatty(STDOUT_FILENO)) {
-        verb_print(log);
-        return;
-    }
-    owned_buf safe = BUF_INIT;
-    text_safe_lines(buf_str(log), log->len, &safe);
-    verb_print(&safe);
-}
-
 #define WAIT_S   20  /* that a node holds its answer until there is more */
 #define PAUSE_MS 500 /* before one that has stopped answering is asked again */
 
@@ -59,7 +45,7 @@ static int64_t print_piece(const json_t *piece)
     if (left_out > 0)
         buf_printf(&text, "\n[... %lld bytes left out ...]\n", (long long)left_out);
     buf_puts(&text, json_in_str(piece, "text", ""));
-    print_log(&text);
+    verb_print_safe(&text);
     fflush(stdout);
     return json_in_int(piece, "next", 0);
 }
@@ -94,7 +80,7 @@ static int follow(struct http_client *http, const char *path, struct err *err)
         is_known = true;
         owned_json *piece = json_in_parse(buf_str(&answer.body), answer.body.len, NULL);
         if (json_object_get(piece, "next") == NULL) {
-            print_log(&answer.body);
+            verb_print_safe(&answer.body);
             return 0;
         }
         if (from > 0 && json_in_int(piece, "next", 0) > 0 && json_in_int(piece, "from", 0) == 0)
@@ -131,7 +117,7 @@ static int run(const void *options, const struct opt_list *operands, const struc
     struct http_request request = {.path = buf_str(&path)};
     if (http_expect(http, &request, &answer, &err) != 0)
         return verb_fail(&err);
-    print_log(&answer.body);
+    verb_print_safe(&answer.body);
     return CLI_PASSED;
 }
 

@@ -1,5 +1,6 @@
 #include "cli/client.h"
 #include "cli/notes.h"
+#include "cli/recipes.h"
 #include "cli/report.h"
 #include "cli/terminal.h"
 #include "cli/verb.h"
@@ -11,6 +12,8 @@ struct show_options {
     struct verb_shared shared;
     bool modules;
     bool notes;
+    bool recipe;
+    char *project;
 };
 
 static const struct opt_row rows[] = {
@@ -24,6 +27,16 @@ static const struct opt_row rows[] = {
      .type = OPT_BOOL,
      .help = "Print all notes on the upload and its projects",
      .offset = offsetof(struct show_options, notes)},
+    {.flag = "recipe",
+     .type = OPT_BOOL,
+     .help = "Print only how the project was set up, as a testmesh.ini with the installed versions",
+     .offset = offsetof(struct show_options, recipe)},
+    {.flag = "project",
+     .short_flag = 'p',
+     .type = OPT_STRING,
+     .metavar = "NAME",
+     .help = "With --recipe: the project, if there are several",
+     .offset = offsetof(struct show_options, project)},
     VERB_CSV_ROW(struct show_options, "Print the marks as comma-separated values"),
     VERB_JSON_ROW(struct show_options, "Print the evaluation as JSON"),
 };
@@ -32,7 +45,8 @@ static const struct opt_table table = {
     .program = "testmesh show",
     .usage = "[options] [ID | NAME]",
     .examples = "\n"
-                "week-3 --modules\n",
+                "week-3 --modules\n"
+                "week-3 --recipe --project ana\n",
     .about = "Shows the current marks of an evaluation, or of the latest. Exit codes are those of "
              "`run`.",
     .rows = rows,
@@ -52,9 +66,35 @@ static void show(const struct result *result, const struct show_options *options
     report_faults(result, terminal.colour, &out);
     if (out.len > 0)
         buf_putc(&out, '\n');
+    recipes_put(result, &out);
     report_table(result, terminal_width(&terminal), terminal.colour, &out);
     notes_put(result, options->notes, &out);
     verb_say(&out);
+}
+
+static int show_recipe(struct http_client *http, const struct result *result, const char *project,
+                       struct err *err)
+{
+    if (project == NULL && result->project_count != 1)
+        return err_set(err, ERR_INVALID, "the evaluation has %zu projects; name one with --project",
+                       result->project_count);
+    owned_buf path = BUF_INIT;
+    owned_answer answer = {0};
+    buf_printf(&path, "/evaluation/%s/recipes/", result->id);
+    http_escape(project != NULL ? project : result->projects[0].name, "", &path);
+    if (http_expect(http, &(struct http_request){.path = buf_str(&path)}, &answer, err) != 0)
+        return err->code;
+    verb_print_safe(&answer.body);
+    return 0;
+}
+
+static int check_options(const struct show_options *self, struct err *err)
+{
+    if (self->recipe && (self->shared.json || self->shared.csv))
+        return err_set(err, ERR_INVALID, "--recipe cannot be combined with --json or --csv");
+    if (!self->recipe && self->project != NULL)
+        return err_set(err, ERR_INVALID, "--project needs --recipe");
+    return 0;
 }
 
 static int run(const void *options, const struct opt_list *operands, const struct cli_parts *parts)
@@ -62,6 +102,8 @@ static int run(const void *options, const struct opt_list *operands, const struc
     (void)parts;
     const struct show_options *self = options;
     struct err err = ERR_INIT;
+    if (check_options(self, &err) != 0)
+        return verb_fail(&err);
     owned_http *http = verb_connect(&self->shared, &err);
     owned_mem char *id = which_evaluation(http, &self->shared, opt_list_at(operands, 0), &err);
     if (id == NULL)
@@ -73,6 +115,8 @@ static int run(const void *options, const struct opt_list *operands, const struc
     if (http_expect(http, &request, &answer, &err) != 0 ||
         result_read_answer(&result, buf_str(&answer.body), answer.body.len, &err) != 0)
         return verb_fail(&err);
+    if (self->recipe)
+        return show_recipe(http, &result, self->project, &err) == 0 ? CLI_PASSED : verb_fail(&err);
     if (self->shared.json || self->shared.csv)
         verb_warn(result.json);
     if (self->shared.json) {

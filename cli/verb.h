@@ -91,6 +91,9 @@ unsigned verb_help_width(void);
 void verb_print(const struct buf *text);
 void verb_print_json(const json_t *value);
 
+/* As verb_print(), for a project's text: a terminal gets nothing that it would obey. */
+void verb_print_safe(const struct buf *text);
+
 /* As verb_print(), for text that people read: on a screen, long lines are folded. */
 void verb_say(const struct buf *text);
 

@@ -177,6 +177,7 @@ export function results(id, name, { chosen, isStudent } = {}) {
       fill(
         notes,
         [
+          own.recipe && 'Recipe: ' + own.recipe,
           own.requirements && !own.requirements.startsWith('none:') && 'Packages from ' + own.requirements,
           ...(own.skip_reasons ?? []).map(({ count, reason }) => `${count} skipped: ${reason ?? 'other reasons'}`),
           ...(own.notes ?? []),

@@ -55,6 +55,7 @@ const struct route api_routes[] = {
     ROUTE("GET",    "/evaluation/:id/logs/:project",          ACCESS_READ,    EVALUATION(logs_set_up)),
     ROUTE("GET",    "/evaluation/:id/logs/:project/*module",  ACCESS_READ,    EVALUATION(logs_module)),
     ROUTE("GET",    "/evaluation/:id/files/:project/*module", ACCESS_INSPECT, EVALUATION(logs_files)),
+    ROUTE("GET",    "/evaluation/:id/recipes/:project",       ACCESS_INSPECT, EVALUATION(logs_recipe)),
     ROUTE("GET",    "/evaluation/:id/check",                  ACCESS_INSPECT, EVALUATION(check_show)),
     ROUTE("GET",    "/evaluation/:id/matrix",                 ACCESS_INSPECT, EVALUATION(matrix_show)),
     ROUTE("GET",    "/evaluation/:id/flaky",                  ACCESS_INSPECT, EVALUATION(flaky_show)),

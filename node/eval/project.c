@@ -2,6 +2,7 @@
 #include "node/prepare/asked.h"
 #include "node/eval/divide.h"
 #include "node/eval/internal.h"
+#include "node/prepare/recipe_text.h"
 
 #include "proto/base/clock.h"
 #include "proto/base/log.h"
@@ -193,6 +194,29 @@ static void add_parts(const struct project *project, const struct prepared *prep
         notes[plan->note_count++] = note;
 }
 
+/* Stores the recipe, if the preparation has got that far. `plan` borrows from `line` then. */
+static void add_recipe(const struct project *project, const struct prepared *prepared,
+                       struct buf *line, struct doc_plan *plan)
+{
+    const struct doc *doc = executor_doc(project->owner, project->eval);
+    owned_buf versions = BUF_INIT;
+    owned_buf ini = BUF_INIT;
+    if (!doc || !doc->req || !doc_has_recipes(doc->req) || !plan->python || !plan->requirements)
+        return;
+    if (prepared->env)
+        packages_list_pins(prepared->env, &versions);
+    const struct recipe_text text = {.recipe = &prepared->recipe,
+                                     .project = &prepared->describe,
+                                     .req = doc->req,
+                                     .plan = plan,
+                                     .versions = buf_str(&versions)};
+    recipe_put_line(&text, line);
+    recipe_put_ini(&text, &ini);
+    variables_mask(&project->secrets, &ini);
+    plan->recipe.line = buf_str(line);
+    keep_log(project->owner->config.store, &ini, &plan->recipe.ini);
+}
+
 /* `prepared`: the one that failed, else the project's first. */
 static void tell_plan(struct project *project, const struct prepared *prepared, enum work_end end,
                       enum blame blame)
@@ -224,6 +248,8 @@ static void tell_plan(struct project *project, const struct prepared *prepared, 
         plan.env = (struct hash){0};
     if (plan.setup.outcome != OUTCOME_NONE)
         plan.setup.addr = self->config.address;
+    owned_buf recipe = BUF_INIT;
+    add_recipe(project, prepared, &recipe, &plan);
     owned_buf log = BUF_INIT;
     put_set_up(prepared, &log);
     keep_log(self->config.store, &log, &plan.setup.log);
@@ -357,6 +383,7 @@ static void start(struct project *project, const struct doc *doc, bool is_own)
                                .req = doc->req,
                                .plan = doc_plan(doc, project->p),
                                .is_of_plan = !is_own,
+                               .kept = source.kept ? &doc->req->kept[source.kept - 1] : NULL,
                                .secrets = &project->secrets,
                                .search = doc->req->search,
                                .given = has_overlay && grading ? grading->modules : NULL,

@@ -6,7 +6,7 @@ testmesh_room(prepare
 
 # Pure: the order of the stages, the recipe, and the names of trees.
 testmesh_room(prepare_core
-    SOURCES aged.c choices.c answers.c order.c recipe.c unit_name.c
+    SOURCES aged.c choices.c answers.c order.c recipe.c recipe_text.c unit_name.c
     USES asked_core)
 
 # Pure: what a request asks of its jobs.

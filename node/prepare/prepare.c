@@ -301,6 +301,18 @@ static void keep_given_files(struct prepare_work *work, const struct doc_grading
     work->has_formats = doc_has_format(grading);
 }
 
+/* A plan of the rerun replaces all of this but the versions. */
+static void keep_earlier(struct prepare_work *work, const struct prepare_spec *spec)
+{
+    const struct doc_kept *kept = doc_copy_kept(work->arena, spec->kept, 1);
+    work->plan.python = kept->python;
+    work->plan.services = work->req->services;
+    if (!spec->is_of_plan)
+        return;
+    work->plan.versions = kept->versions;
+    choices_bind(&work->choices, &kept->choices);
+}
+
 static void keep_request(struct prepare_work *work, const struct prepare_spec *spec)
 {
     struct doc_req req = {0};
@@ -316,6 +328,8 @@ static void keep_request(struct prepare_work *work, const struct prepare_spec *s
                                .given_python = spec->req->given_python};
     work->arena = arena_new(1024);
     work->req = doc_copy_req(work->arena, &req);
+    if (spec->kept)
+        keep_earlier(work, spec);
     if (spec->req)
         aged_init(&work->choices.aged, spec->req, spec->committed_s);
     if (spec->plan && spec->plan->python) {

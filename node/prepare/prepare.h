@@ -101,6 +101,7 @@ struct prepare_spec {
     const struct variables *secrets; /* or NULL */
     const struct doc_plan *plan;     /* binds Python and services; NULL: there is none yet */
     bool is_of_plan;                 /* and it binds the packages, too */
+    const struct doc_kept *kept;     /* of a rerun: binds like a plan, and the versions; or NULL */
     const struct doc_search *search; /* the project is a search's programs; or NULL */
 };
 

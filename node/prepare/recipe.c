@@ -64,6 +64,7 @@ static struct recipe_packages choose_packages(const struct recipe_inputs *inputs
                                        .is_strict =
                                            options->is_strict || options->has_strict_verdicts,
                                        .as_of = *project->as_of ? project->as_of : NULL,
+                                       .versions = inputs->plan.versions,
                                        .leave_out = inputs->plan.leave_out};
     owned_mem char *full = project->full.requirements ? recipe_name_list(&project->full) : NULL;
     if (full && (!inputs->plan.list || strcmp(inputs->plan.list, full) == 0))

@@ -38,6 +38,7 @@ struct recipe_packages {
     size_t list_count;
     bool is_strict; /* this and the next two are as in struct env_request */
     const char *leave_out;
+    const char *versions; /* likewise */
     const char *as_of;
 };
 
@@ -101,6 +102,7 @@ struct recipe_plan {
     uint32_t services;
     const char *list;       /* as recipe_name_list() has it; NULL: the packages are not bound */
     const char *leave_out;  /* as in struct env_request */
+    const char *versions;   /* likewise; only a rerun binds them */
     const char *unanswered; /* as in struct answers, or NULL; it binds together with `list` */
 };
 

@@ -87,6 +87,7 @@ static enum stage_result start(struct prepare_work *work)
                                   .is_resolved = list->is_resolved,
                                   .python = at->attempt > 0 ? work->other_python : work->python,
                                   .name = work->project,
+                                  .versions = packages->versions,
                                   .is_strict = packages->is_strict,
                                   .as_of = packages->as_of,
                                   .leave_out = packages->leave_out};

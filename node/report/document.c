@@ -239,6 +239,7 @@ static void put_project(struct json_out *out, const struct view *view,
     json_out_key_str(out, "requirements", project->requirements);
     if (project->python)
         json_out_key_str(out, "python", project->python);
+    put_optional(out, "recipe", project->recipe);
     if (project->as_of)
         json_out_key_str(out, "as_of", project->as_of);
     json_out_key(out, "notes");

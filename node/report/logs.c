@@ -1,4 +1,4 @@
-/* logs: the output and the returned files of a module, and the log of a project's preparation. */
+/* logs: the output and the returned files of a module, and the log and the recipe of a project. */
 #include "node/report/download.h"
 #include "node/report/live_log.h"
 #include "node/report/report.h"
@@ -83,6 +83,24 @@ static void send_set_up(const struct request *request, const struct view *view)
                                         : "the preparation of the project has no log");
 }
 
+static void send_recipe(const struct request *request, const struct view *view)
+{
+    static const struct download_kind kind = {.ext = STORE_EXT_SET_UP,
+                                              .type = "text/plain; charset=utf-8",
+                                              .reason = LOG_NOT_FOUND,
+                                              .message = "no reachable node has the recipe"};
+    struct err err = ERR_INIT;
+    const struct summary_project *project = log_find_project(request->x, view, &err);
+    if (!project)
+        http_reply_problem(request->x, &err);
+    else if (project->ini)
+        download_blob(request, view->doc->id, project->ini, 0, &kind);
+    else
+        request_refuse(request, ERR_NOT_FOUND, LOG_NOT_FOUND,
+                       "the project has no recipe: it has not been prepared, or its evaluation "
+                       "follows the rules of an earlier release");
+}
+
 /* These need a view: which modules are hidden can depend on the results of the whole class. */
 
 void logs_module(const struct request *request, const struct doc *doc)
@@ -101,4 +119,9 @@ void logs_files(const struct request *request, const struct doc *doc)
 void logs_set_up(const struct request *request, const struct doc *doc)
 {
     viewing_handle(request, doc, request_audience(request), send_set_up);
+}
+
+void logs_recipe(const struct request *request, const struct doc *doc)
+{
+    viewing_handle(request, doc, request_audience(request), send_recipe);
 }

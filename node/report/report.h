@@ -26,6 +26,7 @@ request_doc_fn code_show;
 request_doc_fn logs_module;
 request_doc_fn logs_files;
 request_doc_fn logs_set_up;
+request_doc_fn logs_recipe;
 request_doc_fn export_results;
 request_doc_fn export_moodle;
 request_doc_fn export_canvas;

@@ -67,6 +67,7 @@ static void hide_project(struct view *self, struct summary_project *project)
     project->message = sight_message(self->full.grading, self->audience, project);
     project->repeated = NULL;
     project->log = NULL;
+    project->ini = NULL;
     project->fault_count = 0;
     unsigned nameless = 0;
     for (size_t m = 0; m < project->module_count; m++)

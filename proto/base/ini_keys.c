@@ -12,6 +12,7 @@
 static const struct ini_key keys[] = {
     {"testmesh", "requirements", .kind = INI_DESCRIBED, .has_markers = true},
     {"testmesh", "dependencies", .kind = INI_DESCRIBED, .has_markers = true},
+    {"testmesh", "constraints", .kind = INI_DESCRIBED, .has_markers = true},
     {"testmesh", "install", .kind = INI_DESCRIBED},
     {"testmesh", "dist", .kind = INI_DESCRIBED},
     {"testmesh", "python", .kind = INI_PYTHON},

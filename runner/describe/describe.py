@@ -36,6 +36,7 @@
      "questions": [{…}],            still open, see describe_questions.py; until then the rest is provisional
      "tox": str|null,               the environment of tox that the description follows
      "setup": {"commands": [str], "folder": str, "is_of_tox": bool}|null,    see describe_setup.py
+     "settings": {…},               of testmesh.ini, see describe_recipe.py
      "refusal": str|null,           why the request cannot be met
      "notes": [str]}
 
@@ -56,6 +57,7 @@ from describe_local import find_parts, has_module, source_roots, without
 from describe_project import Project
 from describe_questions import load_answers
 from describe_reader import choose_python, read_lines
+from describe_recipe import add_constraints, quote_settings
 from describe_requirements import find_requirements, own_dependencies
 from describe_run import find_run, find_tests, manifest_command
 from describe_services import find_services
@@ -188,6 +190,7 @@ def describe_folder(project, asked, packages, ini_files):
         project.note("the project asks for Python %s, but the whole class runs on %s" % (own_required, python))
     if asked.has_recipes and not testmesh.names_requirements:
         follow_uv(project, better + [requirements], python or "".join(versions[:1]))
+    add_constraints(project, testmesh, better + [requirements])
     requirements = in_plain_form(requirements, project.notes)
     return {
         "name": own.name,
@@ -217,6 +220,7 @@ def describe_folder(project, asked, packages, ini_files):
         "tox": tox and tox.name,
         "setup": find_setup(project, testmesh, asked.given) or (tox and tox.run.setup),
         "questions": list(project.questions.values()),
+        "settings": quote_settings(project, testmesh, asked.given),
         "refusal": None if project.questions else refusal,
         "notes": project.notes,
     }

@@ -3,6 +3,7 @@
     [testmesh]
     requirements = requirements-test.txt      files, or requirements themselves
     dependencies = pytest-mock                requirements, one a line
+    constraints = six==1.16.0                 as `requirements`, but they only limit versions
     python = >=3.10
     install = editable
     services = postgresql, redis
@@ -28,7 +29,7 @@ from packaging.requirements import InvalidRequirement, Requirement
 from packaging.specifiers import InvalidSpecifier, SpecifierSet
 
 NAME = "testmesh.ini"
-RECIPE_KEYS = ("tox", "setup", "as_of")
+RECIPE_KEYS = ("tox", "setup", "as_of", "constraints")
 QUOTES = "\"'`«»‘’‚“”„"
 
 
@@ -49,6 +50,7 @@ class Settings(NamedTuple):
     is_editable: bool
     divides: bool
     services: Optional[str]  # as written; None without the key
+    texts: Dict[str, str]  # the valid values of [testmesh], as written
     env: Dict[str, str]
     has_own_env: bool  # in the project's own file, even if the instructor's has replaced it
     tox: Optional[str]  # these three are None without the key, and in an evaluation without recipes
@@ -89,10 +91,11 @@ def read_settings(project: Project) -> Settings:
         is_editable=bool(unquote(found.get("install", ""))),
         divides=unquote(found.get("dist", "")).lower() == "load",
         services=found.get("services"),
+        texts=found,
         env={name: unquote(text) for name, text in env.items()},
         has_own_env=any(read_section(file["rows"], "env") for file in parsed if not file["is_given"]),
         tox=unquote(found.get("tox", "")) or None,
-        setup=found.get("setup") or None,
+        setup=found.get("setup"),
         as_of=read_date(unquote(found.get("as_of", ""))),
     )
 
@@ -137,7 +140,7 @@ def check_value(row: Row) -> Optional[str]:
 def check_packages(row: Row) -> Optional[str]:
     """Why no node could install a row's requirements; None if one could. Named files may be the students'."""
     lines = read_dependencies(row.text) if row.key.lower() == "dependencies" else []
-    if row.key.lower() == "requirements":
+    if row.key.lower() in ("requirements", "constraints"):
         lines = [word for line in strings(row.text) if not is_requirement(unquote(line))
                  for word in map(unquote, re.split(r"[,\s]+", line)) if re.search("[<>=]", word)]
     return next(("%s has an invalid requirement: %s" % (row.key, found["words"])

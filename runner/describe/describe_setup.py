@@ -15,4 +15,5 @@ def find_setup(project: Project, own: Settings, is_given: bool) -> Optional[Dict
         project.note("testmesh.ini: with an instructor's tests only their key setup applies")
     if is_given or own.setup is None:
         return None
-    return {"commands": [own.setup], "folder": os.path.dirname(files[-1]["path"]), "is_of_tox": False}
+    return {"commands": [own.setup] if own.setup else [],
+            "folder": os.path.dirname(files[-1]["path"]), "is_of_tox": False}

@@ -168,6 +168,7 @@ int describe_decode(struct describe *self, const char *json, size_t len, struct 
         self->full = take_list(json_object_get(root, "full"));
     self->run = take_json(json_object_get(root, "run"), JSON_OBJECT);
     self->services = take_json(json_object_get(root, "services"), JSON_ARRAY);
+    self->settings = take_json(json_object_get(root, "settings"), JSON_OBJECT);
     self->editable = json_in_bool(root, "editable", false);
     read_date(self, root);
     self->divides = json_in_bool(root, "divides", false);
@@ -224,6 +225,7 @@ void describe_fini(struct describe *self)
     free_list(&self->full);
     free(self->run);
     free(self->services);
+    free(self->settings);
     free(self->requires_python);
     free(self->python);
     free(self->pytest_config);

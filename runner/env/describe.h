@@ -73,6 +73,7 @@ struct describe {
     struct describe_list full; /* and what else the project says; `requirements` NULL: no more */
     char *run;             /* JSON for payload.py: what a run of the tests needs besides; or NULL */
     char *services;        /* JSON: the list of describe_services.py; or NULL */
+    char *settings;        /* JSON: testmesh.ini, as describe_recipe.py quotes it; or NULL */
     char *requires_python; /* its words, or NULL */
     char *python;          /* the first of the versions that it was told of and takes, or NULL */
     bool is_python_wish;   /* another one may do: `python` is of the tools that the project uses */

@@ -7,6 +7,7 @@
 #include "runner/env/env_inner.h"
 #include "runner/env/indexes.h"
 #include "runner/env/list_policy.h"
+#include "runner/env/packages.h"
 #include "runner/env/requirements.h"
 
 #include <stdio.h>
@@ -302,6 +303,7 @@ static int read_request(const struct env_store *self, const struct env_request *
     out->is_strict = request->is_strict;
     out->leave_out = request->leave_out != NULL ? mem_strdup(request->leave_out) : NULL;
     out->as_of = request->as_of != NULL ? mem_strdup(request->as_of) : NULL;
+    out->versions = request->versions != NULL ? mem_strdup(request->versions) : NULL;
     out->constraints = mem_strdup(request->constraints != NULL ? request->constraints : "");
     out->requirements =
         mem_printf("%s%s", wanted, requirements_have(wanted, "pytest") ? "" : "pytest\n");
@@ -385,9 +387,40 @@ static struct entry *own_entry(struct env_store *self, const struct env_ticket *
     return entry_of(self, &ticket->wish, ticket->python, ticket->wish.leave_out);
 }
 
-/* The entry that all requests for these lists share, unless the request has its own already. */
-static struct entry *first_entry(struct env_store *self, const struct env_ticket *ticket)
+/* Says whether the lists have a complete environment here, with just the ticket's versions. */
+static bool has_versions(struct env_store *self, const struct env_ticket *ticket)
 {
+    struct wish shared = ticket->wish;
+    char key[HASH_HEX];
+    owned_buf installed = BUF_INIT;
+    if (shared.leave_out != NULL && *shared.leave_out != '\0')
+        return false;
+    shared.leave_out = NULL;
+    make_key(self, &shared, ticket->python, key);
+    struct entry *entry = env_entry_find(self, key);
+    if (entry == NULL || entry->state != ENTRY_READY || entry->env.is_damaged ||
+        !lacks_exactly(entry, ""))
+        return false;
+    if (entry->python == NULL) /* found at start */
+        env_entry_fill(self, entry, ticket->python);
+    packages_list_pins(&entry->env, &installed);
+    return strcmp(buf_str(&installed), shared.versions) == 0;
+}
+
+static void pin_versions(struct wish *wish)
+{
+    owned_buf constraints = BUF_INIT;
+    requirements_put_pins(wish->versions, &constraints);
+    owned_mem char *own = wish->constraints;
+    wish->constraints = mem_printf("%s%s", own, buf_str(&constraints));
+    mem_free_at(&wish->versions);
+}
+
+/* The entry that all requests for these lists share, unless the request has its own already. */
+static struct entry *first_entry(struct env_store *self, struct env_ticket *ticket)
+{
+    if (ticket->wish.versions != NULL && !has_versions(self, ticket))
+        pin_versions(&ticket->wish);
     struct wish shared = ticket->wish;
     char key[HASH_HEX];
     forget_failures(self);

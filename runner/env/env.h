@@ -202,6 +202,9 @@ struct env_request {
     /* "2020-06-01": the packages of that day in UTC (dated.py); NULL: the newest. If the installer
      * or the index cannot do that, the request fails with BLAME_CLUSTER and ENV_NO_DATES. */
     const char *as_of;
+    /* The packages of an earlier environment for these lists, as packages_list_pins() has them; or
+     * NULL. They become constraints, unless the cached environment has exactly them. */
+    const char *versions;
     /* Lines that replace every requirement on their packages; may be NULL. pip ignores them. */
     const char *overrides;
     /* The requirements include all of their dependencies. If they are pins, pytest among them, they

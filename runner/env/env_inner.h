@@ -29,6 +29,7 @@ struct wish {
     bool is_strict;
     char *leave_out; /* as in env_request */
     char *as_of;     /* likewise */
+    char *versions;  /* likewise, until they become constraints */
 };
 
 static inline void env_wish_fini(struct wish *self)
@@ -38,6 +39,7 @@ static inline void env_wish_fini(struct wish *self)
     free(self->indexes);
     free(self->overrides);
     free(self->as_of);
+    free(self->versions);
     free(self->leave_out);
 }
 

@@ -1,6 +1,7 @@
 #include "runner/env/packages.h"
 
 #include "proto/base/mem.h"
+#include "runner/env/requirements.h"
 
 #include <dirent.h>
 #include <string.h>
@@ -42,4 +43,11 @@ void packages_list(const struct env *env, struct buf *out)
         free(names[i]);
     }
     free(names);
+}
+
+void packages_list_pins(const struct env *env, struct buf *out)
+{
+    owned_buf list = BUF_INIT;
+    packages_list(env, &list);
+    requirements_put_pins(buf_str(&list), out);
 }

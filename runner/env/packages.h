@@ -9,6 +9,9 @@
  * Reads one folder; nothing where that fails. */
 void packages_list(const struct env *env, struct buf *out);
 
+/* The same in the plain form of requirements.h, without the comment. */
+void packages_list_pins(const struct env *env, struct buf *out);
+
 /* Appends the line of a package whose metadata are in a folder of this name; nothing for any other
  * name. Pure. */
 void packages_put(const char *folder, struct buf *out);

@@ -1,0 +1,196 @@
+#include "node/prepare/recipe_text.h"
+
+#include "node/doc/doc_options.h"
+#include "proto/base/ini.h"
+#include "proto/base/mem.h"
+#include "runner/services/services.h"
+
+#include <assert.h>
+#include <string.h>
+
+/* The files of the list that the plan names; NULL if it has none. */
+static const char *name_source(const struct recipe_text *self)
+{
+    const struct recipe_packages *packages = &self->recipe->packages;
+    for (size_t i = 0; self->plan->requirements && i < packages->list_count; i++) {
+        const char *source = packages->lists[i]->source;
+        owned_mem char *name = recipe_name_list(packages->lists[i]);
+        if (strcmp(name, self->plan->requirements) == 0 && strcmp(source, "none") != 0)
+            return source;
+    }
+    return NULL;
+}
+
+void recipe_put_line(const struct recipe_text *self, struct buf *out)
+{
+    const struct doc_choices *choices = &self->plan->recipe.choices;
+    const char *source = name_source(self);
+    owned_mem char *services = service_name_set(self->plan->services);
+    assert(self->plan->python);
+    buf_printf(out, "Python %s", self->plan->python);
+    if (choices->tox)
+        buf_printf(out, "; tox environment %s", choices->tox);
+    else if (source)
+        buf_printf(out, "; packages from %.300s", source);
+    if (choices->as_of)
+        buf_printf(out, "; versions as of %s", choices->as_of);
+    if (self->req->projects[self->plan->p].kept)
+        buf_puts(out, "; versions of the earlier evaluation");
+    if (self->recipe->build.packages)
+        buf_puts(out, "; a build");
+    if (self->recipe->setup.commands.count > 0)
+        buf_puts(out, "; a set-up step");
+    if (*services != '\0')
+        buf_printf(out, "; %s", services);
+}
+
+/* ---- the file -------------------------------------------------------------------------------- */
+
+/* Appends `text` and ends its last line. Each further line begins with `margin`. */
+static void put_lines(const char *text, const char *margin, struct buf *out)
+{
+    for (; *text != '\0'; text++)
+        if (*text != '\n' && *text != '\r')
+            buf_putc(out, *text);
+        else if (text[1] != '\0')
+            buf_printf(out, "\n%s", margin);
+    buf_putc(out, '\n');
+}
+
+/* These two append nothing for a NULL `text`. */
+static void put_key(const char *key, const char *text, struct buf *out)
+{
+    if (!text)
+        return;
+    buf_printf(out, "%s =%s", key, *text == '\0' || *text == '\n' ? "" : " ");
+    put_lines(text, "    ", out);
+}
+
+static void put_comment(const char *label, const char *text, struct buf *out)
+{
+    if (!text)
+        return;
+    buf_printf(out, "# %s: ", label);
+    put_lines(text, "#     ", out);
+}
+
+/* A later option appears here by itself, until it gets a key. */
+static void put_other_options(struct doc_options options, struct buf *out)
+{
+    owned_buf text = BUF_INIT;
+    struct json_out json;
+    options.python = options.prefer_python = options.tox = options.setup = options.as_of = NULL;
+    options.variables.count = options.services = 0;
+    options.priority = 0;
+    options.dist = DOC_DIST_AS_SET;
+    if (!doc_options_find_newer(&options, 0))
+        return;
+    json_out_init(&json, &text);
+    json_out_open_object(&json);
+    doc_options_put(&options, &json);
+    json_out_close_object(&json);
+    put_comment("The request must add what has no key here", buf_str(&text), out);
+}
+
+static void put_setup(const struct recipe *recipe, struct buf *out)
+{
+    const struct recipe_setup *setup = &recipe->setup;
+    if (recipe->tox && setup->commands.count == 0) /* its steps may have been turned off */
+        put_key("setup", "", out);
+    for (size_t i = 0; i < setup->commands.count; i++)
+        if (setup->is_of_tox)
+            put_comment("commands_pre", setup->commands.items[i], out);
+        else
+            put_key("setup", setup->commands.items[i], out);
+}
+
+static void put_keys(const struct recipe_text *self, const json_t *own, struct buf *out)
+{
+    static const char *const copied[] = {"requirements", "dependencies", "install"};
+    const struct doc_choices *choices = &self->plan->recipe.choices;
+    const char *const dists[] = {[DOC_DIST_AS_SET] = json_in_str(own, "dist", NULL),
+                                 [DOC_DIST_LOADFILE] = "loadfile",
+                                 [DOC_DIST_LOAD] = "load"};
+    owned_mem char *services = service_name_set(self->plan->services);
+    owned_mem char *versions = mem_printf("\n%s", self->versions);
+    bool names_services = self->recipe->services.source > RECIPE_PROJECT;
+    put_key("python", self->plan->python, out);
+    put_key("tox", choices->tox ? choices->tox : "none", out);
+    put_setup(self->recipe, out);
+    put_key("services", names_services ? services : json_in_str(own, "services", NULL), out);
+    put_key("dist", dists[self->req->options.dist], out);
+    for (size_t i = 0; i < countof(copied); i++)
+        put_key(copied[i], json_in_str(own, copied[i], NULL), out);
+    put_key("as_of", choices->as_of ? choices->as_of : "none", out);
+    put_key("constraints", *self->versions ? versions : json_in_str(own, "constraints", NULL), out);
+}
+
+/* Uses the first kind of quotes with which the value is read back. */
+static void put_variable(const char *name, const char *value, struct buf *out)
+{
+    static const char *const quotes[] = {"", "\"", "'"};
+    for (size_t i = 0; i < countof(quotes); i++) {
+        owned_mem char *text = mem_printf("%s%s%s", quotes[i], value, quotes[i]);
+        owned_buf read = BUF_INIT;
+        ini_value(text, strlen(text), &read);
+        if (strcmp(buf_str(&read), value) == 0) {
+            put_key(name, text, out);
+            return;
+        }
+    }
+    put_comment("The request must add the variable", name, out);
+}
+
+/* Changes both objects: `named` are the variables of the project's [env], `all` adds the detected.
+ */
+static void put_variables(const struct recipe_text *self, json_t *named, json_t *all,
+                          struct buf *out)
+{
+    const struct recipe_variables *variables = &self->recipe->variables;
+    const char *name;
+    const json_t *value;
+    for (size_t i = 0; i < variables->count; i++) {
+        const char *item = variables->items[i], *equals = strchr(item, '=');
+        if (equals)
+            json_object_setn_new(named, item, (size_t)(equals - item), json_string(equals + 1));
+    }
+    for (size_t i = 0; i < self->req->env.count; i++) {
+        json_object_del(named, self->req->env.items[i]);
+        json_object_del(all, self->req->env.items[i]);
+        put_comment("The request must add the secret", self->req->env.items[i], out);
+    }
+    json_object_foreach(all, name, value)
+    {
+        owned_mem char *both = mem_printf("%s = %s", name, json_in_str(all, name, ""));
+        put_comment("From the project", json_object_get(named, name) ? NULL : both, out);
+    }
+    json_object_foreach(named, name, value) put_variable(name, json_in_str(named, name, ""), out);
+}
+
+static json_t *parse_or_null(const char *json)
+{
+    return json ? json_in_parse(json, strlen(json), NULL) : NULL;
+}
+
+void recipe_put_ini(const struct recipe_text *self, struct buf *out)
+{
+    owned_json *own = parse_or_null(self->project->settings);
+    owned_json *run = parse_or_null(self->recipe->project_settings);
+    const json_t *command = json_object_get(run, "command");
+    owned_mem char *args = json_dumps(json_object_get(command, "args"), 0);
+    const char *folder = json_in_str(command, "directory", "");
+    owned_buf variables = BUF_INIT;
+    assert(self->plan->python && self->versions);
+    put_comment("To repeat the run, save this in the project as",
+                json_in_str(own, "path", "testmesh.ini"), out);
+    put_other_options(self->req->options, out);
+    put_comment("Packages from", name_source(self), out);
+    put_comment("Not installed as listed", self->plan->left_out, out);
+    put_comment("Arguments of the test command", args, out);
+    put_comment("Its folder", *folder != '\0' ? folder : NULL, out);
+    buf_puts(out, "[testmesh]\n");
+    put_keys(self, json_object_get(own, "testmesh"), out);
+    put_variables(self, json_object_get(own, "env"), json_object_get(run, "env"), &variables);
+    if (variables.len > 0)
+        buf_printf(out, "\n[env]\n%s", buf_str(&variables));
+}

@@ -1,0 +1,136 @@
+"""The stored recipe: its line, its testmesh.ini, reruns that repeat it, and the latest release, which has none."""
+from __future__ import annotations
+
+import json
+import shutil
+import subprocess
+from pathlib import Path
+from typing import Any
+
+import pytest
+import released
+import zips
+from mesh import Mesh
+from node import PROGRAM, Answer, Node, environment
+from packages import Index
+
+SECRET = "a-secret-value"
+VARIABLES = {"PLAIN": "a=b", "HASH": "Shop #1", "QUOTED": '"a" ; b', "LINES": "a\nb", "EMPTY": ""}
+SHOP = {
+    "testmesh.ini": f"services = none\nsetup = false\n[env]\nOWN = yes\nPLAIN = replaced\nTOKEN = {SECRET}\n",
+    "test_shop.py": "import os\n\ndef test_it():\n    assert open('made.txt').read() == 'a #1\\nb\\n'\n"
+                    f"    assert dict({VARIABLES!r}, OWN='yes').items() <= os.environ.items()\n",
+}
+WANTS_FIRST = {
+    "requirements.txt": "madeup\n",
+    "test_it.py": "from importlib.metadata import version\n\ndef test_it():\n    assert version('madeup') == '1.0'\n",
+}
+NEEDS_SETUP = {"testmesh.ini": "setup = touch made.txt\n", "test_it.py": "def test_it():\n    open('made.txt')\n"}
+
+
+def post(node: Node, files: dict[str, str], **fields: Any) -> Answer:
+    parts = [(name, "tests.zip", None, zips.of_files(value)) if name == "tests" else
+             (name, None, None, json.dumps(value).encode()) for name, value in fields.items()]
+    answer: Answer = node.post_zip(zips.of_files({f"shop/{path}": text for path, text in files.items()}), fields=parts)
+    return answer
+
+
+def finish(node: Node, answer: Answer) -> tuple[str, dict[str, Any]]:
+    assert answer.status < 300, answer
+    id = answer.json()["id"]
+    return id, node.wait_done(id)["projects"]["shop"]
+
+
+def rerun(node: Node, id: str, **body: Any) -> tuple[str, dict[str, Any]]:
+    return finish(node, node.request("POST", f"/evaluation/{id}/rerun", json.dumps(body).encode(),
+                                     {"Content-Type": "application/json"}))
+
+
+def show(node: Node, *words: str, code: int = 0) -> str:
+    done = subprocess.run([PROGRAM, "show", "--node", node.address, *words], env=environment(), capture_output=True,
+                          text=True)
+    assert done.returncode == code, done
+    return done.stdout + done.stderr
+
+
+def without_comments(ini: str) -> list[str]:
+    return sorted(line for line in ini.splitlines() if not line.startswith("#"))
+
+
+def test_the_printed_recipe_replaces_the_options(node: Node) -> None:
+    options = {"setup": "echo 'a #1' >made.txt ; true\necho b >>made.txt", "variables": VARIABLES, "strict": True}
+    id, project = finish(node, post(node, SHOP, options=options, env={"TOKEN": SECRET}))
+    assert project["passed"] == 1, project
+    assert f"recipe: Python {project['python']}; a set-up step\n" in show(node, id)
+    ini = show(node, id, "--recipe")
+    assert SECRET not in ini and "secret: TOKEN\n" in ini and '{"strict":true}' in ini
+    assert "services = none\n" in ini and "\n    pytest==" in ini
+    assert node.get(f"/evaluation/{id}/recipes/shop?for=students").status == 403
+    again, project = finish(node, post(node, {**SHOP, "testmesh.ini": ini}))
+    assert project["passed"] == 1, project
+    assert without_comments(show(node, again, "--recipe")) == without_comments(ini)
+
+
+def test_a_class_shows_its_most_common_recipe(node: Node) -> None:
+    files = {f"{name}/test_it.py": zips.passing(1) for name in ("ana", "eva", "max")}
+    id = node.submit(zips.of_files({**files, "ana/testmesh.ini": "setup = true\n"}))
+    python = node.wait_done(id)["projects"]["eva"]["python"]
+    assert f"recipe of 2 of 3 projects: Python {python}\n" in show(node, id)
+    assert "name one with --project" in show(node, id, "--recipe", code=4)
+    assert "setup = true\n" in show(node, id, "--recipe", "--project", "ana")
+
+
+@pytest.mark.ci
+def test_versions_outlast_a_new_release_of_a_package(tmp_path: Path) -> None:
+    with Index() as index:
+        index.add_wheel("madeup")
+        with Node(tmp_path, env={"PIP_EXTRA_INDEX_URL": index.url}) as node:
+            id, project = finish(node, post(node, WANTS_FIRST))
+            assert project["passed"] == 1, project
+            index.add_wheel("madeup", "2.0")
+            index.asked.clear()
+            id, project = rerun(node, id)
+            assert project["passed"] == 1 and not index.asked, "the cached environment serves"
+            node.stop()
+            shutil.rmtree(Path(node.data, "envs"))
+            node.start()
+            assert rerun(node, id, options={"timeout_s": 600})[1]["failed"] == 1
+            project = rerun(node, id)[1]
+            assert project["passed"] == 1 and "versions of the earlier evaluation" in project["recipe"], project
+            project = finish(node, post(node, {**WANTS_FIRST, "testmesh.ini": show(node, id, "--recipe")}))[1]
+            assert project["passed"] == 1 and not project["notes"], project
+
+
+@pytest.fixture(scope="module")
+def old_program() -> str:
+    try:
+        return released.program(released.LATEST)
+    except released.NoHistory as why:
+        pytest.skip(str(why))
+
+
+@pytest.mark.ci
+def test_recipes_begin_when_the_last_node_is_upgraded(old_program: str, tmp_path: Path) -> None:
+    with Mesh(tmp_path, 2, ["--slots", "1"], start=False) as mesh:
+        old, new = mesh.nodes
+        old.program = old_program
+        mesh.start()
+        refused = [(key, post(new, NEEDS_SETUP, options={key: value}))
+                   for key, value in (("tox", "py"), ("setup", "true"), ("as_of", "2020-08-07"))]
+        for key, answer in [*refused, ("setup", post(new, {"shop.py": ""}, tests=NEEDS_SETUP))]:
+            problem = answer.json()
+            assert problem["code"] == "mesh-upgrading" and f'"{key}"' in problem["detail"], problem
+        ids = [finish(node, post(node, NEEDS_SETUP))[0] for node in (old, new)]
+        assert "no recipe is stored" in str(old.wait_done(ids[1])["remarks"])
+        old.stop()
+        old.program = PROGRAM
+        mesh.start(old)
+        for id in ids:
+            again, project = rerun(old, id)
+            assert project["failed"] == 1 and "setup has no effect" in str(project["notes"]), project
+            assert "recipe" not in project and old.get(f"/evaluation/{again}/recipes/shop").status == 404
+        id, project = finish(old, post(old, NEEDS_SETUP))
+        assert project["passed"] == 1, project
+        mesh.wait_same(id)
+        for node in mesh.nodes:
+            assert "setup = touch made.txt\n" in show(node, id, "--recipe")
