@@ -22,7 +22,8 @@ if sys.version_info >= (3, 12):  # Before 7.3.2, pytest uses names of `ast` that
     EARLIEST.update(pytest="2023-06-11", six="2021-05-06")
 BUILD_TOOLS = {"setuptools", "wheel", "pip", "setuptools-scm", "cython", "flit-core", "poetry-core", "hatchling"}
 
-PIN = re.compile(r"(?m)^([a-z0-9-]+)(?:\[[^\]]*\])?(?:\S*,)?===?[^\s,*]+(?![^\s,])")
+# A pin with a marker may not apply, so its package keeps the date until that fails.
+PIN = re.compile(r"(?m)^([a-z0-9-]+)(?:\[[^\]]*\])?(?:\S*,)?===?[^\s,*]+(?![^\s,]|.*;)")
 FILTERED = re.compile(r"(?m)^hint: `([a-z0-9-]+)` was filtered by `exclude-newer(.*)")
 PUBLISHED = re.compile(r"published at (\d{4}-\d\d-\d\d)")
 UNKNOWN_OPTION = re.compile(r"error: (unexpected argument|invalid value).*--exclude-newer")

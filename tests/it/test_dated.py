@@ -64,6 +64,7 @@ def resolve(index: Index, folder: Path, wanted: str, date: str = "2020-06-01",
     ("app\npytest", "2024-01-01", "app==3 lib==3 pytest==7.0"),
     ("app==3\nundated==1.0", "2020-06-01", "app==3 lib==3 undated==1.0"),
     ("lib\nyoung\npytest>=7", "2020-06-01", "lib==1 pytest==7.0 young==1.0"),
+    ("lib\nlib==2 ; python_version < '3'\nyoung==1.0 ; python_version > '3'", "2020-06-01", "lib==1 young==1.0"),
     ("lib\nbuilt", "2020-06-01", "built==1.0 lib==1")])
 def test_versions(index: Index, tmp_path: Path, wanted: str, date: str, chosen: str) -> None:
     done = resolve(index, tmp_path, wanted, date)
