@@ -20,7 +20,7 @@ int host_plan_catch_up(const struct host *self, bool remembers_peers, struct cat
     const struct host_config *config = &self->config;
     *out = (struct catch_up_config){.remembers_peers = remembers_peers && !config->is_worker,
                                     .allow_single = config->allow_single};
-    if (!remembers_peers && config->join_count == 0)
+    if (!remembers_peers)
         store_had_no_peers(config->store);
     if (config->is_worker || config->allow_single)
         return 0;

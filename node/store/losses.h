@@ -23,7 +23,7 @@ void store_lose_blob(struct store *self, const struct hash *blob, uint64_t eval)
  * A crash right afterwards may bring the entry back. Errors: ERR_NOT_FOUND, ERR_UNAVAILABLE. */
 int store_acknowledge(struct store *self, uint64_t id, struct err *err) ERR_CHECKED;
 
-/* Call at the start of a node that knows no peer. Peers that join later have only what it gives
+/* Call at the start of a node that remembers no peer. New peers have only the records that it gives
  * them, so store_repaired() will not end the present losses. */
 void store_had_no_peers(struct store *self);
 

@@ -410,6 +410,9 @@ int store_recover(struct store *self, uint64_t *number, bool *compact, struct er
         return err->code;
     for (size_t i = 0; i < self->entries.count; i++)
         store_count_digest(self, self->entries.order[i]);
+    if (extent.snapshot.number == 0 && extent.segment.number == 0 && snaps + segments > 0)
+        log_info("store_unchecked", "without a sound " EXTENT_FILE
+                                    ", a removed or shortened file of the log cannot be detected");
     drop_unchanged(self);
     store_review_losses(self, 0);
     *compact = segments > 0 || snaps > 1 || *number != extent.snapshot.number || self->losses.has_changed;

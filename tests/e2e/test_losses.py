@@ -184,6 +184,29 @@ def test_an_assignment_does_not_vanish_in_silence(course: Course) -> None:
 
 
 @pytest.mark.ci
+def test_a_first_peer_does_not_end_a_loss_of_records(course: Course, tmp_path: Path) -> None:
+    node = course.node
+    node.kill()
+    for path in Path(node.data, "log").iterdir():
+        damage.zero(path)
+    with Node(tmp_path / "peer", *token_options(tmp_path)) as peer:
+        node.options += ["--join", peer.address]
+        start(node)
+        node.wait_until(lambda: "caught_up" in Path(node.log).read_text(), "a round with the peer")
+        assert "\ntestmesh_store_losses 1\n" in ask(node, STAFF, "GET", "/metrics").body.decode()
+
+
+@pytest.mark.ci
+def test_a_log_that_cannot_be_checked_is_named(course: Course) -> None:
+    node = course.node
+    damage.settle(node)
+    assert "store_unchecked" not in Path(node.log).read_text()
+    damage.change_byte(Path(node.data, "log.end"))
+    start(node)
+    assert "store_unchecked" in Path(node.log).read_text() and gradebook(course) == {"Ana": 16, "Cy": 13}
+
+
+@pytest.mark.ci
 def test_a_peer_counts_the_losses(course: Course, tmp_path: Path) -> None:
     remove_result(course.node, course.students()["Ana"]["counted"]["evaluation"])
     with Node(tmp_path / "peer", "--join", course.node.address, *token_options(tmp_path)) as peer:
@@ -194,6 +217,7 @@ def test_a_peer_counts_the_losses(course: Course, tmp_path: Path) -> None:
         peer.wait_until(lambda: seen() == [{"count": 1, "items": []}], "the loss to be announced")
         assert "has 1 loss of stored data: ask that node" in client(peer, "mesh")
         assert gaps(ask(peer, STAFF, "GET", f"/evaluation/{course.id}").json()) == ["lost-elsewhere"]
+        assert course.ask("GET", f"/evaluation/{course.id}/results.csv").status == 503
         client(course.node, "acknowledge", "all")
         peer.wait_until(lambda: not seen(), "the loss to end")
 
