@@ -62,11 +62,21 @@ void check_caught_up(struct sim *self, const struct sim_node *node)
     }
 }
 
+/* An empty node has to wait if all other full nodes are lost. */
+static bool is_stranded(const struct sim *self, const struct sim_node *node)
+{
+    for (unsigned i = 0; i < self->node_count; i++)
+        if (i != node->index && !self->nodes[i].is_gone && !workers_is_one(self, &self->nodes[i]))
+            return false;
+    return node->is_joining;
+}
+
 bool check_all_serve(const struct sim *self, struct buf *why)
 {
     for (unsigned i = 0; i < self->node_count; i++) {
         const struct sim_node *node = &self->nodes[i];
-        if (node->is_up && mesh_catch_up(node->mesh) == CATCH_UP_WAITING) {
+        if (node->is_up && mesh_catch_up(node->mesh) == CATCH_UP_WAITING &&
+            !is_stranded(self, node)) {
             buf_printf(why, "%s still waits to catch up", node->label);
             return false;
         }

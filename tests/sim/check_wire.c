@@ -192,6 +192,16 @@ static void note_replicas(struct sim *self, uint64_t eval, const struct doc_fenc
 
 /* ---- acknowledgements ------------------------------------------------------------------------ */
 
+/* A replica may leave in order, and forget the secret, while its answer is being forwarded. */
+static bool has_handed_over(struct sim *self, const struct sim_node *node, const struct doc *doc)
+{
+    for (size_t i = 0; i < doc->fence->rep_count; i++)
+        if (id_node_short(&doc->fence->reps[i]) == node->id)
+            return false;
+    return own_is_relisted(doc->fence->ballot) && may_hold(self, node->id, doc->id) &&
+           doc_hash_is_set(&doc->req->secret);
+}
+
 /* I1: so many nodes have the request, a fence and the bundles on their disks. */
 static void check_accepted(struct sim *self, struct sim_node *node,
                            const struct mesh_effect *effect)
@@ -203,7 +213,8 @@ static void check_accepted(struct sim *self, struct sim_node *node,
     for (unsigned i = 0; i < self->node_count; i++) {
         const struct sim_node *holder = &self->nodes[i];
         const struct doc *doc = disk_find(&holder->disk, eval->id);
-        if (doc && doc->req && doc->fence && has_blobs(self, holder, doc))
+        if (doc && doc->req && doc->fence &&
+            (has_blobs(self, holder, doc) || has_handed_over(self, holder, doc)))
             eval->holders[eval->holder_count++] = holder->id;
     }
     const struct doc *mine = disk_find(&node->disk, eval->id);
