@@ -5,11 +5,13 @@
 void queue_add_project(struct queue *self, const struct queue_event *event)
 {
     struct queue_eval *eval = queue_eval_find(self, event->eval);
-    if (!eval || queue_project_find(eval, event->p) || !queue_project_add(eval, event->p)) {
+    const struct queue_project *known = eval ? queue_project_find(eval, event->p) : NULL;
+    if (!eval || (known && !known->is_over) || !queue_project_add(eval, event->p)) {
         self->stats.ignored++;
         return;
     }
     struct queue_project *project = &eval->projects[event->p];
+    project->is_over = false;
     project->has_plan = event->has_plan;
     project->estimate_ms = event->estimate_ms;
     project->needs = event->needs;

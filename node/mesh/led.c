@@ -80,8 +80,9 @@ void led_feed_project(struct mesh *self, const struct doc *doc, struct led *led,
     if (p >= led->fed_count || !is_settled(self, doc, led, p))
         return;
     bool is_fed = led->fed[p];
-    led->fed[p] = true;
-    if (doc_project_is_complete(doc, p)) {
+    /* A complete project is fed again if this node's own clone then brings another commit. */
+    led->fed[p] = !doc_project_is_complete(doc, p);
+    if (!led->fed[p]) {
         step_queue(self, (struct queue_event){.kind = QUEUE_PROJECT_OVER, .eval = doc->id, .p = p});
         return;
     }
@@ -187,6 +188,8 @@ void led_feed_changes(struct mesh *self, const struct delta *delta, unsigned cha
         if (!doc_result(doc, rec->p, rec->m)) /* of another plan */
             continue;
         progress_forget(self, doc->id, rec->p, rec->m);
+        if (!led->fed[rec->p] && !OWN_BREAKS(self, OWN_FEED_UNSETTLED))
+            continue; /* Its commit may yet be replaced. */
         step_queue(self, (struct queue_event){.kind = QUEUE_MODULE_OVER,
                                               .eval = doc->id,
                                               .p = rec->p,

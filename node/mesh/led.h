@@ -7,7 +7,7 @@
 struct led {
     uint64_t eval; /* first: see byid.h */
     struct ballot ballot;
-    bool *fed;        /* owned: the projects that the queue knows */
+    bool *fed;        /* owned: the projects that the queue was told to run */
     size_t fed_count; /* of all projects */
     bool is_adopting; /* see clone.c */
 };

@@ -89,6 +89,7 @@ enum own_mutation {
     OWN_NO_REFETCH,          /* not here: does not fetch a quarantined file */
     OWN_SYNCED_EARLY,        /* not here: ends a round of sync before its documents have come */
     OWN_VOTE_AFTER_LOSS,     /* votes although it may have lost earlier votes */
+    OWN_FEED_UNSETTLED,      /* not here: tells the queue the results of a commit that may lose */
     OWN_MUTATION_COUNT
 };
 

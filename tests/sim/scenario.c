@@ -29,6 +29,8 @@ const struct scenario scenarios[] = {
     {"borrowed", 4, play_borrowed},
     {"orphan", 4, play_orphan},
     {"late-upload", 4, play_late_upload},
+    {"overtaken", 3, play_overtaken},
+    {"overtaken-whole", 3, play_overtaken_whole},
     {"lost-seal", 3, play_lost_seal},
     {"lost-log", 3, play_lost_log},
     {"lost-result", 3, play_lost_result},

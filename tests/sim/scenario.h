@@ -76,6 +76,8 @@ void play_unsent(struct sim *sim);
 void play_cloner(struct sim *sim);
 void play_bundle(struct sim *sim);
 void play_commits(struct sim *sim);
+void play_overtaken(struct sim *sim);
+void play_overtaken_whole(struct sim *sim);
 void play_unwanted(struct sim *sim);
 void play_reader(struct sim *sim);
 void play_stranger(struct sim *sim);

@@ -1,5 +1,6 @@
 /* Scenarios of repositories: owners that go before, while and after they clone. */
 #include "node/doc/arena.h"
+#include "proto/base/mem.h"
 #include "tests/sim/check_inner.h"
 #include "tests/sim/scenario.h"
 
@@ -178,6 +179,65 @@ void play_commits(struct sim *sim)
     check_counted(sim, &scene, &tree);
     scenario_end(sim);
 }
+
+/* ---- results of a commit that loses ---------------------------------------------------------- */
+
+static bool n0_has_a_result(struct sim *sim, void *arg)
+{
+    const struct scene *scene = arg;
+    const struct doc *doc = scenario_doc(sim, 0, scene->eval);
+    return doc->res_count > 0 || doc_is_complete(doc); /* It may have no modules. */
+}
+
+static bool n0_has_all_results(struct sim *sim, void *arg)
+{
+    const struct scene *scene = arg;
+    return doc_is_complete(scenario_doc(sim, 0, scene->eval));
+}
+
+static void bring_results(struct sim *sim, unsigned to, const struct doc *doc)
+{
+    const struct doc_plan *plan = doc_plan(doc, 0);
+    owned_mem struct doc_rec *recs = mem_new_array(plan->module_count + 1, sizeof *recs);
+    struct delta delta = {.id = doc->id, .sources = doc_source(doc, 0), .source_count = 1,
+                          .plans = plan, .plan_count = 1, .res = recs};
+    for (uint32_t m = 0; m < plan->module_count; m++)
+        if (doc_result(doc, 0, m))
+            recs[delta.res_count++] = *doc_result(doc, 0, m);
+    scenario_bring(sim, to, 0, &delta);
+}
+
+/* n0 runs one commit alone. Its results reach the next leader at the moment when that has cloned
+ * another commit, which must then run (L2). */
+static void overtake(struct sim *sim, scenario_fn *has_run)
+{
+    struct scene scene = {.eval = begin(sim)};
+    if (!scenario_until(sim, n0_clones, &scene, 20 * SIM_S, "n0 clones"))
+        return;
+    node_crash(sim, 1, NODE_KILLED);
+    node_crash(sim, 2, NODE_KILLED);
+    if (!scenario_until(sim, has_run, &scene, 60 * SIM_S, "n0 has results"))
+        return;
+    node_crash(sim, 0, NODE_KILLED);
+    sim->commit = 1;
+    node_boot(sim, 1);
+    node_boot(sim, 2);
+    if (!scenario_until(sim, another_clones, &scene, 60 * SIM_S, "another one clones"))
+        return;
+    const struct sim_node *leader = &sim->nodes[clones(sim, 1, scene.eval) ? 1 : 2];
+    bring_results(sim, leader->index, scenario_doc(sim, 0, scene.eval));
+    sim_push(sim, &(struct sim_event){.at_us = sim->now_us, .kind = SIM_CLONED,
+                                      .node = leader->index, .life = leader->life,
+                                      .a = leader->clones[0].ticket});
+    if (!scenario_until(sim, is_found_elsewhere, &scene, 30 * SIM_S, "the results are stored"))
+        return;
+    node_boot(sim, 0);
+    scenario_end(sim);
+}
+
+void play_overtaken(struct sim *sim) { overtake(sim, n0_has_a_result); }
+
+void play_overtaken_whole(struct sim *sim) { overtake(sim, n0_has_all_results); }
 
 /* ---- a cancel -------------------------------------------------------------------------------- */
 
