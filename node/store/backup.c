@@ -15,7 +15,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define FORMAT        1
+#define FORMAT        2 /* in 1, no document has a version after 4 */
 #define NODE_FILE_MAX 65536
 
 struct copy {
@@ -197,7 +197,7 @@ static int write_format(const char *folder, struct err *err)
     owned_mem char *path = mem_printf("%s/backup.json", folder);
     owned_buf text = BUF_INIT;
     int rc = backup_check_format(folder, err);
-    if (rc == 0 || rc == ERR_INVALID)
+    if (rc == ERR_INVALID)
         return rc;
     buf_printf(&text, "{\"format\": %d}\n", FORMAT);
     return file_replace(path, text.data, text.len, 0600, err);

@@ -132,6 +132,7 @@ def test_a_backup_of_the_last_release(tmp_path: Path) -> None:
     assert_restores(backup, tmp_path / "first")
     command("backup", backup, "--data", node.data)
     assert_restores(backup, tmp_path / "second")
+    assert "later release" in command("restore", backup, "--data", tmp_path / "third", program=old, code=4)
 
 
 @pytest.mark.parametrize("kind", [RESULT, RECORDS, BLOB, TREE, "node.a.json"])
