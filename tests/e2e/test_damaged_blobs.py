@@ -30,6 +30,7 @@ READERS = {  # a route, and the kind of blob that it reads
     f"logs/{MODULE}": "log",
     f"logs/{MODULE}?from=0": "log",
     "logs/ida": "txt",
+    "recipes/ida": "txt",
     f"files/{MODULE}": "zip",
 }
 WAYS = {**damage.WAYS, "unreadable": damage.make_unreadable}

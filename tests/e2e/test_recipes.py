@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import json
+import os
 import shutil
 import subprocess
 from pathlib import Path
@@ -14,6 +15,7 @@ from mesh import Mesh
 from node import PROGRAM, Answer, Node, environment
 from packages import Index
 
+UV = os.environ.get("TESTMESH_UV") or shutil.which("uv")
 SECRET = "a-secret-value"
 VARIABLES = {"PLAIN": "a=b", "HASH": "Shop #1", "QUOTED": '"a" ; b', "LINES": "a\nb", "EMPTY": ""}
 SHOP = {
@@ -25,6 +27,13 @@ WANTS_FIRST = {
     "requirements.txt": "madeup\n",
     "test_it.py": "from importlib.metadata import version\n\ndef test_it():\n    assert version('madeup') == '1.0'\n",
 }
+WITH_TOX = {
+    "tox.ini": "[tox]\nenvlist = one, two\n[testenv]\ndeps = pytest\nsetenv = NAME = {envname}\n"
+               "commands_pre = touch made.txt\ncommands = pytest -k test_it\n",
+    "test_a.py": "import os\ndef test_it():\n    assert os.environ['NAME'] == 'two' and os.path.exists('made.txt')\n"
+                 "def test_not():\n    assert 0\n",
+}
+LOCKED = '[project]\nname = "shop"\nversion = "1"\nrequires-python = ">=3.9"\ndependencies = ["pytest"]\n'
 NEEDS_SETUP = {"testmesh.ini": "setup = touch made.txt\n", "test_it.py": "def test_it():\n    open('made.txt')\n"}
 
 
@@ -51,6 +60,12 @@ def show(node: Node, *words: str, code: int = 0) -> str:
                           text=True)
     assert done.returncode == code, done
     return done.stdout + done.stderr
+
+
+def forget_environments(node: Node) -> None:
+    node.stop()
+    shutil.rmtree(Path(node.data, "envs"))
+    node.start()
 
 
 def without_comments(ini: str) -> list[str]:
@@ -91,14 +106,32 @@ def test_versions_outlast_a_new_release_of_a_package(tmp_path: Path) -> None:
             index.asked.clear()
             id, project = rerun(node, id)
             assert project["passed"] == 1 and not index.asked, "the cached environment serves"
-            node.stop()
-            shutil.rmtree(Path(node.data, "envs"))
-            node.start()
+            forget_environments(node)
             assert rerun(node, id, options={"timeout_s": 600})[1]["failed"] == 1
             project = rerun(node, id)[1]
             assert project["passed"] == 1 and "versions of the earlier evaluation" in project["recipe"], project
             project = finish(node, post(node, {**WANTS_FIRST, "testmesh.ini": show(node, id, "--recipe")}))[1]
             assert project["passed"] == 1 and not project["notes"], project
+
+
+@pytest.mark.ci
+def test_recipes_of_tox_a_date_and_a_lock_file_are_repeated(tmp_path: Path) -> None:
+    if not UV:
+        pytest.skip("needs uv")
+    (tmp_path / "pyproject.toml").write_text(LOCKED)
+    subprocess.run([UV, "lock", "-q", "--no-cache"], cwd=tmp_path, check=True)
+    locked = {"pyproject.toml": LOCKED, "uv.lock": (tmp_path / "uv.lock").read_text(), "test_a.py": zips.passing(1)}
+    cases = [(WITH_TOX, {"tox": "two"}), (WANTS_FIRST, {"as_of": "2020-06-01"}), (locked, {})]
+    with Index() as index, Node(tmp_path / "node", "--uv", UV, env={"PIP_EXTRA_INDEX_URL": index.url}) as node:
+        index.add_wheel("madeup", day="2019-01-01")
+        index.add_wheel("madeup", "2.0", day="2023-01-01")
+        firsts = [finish(node, post(node, files, options=options)) for files, options in cases]
+        forget_environments(node)
+        for (files, _), (id, first) in zip(cases, firsts):
+            ini = show(node, id, "--recipe")
+            for again, project in rerun(node, id), finish(node, post(node, {**files, "testmesh.ini": ini})):
+                assert (project["passed"], project["failed"], project["notes"]) == (1, 0, first["notes"]), project
+                assert show(node, again, "--recipe") == ini
 
 
 @pytest.fixture(scope="module")

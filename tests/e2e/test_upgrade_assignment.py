@@ -69,6 +69,11 @@ def test_a_data_folder_opens_with_the_same_marks(old_program: str, tmp_path: Pat
         assert read_results(course) == before
         course.hand_in("Zoé", {"calc.py": calculators.SUM})  # with the old link, tests and points
         assert course.wait_marked() == {"Ana": 50, "Rui": 87.5, "Zoé": 80}
+        assert "recipe" not in course.get(f"/evaluation/{course.id}")["projects"]["Zoé"]
+        newer = Course.create(node, STAFF, TESTS, ROSTER, name="Week 2")
+        newer.hand_in("Zoé", {"calc.py": calculators.SUM})
+        newer.wait_marked()
+        assert "recipe" in newer.get(f"/evaluation/{newer.id}")["projects"]["Zoé"]
 
 
 def check_both_run_modules(mesh: Mesh, receiver: Node) -> None:
