@@ -175,6 +175,9 @@ static void put_project(const char *name, const char *root, const json_t *descri
     const char *makes = json_in_str(json_object_get(described, "build"), "makes", NULL);
     if (is_asked || makes != NULL)
         put_line("built for", is_asked ? "install = editable in testmesh.ini" : makes, out);
+    const json_t *setup = json_object_get(json_object_get(described, "setup"), "commands");
+    if (!has_given && json_is_string(json_array_get(setup, 0)))
+        put_line("runs first", json_string_value(json_array_get(setup, 0)), out);
     if (json_in_str(described, "manage", NULL) != NULL)
         put_line("runs first", "manage.py collectstatic", out);
     put_tests(described, has_given, limit, out);

@@ -8,7 +8,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #define MODULES_FILE_MAX (16u << 20)
 
@@ -131,13 +130,6 @@ static int compare_paths(const void *left, const void *right)
     return strcmp(*(const char *const *)left, *(const char *const *)right);
 }
 
-static bool was_removed(const struct prepare_work *work, const char *path)
-{
-    owned_mem char *whole = work->tree ? mem_printf("%s/%s", work->tree, path) : NULL;
-    struct stat st;
-    return whole && lstat(whole, &st) != 0;
-}
-
 /* Names the files that have tests and are not among the modules. */
 static void note_unrun(struct prepare_work *work)
 {
@@ -150,8 +142,7 @@ static void note_unrun(struct prepare_work *work)
     qsort(paths, self->module_count, sizeof *paths, compare_paths);
     for (size_t i = 0; i < self->describe.test_file_count; i++) {
         const char *path = self->describe.test_files[i];
-        if (bsearch(&path, paths, self->module_count, sizeof *paths, compare_paths) ||
-            was_removed(work, path))
+        if (bsearch(&path, paths, self->module_count, sizeof *paths, compare_paths))
             continue;
         if (names.len < UNRUN_BYTES_MAX)
             buf_printf(&names, "%s%s", names.len > 0 ? ", " : "", path);
@@ -161,9 +152,11 @@ static void note_unrun(struct prepare_work *work)
     if (more > 0)
         buf_printf(&names, " and %zu more", more);
     if (names.len > 0)
-        stage_note(work, mem_printf("files with tests that were not run, because pytest does not "
-                                    "collect them by their name, their folder or its settings: %s",
-                                    buf_str(&names)));
+        stage_note(work,
+                   mem_printf("files with tests that were not run, because pytest does not "
+                              "collect them by their name, their folder or its settings%s: %s",
+                              work->tree ? ", or the set-up command removed them" : "",
+                              buf_str(&names)));
 }
 
 /* A warning filter that one module sets on import lasts while pytest collects the others. A part of

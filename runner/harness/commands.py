@@ -1,8 +1,8 @@
 """Runs a project's set-up commands, and stores the whole tree that they leave (node/prepare/stage_setup.c).
 
-The commands run in a child that has neither the record socket nor the output folder. The files of testmesh and the
-instructor's Python files are stored before they start, so they cannot change those. The instructor's test modules and
-answers are absent while they run. The node puts the task into the output folder:
+The commands run in a child that has neither the record socket nor the output folder. The files of testmesh and of
+the instructor are stored before they start, so they cannot change those. The instructor's test modules and answers are
+absent while they run. The node puts the task into the output folder:
 
     {"commands": [str], "folder": str, "bytes_max": int,
      "modules": [str], "files": [str], "has_formats": bool}      of the instructor's tests
@@ -28,14 +28,14 @@ if TYPE_CHECKING:  # server.py supplies these at run time
 TASK = ".testmesh-task"
 PLACE = ".testmesh"
 DEPTH_MAX = 100  # each level takes two descriptors
+FOLDER_BYTES_MAX = 2048  # of a path, so that the node can open each file for the manifest
 ENTRY_BYTES = 1024  # the least that an entry counts
 PR_SET_DUMPABLE = 4
 OF_THE_NODE = (errno.ENOSPC, errno.EDQUOT, errno.EIO, errno.EROFS, errno.ENFILE)
+SETTINGS = re.compile(r"conftest\.py|\.?pytest\.(ini|toml)|pyproject\.toml|tox\.ini|setup\.cfg")
+IMPORTED_FIRST = re.compile(r"(.*?)(/__init__\.pyc?|(/__init__)?(\.[\w-]+)?\.so)")  # a package, a compiled module
+TESTS = re.compile(r"(?i)(.*[-_ ]|unit|py)?(test|prueba).*")  # a folder of tests
 MODULE = re.compile(r"test_.*\.py|.*_test\.py")
-
-
-class Unusable(Exception):
-    """The commands have left a tree that cannot be stored."""
 
 
 def run(root: str, job: dict[str, Any], record_fd: int) -> dict[str, Any]:
@@ -46,13 +46,16 @@ def run(root: str, job: dict[str, Any], record_fd: int) -> dict[str, Any]:
         task = json.load(file)
     os.unlink(TASK, dir_fd=output)
     given = list_given(root, task)
-    fixed = {PLACE, payload.VAULT, *given}
-    folders = {path[:at] for path in given for at, letter in enumerate(path) if letter == "/"}
+    folders = {folder for path in given for folder in above(path)}
     settings, modules = payload.read_run(root), list_modules(root)
+
+    def is_fixed(path: str) -> bool:
+        return path.split("/")[0] in (PLACE, payload.VAULT) or path in given or overrides(root, path, given, folders)
+
     copy = Copy(task["bytes_max"])
     try:
         with opened(root, os.O_DIRECTORY) as top:
-            copy.folder(top, output, "", lambda path: path in folders or path in fixed or path.split("/")[0] in fixed)
+            copy.folder(top, output, "", lambda path: path in folders or is_fixed(path))
             shutil.rmtree(os.path.join(root, payload.VAULT), ignore_errors=True)
             for path in given.intersection(task["modules"]):
                 if path.endswith(".py"):
@@ -60,23 +63,42 @@ def run(root: str, job: dict[str, Any], record_fd: int) -> dict[str, Any]:
             error = run_in_child(root, task, (output, record_fd))
             if error:
                 return {"error": error}
-            copy.folder(top, output, "", lambda path: path not in fixed)
+            copy.folder(top, output, "", lambda path: not is_fixed(path))
         if settings and not given:
             update_lists(root, settings, list_modules(root) - modules, output)
-    except Unusable as why:
-        return {"error": "the files of the set-up command cannot be kept: %s" % why}
     except OSError as why:
-        return {"fault": "the files of the set-up command could not be stored: %s" % why}
+        blame = "fault" if why.errno in OF_THE_NODE else "error"
+        return {blame: "the files of the set-up command cannot be kept: %.300s" % why}
     return {}
 
 
 def list_given(root: str, task: dict[str, Any]) -> set[str]:
-    """The instructor's files in the tree. A module of a format may be the student's file, or no file."""
-    paths = {path for path in task["modules"] + task["files"] if os.path.isfile(os.path.join(root, path))}
-    if not task["has_formats"]:
-        return paths
-    with open(os.path.join(root, payload.VAULT, "formats.json"), "rb") as file:
-        return paths.intersection(json.load(file)["given"])
+    """The instructor's files. Only a format lists them all; otherwise they are the Python files and the folder of
+    tests."""
+    if task["has_formats"]:
+        with open(os.path.join(root, payload.VAULT, "formats.json"), "rb") as file:
+            paths = set(json.load(file)["given"])
+    else:
+        paths = {*task["modules"], *task["files"]}
+        for top in filter(TESTS.fullmatch, {path.split("/")[0] for path in paths}):
+            paths.update(list_files(root, top))
+    return {path for path in paths if os.path.isfile(os.path.join(root, path))}
+
+
+def above(path: str) -> list[str]:
+    return [path[:at] for at, letter in enumerate(path) if letter == "/"]
+
+
+def overrides(root: str, path: str, given: set[str], folders: set[str]) -> bool:
+    """Whether pytest would take the entry as settings for the instructor's tests, or Python would import it in place
+    of a file of the instructor."""
+    folder, name = os.path.split(path)
+    if SETTINGS.fullmatch(name):
+        return bool(given) and (not folder or folder in folders)
+    code = IMPORTED_FIRST.fullmatch(path)
+    if code:
+        return code[1] + ".py" in given
+    return path + ".py" in given and os.path.islink(os.path.join(root, path))
 
 
 def run_in_child(root: str, task: dict[str, Any], private_fds: tuple[int, int]) -> str:
@@ -113,12 +135,14 @@ def run_commands(folder: str, commands: list[str]) -> str:
     return ""
 
 
-def list_modules(root: str) -> set[str]:
-    found: set[str] = set()
-    for folder, folders, files in os.walk(root):
+def list_files(root: str, top: str) -> Iterator[str]:
+    for folder, folders, files in os.walk(os.path.join(root, top)):
         folders[:] = filter(skip.is_searched, folders) if folder.count("/") < DEPTH_MAX else []
-        found.update(os.path.relpath(os.path.join(folder, name), root) for name in filter(MODULE.fullmatch, files))
-    return found
+        yield from (os.path.relpath(os.path.join(folder, name), root) for name in files)
+
+
+def list_modules(root: str) -> set[str]:
+    return {path for path in list_files(root, "") if MODULE.fullmatch(os.path.basename(path))}
 
 
 def update_lists(root: str, settings: dict[str, Any], created: set[str], output: int) -> None:
@@ -154,24 +178,18 @@ class Copy:
         self.bytes_left = bytes_max
 
     def folder(self, source: int, target: int, prefix: str, is_wanted: Callable[[str], bool]) -> None:
-        if prefix.count("/") >= DEPTH_MAX:
-            raise Unusable("their folders are nested too deeply")
+        if prefix.count("/") >= DEPTH_MAX or len(os.fsencode(prefix)) > FOLDER_BYTES_MAX:
+            raise OSError("their folders are nested too deeply")
         for name in os.listdir(source):
-            if name == "__pycache__" or not is_wanted(prefix + name):
-                continue
-            try:
+            if name != "__pycache__" and is_wanted(prefix + name):
                 self.entry(source, target, prefix + name, is_wanted)
-            except OSError as error:
-                if error.errno in OF_THE_NODE:
-                    raise
-                raise Unusable("%.300a: %s" % (prefix + name, error.strerror)) from None
 
     def entry(self, source: int, target: int, path: str, is_wanted: Callable[[str], bool]) -> None:
         name = os.path.basename(path)
         found = os.lstat(name, dir_fd=source)
         self.bytes_left -= max(found.st_size, ENTRY_BYTES)
         if self.bytes_left < 0:
-            raise Unusable("they are too large (see the node's option --module-disk)")
+            raise OSError("they are too large (see the node's option --module-disk)")
         if stat.S_ISLNK(found.st_mode):
             os.symlink(os.readlink(name, dir_fd=source), name, dir_fd=target)
         elif stat.S_ISDIR(found.st_mode):

@@ -3,10 +3,13 @@ from __future__ import annotations
 
 import json
 import shutil
+from pathlib import Path
 from typing import Any
 
 import pytest
 import zips
+from gate import Gate
+from mesh import Mesh
 from node import Node
 
 PASSES = "def test_a():\n    pass\n"
@@ -53,7 +56,7 @@ def test_tree():
     assert os.path.islink("link") and open("link").read() == "a #1\\n"
     assert os.path.isdir("build/empty") and os.access("tool", os.X_OK)
 """})
-    assert (counts(row), row["notes"]) == ((1, 20), []), row
+    assert counts(row) == (1, 20) and row["notes"][0].endswith("removed them: test_gone.py"), row
 
 
 def test_a_failure_is_an_error_with_the_output_and_without_secrets(node: Node) -> None:
@@ -102,15 +105,17 @@ def test_files_that_cannot_be_kept_are_the_fault_of_the_project(node: Node, comm
 
 @pytest.mark.ci
 def test_only_the_instructors_command_runs_and_it_cannot_touch_the_tests(node: Node) -> None:
-    tests = {"testmesh.ini": "setup = sh build.sh", "tests/helper.py": "X = 2\n", "tests/test_given.py": """
+    tests = {"testmesh.ini": "setup = sh build.sh", "tests/helper.py": "X = 2\n", "tests/data": "2",
+             "tests/test_given.py": """
 import helper, value
 def test_built():
-    assert value.X == helper.X == 2 and open("seen").read().split() == ["helper.py"]
-def test_second():
-    pass
+    assert value.X == helper.X == 2 and open("seen").read().split() == ["data", "helper.py"]
+def test_data():
+    assert open("tests/data").read() == "2" and open("tests/new").read() == "(\\n"
 """}
     files = {"testmesh.ini": "setup = false", "value.py": "X = 1\n",
-             "build.sh": "echo X = 2 > value.py; ls tests > seen; echo X = 3 | tee tests/helper.py tests/test_given.py"}
+             "build.sh": "echo X = 2 > value.py; ls tests > seen; cd tests; mkdir helper\n"
+                         "echo '(' | tee new data helper.py helper/__init__.py test_given.py conftest.py pytest.ini"}
     row = run(node, files, tests)
     assert counts(row) == (2, 20) and any("only their key setup applies" in note for note in row["notes"]), row
     assert counts(run(node, files, {"tests/test_given.py": PASSES})) == (1, 20)
@@ -143,3 +148,28 @@ def test_nothing_of_tox_remains_after_a_failed_step(node: Node, more: str, why: 
               strict=True)
     assert counts(row) == (1, 20), row
     assert any("run without `touch made`" in note and why in note for note in row["notes"]), row
+
+
+@pytest.mark.ci
+@pytest.mark.parametrize("last", ["true", pytest.param("false", marks=pytest.mark.soak)])
+def test_a_second_node_follows_the_recipe_of_the_first(tmp_path: Path, last: str) -> None:
+    gate = Gate()
+    files = {"p/tox.ini": "[testenv]\nskip_install = true\nallowlist_externals = *\ncommands = pytest\n"
+                          f"commands_pre =\n  touch made\n  {last}\n",
+             "p/test_a.py": gate.module + f"    assert os.path.exists('made') == {last.title()}\n"}
+    with Mesh(tmp_path, 3, options=["--slots", "1"], start=False) as mesh:
+        for node in mesh.nodes:
+            node.is_warm = True
+        mesh.start()
+        number = mesh[0].submit(zips.of_files(files))
+
+        def find_executor() -> Any:
+            return mesh[0].evaluation(number)["module_results"].get("p", {}).get("test_a.py", {}).get("node")
+
+        address = mesh[0].wait_until(find_executor, "the module runs")
+        first, *others = sorted(mesh.nodes, key=lambda node: node.home != address)
+        assert first.home == address
+        first.kill()
+        gate.open(*others)
+        row = others[0].wait_done(number)["projects"]["p"]
+    assert counts(row) == (1, 20), row

@@ -676,11 +676,12 @@ def test_inspect_needs_no_node(project, tmp_path):
 def test_inspect_says_what_is_done_before_the_tests(tmp_path: pathlib.Path) -> None:
     storage = "STATICFILES_STORAGE = 'django.contrib.staticfiles.storage.ManifestStaticFilesStorage'\n"
     for name, text in {"setup.py": "", "a/__init__.py": "from . import fast\n", "manage.py": "",
-                       "a/settings.py": storage}.items():
+                       "a/settings.py": storage, "testmesh.ini": "setup = make all"}.items():
         (tmp_path / name).parent.mkdir(exist_ok=True)
         (tmp_path / name).write_text(text)
     said = client("inspect", str(tmp_path)).stdout
     assert "built for     the module .fast, which a/__init__.py imports\n" in said
+    assert "runs first    make all\n" in said
     assert "runs first    manage.py collectstatic\n" in said
 
 
