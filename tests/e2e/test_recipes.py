@@ -56,7 +56,7 @@ def rerun(node: Node, id: str, **body: Any) -> tuple[str, dict[str, Any]]:
 
 
 def show(node: Node, *words: str, code: int = 0) -> str:
-    done = subprocess.run([PROGRAM, "show", "--node", node.address, *words], env=environment(), capture_output=True,
+    done = subprocess.run([PROGRAM, "show", f"--node={node.address}", *words], env=environment(), capture_output=True,
                           text=True)
     assert done.returncode == code, done
     return done.stdout + done.stderr
