@@ -77,8 +77,16 @@ def export_list(project: Project, lock: Dict[str, Any], found: Dict[str, Any]) -
     pins = [line + indexes.get(name_of(line), "") for line in exported if PIN.match(line)]
     others = ["#" if line in covered else line for line in lines]  # the lines keep their numbers
     found["text"] = "\n".join([*others, '#line 1 "the export of uv.lock"', *pins, ""])
-    found["is_resolved"] = not any(map(name_of, others)) and not any(" @ " in line for line in exported)
+    found["is_resolved"] = not any(map(name_of, others)) and not any(" @ " in line for line in exported) and \
+        not is_part_of_pytest(project, lock)
     return None
+
+
+def is_part_of_pytest(project: Project, lock: Dict[str, Any]) -> bool:
+    """The export omits the project, such as pluggy. An environment must be able to import pytest without it."""
+    needed = [other.get("name") for package in tables(lock.get("package")) if package.get("name") == "pytest"
+              for other in tables(package.get("dependencies"))]
+    return own_dependencies(project).name in needed
 
 
 def choose_export(project: Project, lock: Dict[str, Any], wanted: Set[str]) -> Tuple[List[str], Set[str]]:

@@ -35,9 +35,9 @@ metadata.requires-dev = {test = [{name = "pytest"}], docs = [{name = "sphinx"}]}
     'dependencies = [{name = "idna"}]\n'
 
 
-def read(root: Path, args: str = "", answer: Any = None, project: str = PROJECT) -> dict[str, Any]:
+def read(root: Path, args: str = "", answer: Any = None, project: str = PROJECT, lock: str = LOCK) -> dict[str, Any]:
     (root / "pyproject.toml").write_text(project)
-    (root / "uv.lock").write_text(LOCK)
+    (root / "uv.lock").write_text(lock)
     found = describe_with_answers(str(root), ["--recipes", *args.split()], {"uv": answer})
     return dict(found["requirements"], notes=found["notes"])
 
@@ -62,6 +62,11 @@ def test_otherwise_the_lock_constrains(tmp_path: Path, args: str, answer: Any, p
     found = read(tmp_path, args, answer, project)
     assert "web-kit>=1.0\n" in found["text"] and "web-kit==8.0\n" in found["constraints"]
     assert not found.get("is_resolved") and found["notes"][0].endswith(why)
+
+
+def test_pytest_gets_its_dependency_if_that_is_the_project(tmp_path: Path) -> None:
+    lock = LOCK.replace(PACKAGE % "pytest", PACKAGE % "pytest" + 'dependencies = [{name = "shop"}]\n')
+    assert not read(tmp_path, "", {"text": "pytest==8.0\n"}, lock=lock)["is_resolved"]
 
 
 def test_the_rules_for_sources_apply(tmp_path: Path) -> None:
