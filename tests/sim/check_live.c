@@ -75,6 +75,20 @@ static bool members_agree(struct sim *self, struct buf *why)
 
 /* ---- evaluations ----------------------------------------------------------------------------- */
 
+/* Only replicas keep a secret, and a node that has left in order is no longer one. */
+static bool have_heirs_lost_secret(struct sim *self, const struct sim_eval *eval)
+{
+    const struct doc_fence *fence = check_newest_fence(self, eval->id);
+    if (!fence || !own_is_relisted(fence->ballot) || !doc_hash_is_set(&eval->req.secret))
+        return false;
+    for (size_t i = 0; i < fence->rep_count; i++) {
+        const struct sim_node *node = node_by_id(self, id_node_short(&fence->reps[i]));
+        if (node && !node->is_gone)
+            return false;
+    }
+    return true;
+}
+
 /* An evaluation may vanish only with all the nodes that had it when it was acknowledged. */
 static bool is_excused(struct sim *self, const struct sim_eval *eval)
 {
@@ -154,7 +168,7 @@ static bool evals_are_done(struct sim *self, const char **id, struct buf *why)
                 continue;
             if (doc && !eval->is_acked && (!doc->req || is_lost(self, eval)))
                 continue;
-            if (!doc || !doc_is_final(doc)) {
+            if (!doc || (!doc_is_final(doc) && !have_heirs_lost_secret(self, eval))) {
                 const struct doc_fence *fence = check_newest_fence(self, eval->id);
                 buf_printf(why, "%" PRIu64 " (%s) is not final on %s: %s, fence epoch %u of n%d",
                            eval->id, eval->is_acked ? "acknowledged" : "not acknowledged",
