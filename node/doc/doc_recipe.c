@@ -25,6 +25,21 @@ bool doc_read_date(const char *text, char out[static DOC_DATE_TEXT])
     return false;
 }
 
+bool doc_choice_is_equal(const char *a, const char *b)
+{
+    return a && b ? strcmp(a, b) == 0 : a == b;
+}
+
+bool doc_choices_are_equal(const struct doc_choices *a, const struct doc_choices *b)
+{
+    static_assert(sizeof *a == 5 * sizeof a->tox, "every choice is compared");
+    return doc_choice_is_equal(a->tox, b->tox) &&
+           doc_choice_is_equal(a->tox_failure, b->tox_failure) &&
+           doc_choice_is_equal(a->as_of, b->as_of) &&
+           doc_choice_is_equal(a->todays_error, b->todays_error) &&
+           doc_choice_is_equal(a->unanswered, b->unanswered);
+}
+
 struct doc_choices doc_copy_choices(struct arena *arena, struct doc_choices from)
 {
     return (struct doc_choices){.tox = arena_text(arena, from.tox, DOC_TEXT_MAX),

@@ -25,7 +25,7 @@ struct doc_choices {
     const char *tox_failure;  /* the note on why a recipe from tox was given up; or NULL */
     const char *as_of;        /* the date of the packages, "2020-08-07"; NULL: today's */
     const char *todays_error; /* that made testmesh choose the date; NULL: somebody named it */
-    const char *unanswered;   /* the tools that gave no answer, a line each; or NULL */
+    const char *unanswered;   /* the keys of the questions that failed, a line each; or NULL */
 };
 
 /* A plan's recipe. Projects that are set up alike share the blob. */
@@ -45,6 +45,10 @@ struct doc_kept {
 /* Reads a value of `as_of`: "none", or a day with the year first, such as "2020/8/7", which becomes
  * "2020-08-07". Returns false for other text, and for a day that does not exist. */
 bool doc_read_date(const char *text, char out[static DOC_DATE_TEXT]);
+
+/* These compare one text of the choices, which may be NULL, and all of them. */
+bool doc_choice_is_equal(const char *a, const char *b);
+bool doc_choices_are_equal(const struct doc_choices *a, const struct doc_choices *b);
 
 /* These return copies whose texts are in `arena`. */
 struct doc_choices doc_copy_choices(struct arena *arena, struct doc_choices from);

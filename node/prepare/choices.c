@@ -4,7 +4,6 @@
 
 #include <assert.h>
 #include <stdio.h>
-#include <string.h>
 
 void choices_bind(struct choices *self, const struct doc_choices *made)
 {
@@ -12,11 +11,6 @@ void choices_bind(struct choices *self, const struct doc_choices *made)
     aged_bind(&self->aged, made);
     if (made->tox_failure)
         (void)snprintf(self->tox_note, sizeof self->tox_note, "%s", made->tox_failure);
-}
-
-bool choices_are_equal(const char *left, const char *right)
-{
-    return left && right ? strcmp(left, right) == 0 : left == right;
 }
 
 static bool is_step_of_tox(const struct choices_failure *failure)

@@ -29,9 +29,6 @@ struct choices_failure {
 /* Takes the choices of an earlier preparation. Copies their texts. */
 void choices_bind(struct choices *self, const struct doc_choices *made);
 
-/* Compares two texts of `struct doc_choices`, which may be NULL. */
-bool choices_are_equal(const char *left, const char *right);
-
 /* Returns true, and changes `self`, if another recipe is to be tried. */
 bool choices_fall_back(struct choices *self, const struct choices_failure *failure);
 

@@ -410,8 +410,8 @@ bool prepare_fits_plan(const struct prepared *self, const struct doc_plan *plan)
 {
     return !plan->python ||
            (strcmp(plan->python, self->python) == 0 && plan->services == self->services &&
-            choices_are_equal(plan->recipe.choices.tox, self->recipe.tox) &&
-            choices_are_equal(plan->recipe.choices.as_of, self->recipe.packages.as_of) &&
+            doc_choice_is_equal(plan->recipe.choices.tox, self->recipe.tox) &&
+            doc_choice_is_equal(plan->recipe.choices.as_of, self->recipe.packages.as_of) &&
             answers_agree(&self->work->answers, plan->recipe.choices.unanswered) &&
             strcmp(plan->left_out ? plan->left_out : "", self->env->missing) == 0);
 }

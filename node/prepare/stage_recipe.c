@@ -13,7 +13,7 @@ static enum stage_result start(struct prepare_work *work)
     if (project->refusal)
         return stage_fail_modules(work, BLAME_PROJECT, project->refusal);
     if (work->plan.list && !project->question.key &&
-        !choices_are_equal(work->plan.tox, project->tox))
+        !doc_choice_is_equal(work->plan.tox, project->tox))
         return stage_fail(work, BLAME_CLUSTER,
                           "tox gives this node another environment than the node that prepared the "
                           "project first");

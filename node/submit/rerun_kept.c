@@ -49,19 +49,6 @@ void rerun_logs_fini(struct rerun_logs *self)
     *self = (struct rerun_logs){0};
 }
 
-static bool is_same_text(const char *a, const char *b)
-{
-    return a && b ? strcmp(a, b) == 0 : a == b;
-}
-
-static bool are_equal(const struct doc_choices *a, const struct doc_choices *b)
-{
-    static_assert(sizeof *a == 5 * sizeof a->tox, "every choice is compared");
-    return is_same_text(a->tox, b->tox) && is_same_text(a->tox_failure, b->tox_failure) &&
-           is_same_text(a->as_of, b->as_of) && is_same_text(a->todays_error, b->todays_error) &&
-           is_same_text(a->unanswered, b->unanswered);
-}
-
 uint32_t rerun_kept_add(struct rerun_kept *self, const struct rerun_logs *logs,
                         const struct doc_plan *plan)
 {
@@ -71,7 +58,7 @@ uint32_t rerun_kept_add(struct rerun_kept *self, const struct rerun_logs *logs,
         return 0;
     for (uint32_t i = 0; i < self->count; i++) /* equal logs name the same Python */
         if (self->rows[i].versions == log->versions &&
-            are_equal(&self->rows[i].choices, &plan->recipe.choices))
+            doc_choices_are_equal(&self->rows[i].choices, &plan->recipe.choices))
             return i + 1;
     if (strlen(log->versions) > DOC_KEPT_BYTES_MAX - self->bytes)
         return 0;
