@@ -139,4 +139,8 @@ bool check_all_serve(const struct sim *self, struct buf *why);
 /* check_copies.c: L6. Returns false, and says why, while a file has too few copies. */
 bool check_copies(const struct sim *self, struct buf *why);
 
+/* Two nodes took one key at the same time, and gave the request two dates: the documents cannot be
+ * joined, and stay two. (docs/internals/simulation.md, "Known gaps".) */
+bool check_is_torn(const struct sim *self, uint64_t eval);
+
 #endif

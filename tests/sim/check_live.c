@@ -113,9 +113,7 @@ static bool is_lost(const struct sim *self, const struct sim_eval *eval)
     return true;
 }
 
-/* Two nodes took one key at the same time, and gave the request two dates: the documents cannot be
- * joined, and stay two. (docs/internals/simulation.md, "Known gaps".) */
-static bool is_torn(const struct sim *self, uint64_t eval)
+bool check_is_torn(const struct sim *self, uint64_t eval)
 {
     const struct doc *first = NULL;
     for (unsigned i = 0; i < self->node_count; i++) {
@@ -139,7 +137,7 @@ static bool deleted_are_gone(struct sim *self, struct buf *why)
             const struct sim_node *node = &self->nodes[n];
             const struct doc *doc = disk_find(&node->disk, eval->id);
             if (!node->is_up || !said || said->is_gone || !doc || doc_is_purged(doc) ||
-                is_torn(self, eval->id))
+                check_is_torn(self, eval->id))
                 continue;
             buf_printf(why, "%s still has %" PRIu64 ", which was deleted", node->label, eval->id);
             return false;
@@ -152,7 +150,7 @@ static bool evals_are_done(struct sim *self, const char **id, struct buf *why)
 {
     for (size_t i = 0; i < self->eval_count; i++) {
         struct sim_eval *eval = &self->evals[i];
-        if (is_torn(self, eval->id))
+        if (check_is_torn(self, eval->id))
             continue;
         if (eval->is_probe && !eval->is_acked) {
             buf_printf(why, "%" PRIu64 " was submitted and is not acknowledged", eval->id);
@@ -229,7 +227,7 @@ static bool secrets_are_gone(const struct sim *self, struct buf *why)
             const struct doc *doc = disk_find(&node->disk, eval->id);
             bool is_open = doc && doc->req && !doc_is_final(doc) && !doc->cancel;
             if (!node->is_up || is_open || !doc_hash_is_set(&eval->req.secret) ||
-                is_torn(self, eval->id) || !disk_has_blob(&node->disk, &eval->req.secret))
+                check_is_torn(self, eval->id) || !disk_has_blob(&node->disk, &eval->req.secret))
                 continue;
             buf_printf(why, "%s still has the secret of %" PRIu64, node->label, eval->id);
             return false;
@@ -242,7 +240,7 @@ static uint64_t root_of(const struct sim *self, const struct sim_node *node)
 {
     uint64_t root = docs_root(&node->docs, DOC_VERSION);
     for (size_t i = 0; i < node->disk.doc_count; i++)
-        if (is_torn(self, node->disk.docs[i]->id))
+        if (check_is_torn(self, node->disk.docs[i]->id))
             root ^= node->disk.docs[i]->digest;
     return root;
 }
