@@ -67,9 +67,7 @@ struct prepare_work {
     struct arena *arena;       /* owns `req`, `plan` and `placement` */
     const struct doc_req *req; /* only its options and variables */
     struct recipe_plan plan;
-    bool has_given_tests; /* the request has, though this tree may not */
     struct variables secrets;
-    bool is_search;
     struct doc_search search;
     uint64_t group;
     char *project;
@@ -82,8 +80,10 @@ struct prepare_work {
     struct doc_words given_files; /* its other Python files; only with a set-up command */
     bool has_formats;
     bool compares;         /* the overlay with the project */
-    const char *placement; /* the rules of placement.h; or NULL */
     bool keeps_own;        /* the project's folder of tests */
+    bool has_given_tests; /* the request has, though this tree may not */
+    bool is_search;
+    const char *placement; /* the rules of placement.h; or NULL */
     char *unit;            /* DIR/<unit> */
     char *src;
     char *settings; /* the layer of runner/intake/ini_files.h; absent without a testmesh.ini */
@@ -98,9 +98,9 @@ struct prepare_work {
     struct opt_list units; /* the folders that it holds */
 
     /* Written by the driver. */
-    enum prepare_state state;
     struct order order;
     struct event *wake;
+    enum prepare_state state;
     bool is_cancelled;
     unsigned slot;                /* of the current stage, if it has one */
     unsigned lent_slot;           /* of prepare_modules() */

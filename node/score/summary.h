@@ -163,9 +163,9 @@ struct summary_project {
     int64_t earned;     /* of `whole`; may be more, or negative */
     bool has_score;     /* the instructor's tests have a format, so reports show these two */
     bool is_ungraded;   /* their format could not grade it, so it has no mark */
-    const struct adjustment *adjustment; /* NULL, unless review_apply() has set it */
     bool is_outdated;                    /* the automatic mark has changed since the adjustment */
     char suggested_date[DOC_DATE_TEXT];  /* for as_of_put_note(); may be empty */
+    const struct adjustment *adjustment; /* NULL, unless review_apply() has set it */
     uint64_t executed, executing, pending;
     uint64_t ms;                       /* of its modules, added up */
     size_t first_module, module_count; /* its modules: summary.modules[first_module …] */

@@ -314,7 +314,8 @@ static void a_refusal_by_a_check_stores_nothing(void **unused)
          "unprocessable"},
         {{SUBMIT_ARCHIVE, {{"file", "1"}, {"options", "{\"paths\": [\"a.py\"]}"}}, "AU"},
          "path-missing"},
-        {{SUBMIT_RERUN, {{"options", "{\"projects\": [\"nobody\"]}"}}, "AAAM"}, "project-not-found"},
+        {{SUBMIT_RERUN, {{"options", "{\"projects\": [\"nobody\"]}"}}, "AAAM"},
+         "project-not-found"},
     };
     for (size_t i = 0; i < countof(cases); i++) {
         struct world world;
