@@ -328,10 +328,10 @@ static void keep_request(struct prepare_work *work, const struct prepare_spec *s
                                .given_python = spec->req->given_python};
     work->arena = arena_new(1024);
     work->req = doc_copy_req(work->arena, &req);
-    if (spec->kept)
-        keep_earlier(work, spec);
     if (spec->req)
         aged_init(&work->choices.aged, spec->req, spec->committed_s);
+    if (spec->kept)
+        keep_earlier(work, spec);
     if (spec->plan && spec->plan->python) {
         work->plan.python = arena_text(work->arena, spec->plan->python, DOC_NAME_MAX);
         work->plan.services = spec->plan->services;
