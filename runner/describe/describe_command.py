@@ -90,7 +90,7 @@ def split(words: List[str], takes: Callable[[str, str], object]) -> Iterator[Arg
     left = [word for word in words if word != "--"]
     while left:
         word = left.pop(0)
-        if re.match(r"-[vqlxs]\w", word):
+        if re.match(r"-[vqlxs][A-Za-z]", word):
             word, left = word[:2], ["-" + word[2:], *left]
         name = word.partition("=")[0] if word.startswith("--") else word[:2]
         if not word.startswith("-"):

@@ -40,7 +40,8 @@ def describe(root: Path, *environments: Any, files: Any = (), flags: str = "") -
     ("pytest --cov -q tests --junitxml {tox:work}/j.xml", "tests"),
     ("pytest --doctest-modules {tox:site}/shop {tox:root}/tests", "--doctest-modules ./src/shop ./tests"),
     ("django-admin test --settings s -v 2 --noinput", AS_DJANGO + "."),
-    ("python -m django test --settings=s shop tests.test_a.A.test", AS_DJANGO + "src/shop tests/test_a.py::A::test"),
+    ("python -m django test -v2 --settings=s shop tests.test_a.A.test",
+     AS_DJANGO + "src/shop tests/test_a.py::A::test"),
     ("./manage.py test --tag a --exclude-tag=b tests", AS_DJANGO + "-m '(a) and not b' tests"),
 ])
 def test_arguments(tmp_path: Path, command: str, args: str) -> None:
@@ -78,7 +79,7 @@ def test_the_first_environment_that_qualifies(tmp_path: Path, refused: Any, why:
     ({"deps": ["-r {tox:root}/more.txt"], "extras": ["YAML"], "groups": ["unit"]}, "attrs pyyaml six toolz"),
     ({"installs_project": False, "extras": ["yaml"], "deps": ["toolz"]}, "toolz"),
     ({"installs_project": False, "deps": ["-e {tox:root}[yaml]"]}, "pyyaml six"),
-    ({"is_synced": True}, "idna six"),
+    ({"is_synced": True, "deps": ["toolz"]}, "idna six"),
 ])
 def test_only_the_packages_of_tox_are_installed(tmp_path: Path, values: Any, packages: str) -> None:
     found = describe(tmp_path, environment(**values), files={"more.txt": "toolz\n", "requirements.txt": "numpy\n"})
