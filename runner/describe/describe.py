@@ -56,7 +56,7 @@ from describe_home import describe_upload
 from describe_local import find_parts, has_module, source_roots, without
 from describe_project import Project
 from describe_questions import load_answers
-from describe_reader import choose_python, read_lines
+from describe_reader import LEAST, LEAST_OF_RECIPES, choose_python, read_lines
 from describe_recipe import add_constraints, quote_settings
 from describe_requirements import find_requirements, own_dependencies
 from describe_run import find_run, find_tests, manifest_command
@@ -122,10 +122,10 @@ def keep_own(project, own, lists):
     return [part.path for part in parts]
 
 
-def in_plain_form(found, notes):
+def in_plain_form(found, notes, least):
     """A list as an installer may see it."""
-    text, rows = read_lines(found["text"], notes)
-    constraints, more = read_lines(found["constraints"], notes)
+    text, rows = read_lines(found["text"], notes, least)
+    constraints, more = read_lines(found["constraints"], notes, least)
     return dict(found, text=text, constraints=constraints, rows=rows + more)
 
 
@@ -191,7 +191,8 @@ def describe_folder(project, asked, packages, ini_files):
     if asked.has_recipes and not testmesh.names_requirements:
         follow_uv(project, better + [requirements], python or "".join(versions[:1]))
     add_constraints(project, testmesh, better + [requirements])
-    requirements = in_plain_form(requirements, project.notes)
+    least = LEAST_OF_RECIPES if asked.has_recipes else LEAST
+    requirements = in_plain_form(requirements, project.notes, least)
     return {
         "name": own.name,
         "pytest": settings,
@@ -204,7 +205,7 @@ def describe_folder(project, asked, packages, ini_files):
         if asked.has_recipes and not asked.given else None,
         "near": find_near(project, settings, run["tests"] or candidates),
         "requirements": requirements,
-        "full": beyond(in_plain_form(better[0], []), requirements) if better else None,
+        "full": beyond(in_plain_form(better[0], [], least), requirements) if better else None,
         "run": run if any(run.values()) else None,
         "services": services.wanted or None,
         "requires_python": requires_python,

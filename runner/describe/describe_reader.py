@@ -27,6 +27,8 @@ PYTEST_LEAST = "6.2.5"  # older ones do not rewrite assertions of today's Python
 LEAST = {"pytest": PYTEST_LEAST, "py": "1.11"}  # on Python 3.11, no pytest can be imported beside an older py
 # Packages of pytest that a frozen list may pin to versions with which PYTEST_LEAST does not work.
 PYTEST_NEEDS = {"pluggy": "0.12", "attrs": "19.2"}
+# With an older pluggy, an installer would go back to a pytest that cannot start, even if no list names pytest.
+LEAST_OF_RECIPES = {**LEAST, "pluggy": PYTEST_NEEDS["pluggy"]}
 INDEX_MARK = "#index "
 ITEMS_MAX = 2000
 ROWS_MAX = 100
@@ -162,7 +164,7 @@ def is_too_old(wanted: SpecifierSet, least: str) -> bool:
     return not wanted.contains(least) and any(version <= Version(least) for version in versions)
 
 
-def least_versions(lines: List[str]) -> Dict[str, str]:
+def least_versions(lines: List[str], usual: Dict[str, str]) -> Dict[str, str]:
     """When pytest is raised, so are its dependencies."""
     for line in lines:
         said: List[str] = []
@@ -171,7 +173,7 @@ def least_versions(lines: List[str]) -> Dict[str, str]:
                 read_item(line, said, LEAST)
         if any("too old" in words for words in said):
             return {**LEAST, **PYTEST_NEEDS}
-    return LEAST
+    return usual
 
 
 def hidden(text: str) -> str:
@@ -179,11 +181,11 @@ def hidden(text: str) -> str:
     return re.sub(r"(?<=://)(?:[^/\s]*@|[^/\s:]*:(?!\d+\b)[^/\s]*(?=:?\s|$))", "***@", text)
 
 
-def read_lines(text: str, notes: List[str]) -> Tuple[str, List[Dict[str, str]]]:
+def read_lines(text: str, notes: List[str], least: Dict[str, str] = LEAST) -> Tuple[str, List[Dict[str, str]]]:
     """(plain text, rows that the node decides on); what was dropped without harm becomes a note."""
     items, rows, pre = set(), [], ""
     lines = list(logical_lines(text))
-    least = least_versions([line for line, _ in lines])
+    least = least_versions([line for line, _ in lines], least)
     for line, place in lines:
         said: List[str] = []
         try:

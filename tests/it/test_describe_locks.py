@@ -246,6 +246,11 @@ def test_dependencies_of_pytest_are_raised_with_it(read: Read, pytest_line: str,
     assert read({"requirements.txt": "attrs==19.3.0\npluggy==0.9.0\npy==1.8.1\n" + pytest_line})["lines"] == lines
 
 
+def test_an_old_pluggy_does_not_choose_pytest(read: Read) -> None:
+    found = read({"requirements.txt": "attrs==17.2.0\npluggy==0.4.0\n"}, "--recipes")
+    assert found["lines"] == ["attrs==17.2.0", "pluggy>=0.12"] and "too old for pytest" in found["notes"][0]
+
+
 def test_values_of_any_type_raise_nothing(read: Read) -> None:
     rng = random.Random(3)
     keys = "name version git path url index source marker markers python platform extras extra six explicit".split()
