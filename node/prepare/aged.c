@@ -39,7 +39,13 @@ bool aged_take_imports(struct aged *self, const struct aged_imports *imports)
 {
     assert(self->state == AGED_OPEN || self->state == AGED_TRYING);
     if (self->state == AGED_OPEN) {
-        self->state = imports->failed > imports->modules / 2 ? AGED_TRYING : AGED_TODAY;
+        bool is_broken = imports->failed > imports->modules / 2;
+        self->state = is_broken && !imports->is_locked ? AGED_TRYING : AGED_TODAY;
+        if (is_broken && imports->is_locked)
+            (void)snprintf(self->note, sizeof self->note,
+                           "most test modules cannot be imported; try --as-of %s, which keeps the "
+                           "locked versions and prefers a Python of that time",
+                           self->date);
         self->todays_imported = imports->imported;
         set_error(self, imports->error);
         return self->state == AGED_TRYING;

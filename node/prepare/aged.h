@@ -19,13 +19,14 @@ struct aged {
     char date[DOC_DATE_TEXT];
     size_t todays_imported;
     char todays_error[AGED_ERROR_MAX];
-    char note[2 * AGED_ERROR_MAX]; /* why a date was tried in vain; may be empty */
+    char note[2 * AGED_ERROR_MAX]; /* why the date is not used; may be empty */
 };
 
 /* Counts of test modules. A module that skips itself is neither imported nor failed. */
 struct aged_imports {
     size_t modules, imported, failed;
     const char *error; /* of a failed one; only the first line is used */
+    bool is_locked;    /* a lock file chose the packages, so the date is only suggested */
 };
 
 /* For a project without a plan. The state is OPEN if the request and the commit allow a date. */

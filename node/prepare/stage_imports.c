@@ -31,8 +31,14 @@ static enum stage_result finish(struct prepare_work *work, const struct operatio
     const struct aged_imports imports = {.modules = (size_t)json_in_int(report, "modules", 0),
                                          .imported = (size_t)json_in_int(report, "imported", 0),
                                          .failed = (size_t)json_in_int(report, "failed", 0),
-                                         .error = error};
-    return aged_take_imports(&work->choices.aged, &imports) ? STAGE_REVISED : STAGE_DONE;
+                                         .error = error,
+                                         .is_locked = work->self.describe.is_locked};
+    struct aged *aged = &work->choices.aged;
+    if (aged_take_imports(aged, &imports))
+        return STAGE_REVISED;
+    if (*aged->note)
+        stage_note(work, mem_strdup(aged->note));
+    return STAGE_DONE;
 }
 
 const struct stage stage_imports = {.count = count_probes, .start = start, .finish = finish};

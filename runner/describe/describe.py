@@ -28,7 +28,7 @@
      "requires_python": str|null,
      "python": str|null,            the first of the VERSIONS that it takes
      "is_python_wish": bool,        another one may do: it is of the tools that the project uses
-     "as_of": str|null, "is_date_open": bool,            see describe_date.py
+     "as_of": str|null, "is_date_open": bool, "is_locked": bool,     see describe_date.py
      "src_layout": bool, "editable": bool, "divides": bool,
      "build": {"requires": {"text", "rows"}, "backend": str, "path": [str],    how it is built (PEP 517)
                "makes": str|null},  what its tests need and only its build makes, in words
@@ -51,7 +51,7 @@ from describe_asked import add_asked, asked_python, read_asked
 from describe_backend import find_metadata
 from describe_better import find_better
 from describe_build import find_build
-from describe_date import find_date
+from describe_date import find_date, is_locked
 from describe_home import describe_upload
 from describe_local import find_parts, has_module, source_roots, without
 from describe_project import Project
@@ -213,6 +213,7 @@ def describe_folder(project, asked, packages, ini_files):
         "is_python_wish": not required and not is_decided and not is_class and not (tox and python),
         "as_of": date.day,
         "is_date_open": date.is_open,
+        "is_locked": is_locked(better + [requirements]),
         "src_layout": has_src_layout(project),
         "editable": testmesh.is_editable,
         "divides": testmesh.divides,

@@ -1,5 +1,5 @@
 """The date of a project's packages, and the Python that suits it: a part of describe.py."""
-from typing import List, NamedTuple, Optional, Tuple
+from typing import Any, Dict, List, NamedTuple, Optional, Tuple
 
 from describe_asked import Asked
 from describe_project import Project
@@ -11,7 +11,7 @@ USUAL_RELEASE_DAY = 7
 
 class Date(NamedTuple):
     day: Optional[str]  # None for today's packages
-    is_open: bool       # Neither a setting nor a lock file has decided, so the node may try the date of the commit.
+    is_open: bool       # No setting has decided, so the node may consider the date of the commit.
     pythons: List[str]  # `asked.versions` in the order of preference
 
 
@@ -21,8 +21,13 @@ def find_date(project: Project, own: Optional[str], asked: Asked) -> Date:
         project.note("as_of in the project's testmesh.ini is ignored, because there are instructor's tests")
     day = asked.as_of or (None if asked.given else own)
     if not day or day == "none":
-        return Date(None, not day and not any(map(project.nearest, LOCK_FILES)), asked.versions)
+        return Date(None, not day, asked.versions)
     return Date(day, False, order_pythons(asked, day))
+
+
+def is_locked(lists: List[Dict[str, Any]]) -> bool:
+    """Whether a lock file decides the versions. One that lies unused beside a requirements file does not."""
+    return any(name in found["source"] for found in lists for name in LOCK_FILES)
 
 
 def order_pythons(asked: Asked, day: str) -> List[str]:

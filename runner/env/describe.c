@@ -144,6 +144,7 @@ static void read_date(struct describe *self, const json_t *root)
     if (len + 1 == sizeof self->as_of && date[len] == '\0')
         memcpy(self->as_of, date, len + 1);
     self->is_date_open = json_in_bool(root, "is_date_open", false);
+    self->is_locked = json_in_bool(root, "is_locked", false);
 }
 
 int describe_decode(struct describe *self, const char *json, size_t len, struct err *err)

@@ -80,7 +80,8 @@ struct describe {
     char *pytest_config;   /* the file that pytest takes its settings from, or NULL */
     bool editable;         /* testmesh.ini: install = editable */
     char as_of[sizeof "2020-08-07"]; /* the date of the packages; "" for today's */
-    bool is_date_open;     /* neither a setting nor a lock file has decided on the versions */
+    bool is_date_open;     /* no setting has decided on the date */
+    bool is_locked;        /* a lock file decides the versions */
     bool divides;          /* testmesh.ini: dist = load */
     struct describe_list build; /* what its build needs */
     char *build_backend;        /* PEP 517: "module" or "module:object" */

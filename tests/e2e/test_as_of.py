@@ -25,6 +25,7 @@ if gitserver.missing() or not (os.environ.get("TESTMESH_UV") or shutil.which("uv
 DAY = "2020-06-01"
 TEST = "from oldlib import escape\n\n\ndef test_it():\n    assert escape\n"
 OLD = {"requirements.txt": "oldlib\n", "test_it.py": TEST}
+LOCKED = {"Pipfile": '[packages]\noldlib = "*"\n', "Pipfile.lock": '{"default": {"oldlib": {"version": "==2.0"}}}'}
 CHOSEN = f"packages as of {DAY}; with today's: ImportError: cannot import name 'escape' from "
 KIOSK = {"requirements.txt": "Flask==1.1.2\n",
          "kiosk.py": "from flask import Flask\napp = Flask(__name__)\napp.add_url_rule('/', 'home', lambda: 'open')\n",
@@ -36,7 +37,8 @@ REPOSITORIES = {
     "stops": {**OLD, "test_a.py": zips.passing(1), "test_z.py": TEST, "pytest.ini": "[pytest]\naddopts = -x\n"},
     "half": {**OLD, "test_other.py": zips.passing(1)},
     "failing": {**OLD, "test_it.py": "def test_it():\n    from oldlib import escape\n"},
-    "locked": {**OLD, "Pipfile.lock": "{}"},
+    "locked": {**LOCKED, "test_it.py": TEST},
+    "unused-lock": {**LOCKED, **OLD},
     "refusing": {**OLD, "testmesh.ini": "as_of = none\n"},
     "broken": {**OLD, "test_it.py": "from oldlib import never\n"},
     "undated": {**OLD, "requirements.txt": "oldlib\nundatedlib\n"},
@@ -112,10 +114,16 @@ def test_errors_that_end_the_collection_count(node: Node, server: gitserver.GitS
     assert row["outcome"] == "passed" and row["notes"][0].startswith(CHOSEN), row
 
 
+def test_an_unused_lock_file_does_not_prevent_the_date(node: Node, server: gitserver.GitServer) -> None:
+    row = clone(node, server, "unused-lock")
+    assert (row["passed"], row.get("as_of")) == (1, DAY), row
+
+
 @pytest.mark.parametrize("name, options, note", [
-    ("recent", {}, None), ("half", {}, None), ("failing", {}, None), ("locked", {}, None), ("refusing", {}, None),
+    ("recent", {}, None), ("half", {}, None), ("failing", {}, None), ("refusing", {}, None),
     ("old", {"as_of": "none"}, None),
     ("old", {"strict": True}, f"try --as-of {DAY}"),
+    ("locked", {}, f"try --as-of {DAY}, which keeps the locked versions"),
     ("broken", {}, f"--as-of {DAY} did not help: ImportError: cannot import name 'never'"),
     ("undated", {}, "the package index does not say when the files of undatedlib were uploaded")])
 def test_todays_packages_stay(node: Node, server: gitserver.GitServer, name: str, options: Dict[str, Any],
