@@ -126,8 +126,10 @@ def qualify(project: Project, values: Dict[str, Any], is_named: bool, asked: Ask
 
 
 def nearness(values: Dict[str, Any]) -> Tuple[bool, bool]:
-    """Orders the refused environments, so that a note speaks of the tests and not of a linter."""
-    return "test" in str(values.get("commands", "test")), bool(values.get("fits"))
+    """Orders the refused environments, so that a note speaks of the tests and not of a linter, which may
+    name the folder `tests`."""
+    commands = str(values.get("commands", "test"))
+    return bool(re.search(r"test\b|\wtests", commands)), bool(values.get("fits"))
 
 
 def items(value: object) -> List[Any]:

@@ -70,7 +70,7 @@ def test_paths_of_the_request_replace_those_of_tox(tmp_path: Path) -> None:
 def test_the_first_environment_that_qualifies(tmp_path: Path, refused: Any, why: str) -> None:
     found = describe(tmp_path, refused, environment(name="second"), environment(name="third"))
     assert (found["tox"], found["notes"]) == ("second", [])
-    found = describe(tmp_path, environment("flake8", name="lint"), refused)
+    found = describe(tmp_path, environment("flake8 tests/", name="lint"), refused)
     assert why in found["notes"].pop(0)
     assert dict(found, asked=[]) == describe(tmp_path, flags="--tox=none")
 
