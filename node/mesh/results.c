@@ -67,9 +67,10 @@ static void take(struct mesh *self, const struct results_taking *taking)
     const struct delta *delta = &taking->delta;
     struct work_ending ending = taking->ending;
     bool is_to_confirm = taking->is_kept || own_is_active(self->own, delta->id, NULL);
+    bool needs_copy = may_be_from_worker(self, taking) && evidence_of(delta).count > 0;
     if (ending.end != WORK_UNPREPARED || ending.blame != BLAME_CLUSTER) {
         look_at_tree(self, delta, &ending);
-        if (may_be_from_worker(self, taking) && evidence_of(delta).count > 0) {
+        if (needs_copy) {
             if (is_to_confirm) /* else the worker sends it to the next leader */
                 share_relay(self, taking->peer, delta, &ending);
             return;
@@ -81,7 +82,10 @@ static void take(struct mesh *self, const struct results_taking *taking)
     } else if (is_to_confirm) { /* another node may do better */
         failure_keep(self, &ending.work, delta);
         led_tell_needs(self, ending.work.eval, ending.work.p);
-        ending_confirm(self, taking->peer, &ending);
+        if (needs_copy && !OWN_BREAKS(self, OWN_KEEP_FAILURE_ALONE))
+            share_relay(self, taking->peer, delta, &ending);
+        else
+            ending_confirm(self, taking->peer, &ending);
     }
 }
 

@@ -90,6 +90,7 @@ enum own_mutation {
     OWN_SYNCED_EARLY,        /* not here: ends a round of sync before its documents have come */
     OWN_VOTE_AFTER_LOSS,     /* votes although it may have lost earlier votes */
     OWN_FEED_UNSETTLED,      /* not here: tells the queue the results of a commit that may lose */
+    OWN_KEEP_FAILURE_ALONE,  /* not here: does not share the log of a worker's failure */
     OWN_MUTATION_COUNT
 };
 

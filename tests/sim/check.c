@@ -159,7 +159,8 @@ void check_started(struct sim *self, struct sim_node *node, const struct sim_job
 void check_ran(struct sim *self, uint64_t eval, const struct doc_rec *rec)
 {
     struct check *check = self->check;
-    run_of(self, eval, rec->p, rec->m)->finished++;
+    if (run_of(self, eval, rec->p, rec->m)->finished++ == 0)
+        self->progress_us = self->now_us;
     CHECK_ADD(check, ran, ran_count, ran_room,
               (struct check_ran){.eval = eval,
                                  .plan = rec->plan,

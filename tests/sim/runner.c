@@ -211,6 +211,11 @@ static void fail_setup(struct sim *self, struct sim_node *node, const struct sim
     check_evidence_made(self, node, &out->log);
 }
 
+static bool is_unready_worker(const struct sim *self, const struct sim_node *node)
+{
+    return (self->unready >> node->index & 1) && workers_is_one(self, node);
+}
+
 /* What a chore leaves: the project's modules, as this node finds them. */
 static void end_with_plan(struct sim *self, struct sim_node *node, const struct sim_job *job,
                           bool has_failed)
@@ -246,10 +251,11 @@ static void end_with_plan(struct sim *self, struct sim_node *node, const struct 
         SOMETIMES(PLAN_TWICE);
     if (known && known->hash != doc_plan_hash(&plan))
         SOMETIMES(PLANS_DIFFER);
+    bool is_ours = known || is_unready_worker(self, node);
     job_end(self, node, job,
             &(struct mesh_event){.ending = {.end = has_failed ? WORK_UNPREPARED : WORK_DONE,
                                             .blame = !has_failed ? BLAME_NONE
-                                                     : known     ? BLAME_CLUSTER
+                                                     : is_ours   ? BLAME_CLUSTER
                                                                  : BLAME_PROJECT},
                                  .delta = known && !has_failed ? NULL : &delta});
 }
@@ -294,7 +300,7 @@ static void worked_prepare(struct sim *self, struct sim_node *node, struct sim_j
         return;
     }
     struct sim_job taken = job_take(node, job);
-    if (fate == CHORE_FAILS) {
+    if (fate == CHORE_FAILS || is_unready_worker(self, node)) {
         SOMETIMES(PROJECT_FAILED);
         end_with_plan(self, node, &taken, true);
     } else {

@@ -31,6 +31,7 @@ const struct scenario scenarios[] = {
     {"late-upload", 4, play_late_upload},
     {"overtaken", 3, play_overtaken},
     {"overtaken-whole", 3, play_overtaken_whole},
+    {"failing-worker", 3, play_failing_worker},
     {"lost-seal", 3, play_lost_seal},
     {"lost-log", 3, play_lost_log},
     {"lost-result", 3, play_lost_result},
@@ -61,6 +62,8 @@ unsigned scenario_play(const struct scenario *scenario, const struct sim_options
     struct sim_options with = *options;
     with.mode = SIM_CRASH;
     with.nodes = scenario->nodes;
+    if (scenario->play == play_failing_worker)
+        with.workers = 1;
     with.is_scripted = true;
     struct sim *sim = sim_new(&with);
     scenario->play(sim);

@@ -96,6 +96,7 @@ void play_vanished_down(struct sim *sim);
 void play_vanished_up(struct sim *sim);
 void play_batches(struct sim *sim);
 void play_losses(struct sim *sim);
+void play_failing_worker(struct sim *sim);
 void play_plans(struct sim *sim);
 void play_late_plan(struct sim *sim);
 void play_needless(struct sim *sim);

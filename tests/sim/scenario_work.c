@@ -2,6 +2,17 @@
 #include "tests/sim/jobs.h"
 #include "tests/sim/scenario.h"
 
+/* The only node with slots is a worker that can prepare nothing. The log of its last failure
+ * becomes part of the result (I20). */
+void play_failing_worker(struct sim *sim)
+{
+    for (unsigned n = 0; n < sim->node_count; n++)
+        sim->nodes[n].slots = 0;
+    sim->unready = 1u << sim->node_count;
+    (void)scenario_begin(sim, 0);
+    scenario_end(sim);
+}
+
 /* ---- lost messages --------------------------------------------------------------------------- */
 
 static bool drops_confirmations(void *arg, struct sim *sim, unsigned from, unsigned to,

@@ -318,6 +318,7 @@ struct sim {
     uint64_t next_conn, next_ticket, next_token, next_eval;
     bool is_calm;
     uint64_t calm_us;
+    uint64_t progress_us;  /* a module ended for the first time */
     uint64_t disturbed_us; /* a node came or went, or the calm began */
     bool is_over;
     unsigned disks_lost, gone;

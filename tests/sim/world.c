@@ -6,6 +6,7 @@
 #include <string.h>
 
 #define CALM_MAX_US   (180 * SIM_S) /* then what should have come true by itself has not */
+#define CALM_STALL_US (30 * SIM_S)  /* after the last new result */
 #define CALM_WATCH_US (500 * SIM_MS)
 
 static const char *const mode_names[SIM_MODES] = {"crash", "part",     "perm",
@@ -134,6 +135,13 @@ static void begin_calm(struct sim *self)
     sim_push(self, &(struct sim_event){.at_us = self->now_us + CALM_WATCH_US, .kind = SIM_WATCH});
 }
 
+/* A mesh with few slots may have more work than fits into the time. */
+static bool is_overdue(struct sim *self)
+{
+    return self->now_us - self->disturbed_us > CALM_MAX_US * pythons_slowdown(self) &&
+           self->now_us - self->progress_us > CALM_STALL_US;
+}
+
 static void watch(struct sim *self)
 {
     owned_buf why = BUF_INIT;
@@ -141,7 +149,7 @@ static void watch(struct sim *self)
     if (check_is_settled(self, &id, &why)) {
         check_end(self);
         self->is_over = true;
-    } else if (self->now_us - self->disturbed_us > CALM_MAX_US * pythons_slowdown(self)) {
+    } else if (is_overdue(self)) {
         check_violation(self, id, "%s", buf_str(&why));
         self->is_over = true;
     } else {
