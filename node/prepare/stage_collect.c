@@ -154,7 +154,8 @@ static void note_unrun(struct prepare_work *work)
     if (names.len > 0)
         stage_note(work,
                    mem_printf("files with tests that were not run, because pytest does not "
-                              "collect them by their name, their folder or its settings%s: %s",
+                              "collect them by their name, their folder or its settings "
+ "(python_files, testpaths)%s: %s",
                               work->tree ? ", or the set-up command removed them" : "",
                               buf_str(&names)));
 }

@@ -7,7 +7,7 @@ from typing import Any, Dict, List, NamedTuple, Optional, Tuple
 
 from describe_asked import Asked
 from describe_command import COVERAGE, is_installer, read_launch
-from describe_project import Project, strings, table
+from describe_project import TEXT_MAX, Project, strings, table
 from describe_questions import ask
 from describe_run import own_metadata
 from describe_settings import Settings
@@ -17,6 +17,7 @@ from describe_variables import note_names
 # 4.25 is the last version for Python 3.8. The script uses internals of tox, so test a version before you admit it.
 TOX = "tox>=4.25,<4.72"
 WORDS_MAX = 1000
+INSTEAD = ". testmesh.ini can name packages (dependencies), steps (setup) and variables ([env]) instead"
 # With these keys, mostly of plugins, an environment has packages that the answer lacks.
 PACKAGE_KEY = re.compile(r"(?!(deps|dependency_groups|no_default_groups|constrain_package_deps)$)"
                          r"(\w*deps|\w*groups|pylock)")
@@ -80,7 +81,7 @@ def find_tox(project: Project, settings: Settings, asked: Asked) -> Tuple[Option
         return None, None
     if asked.tox and not settings.names_requirements:
         return None, why
-    project.note(why)
+    project.note(why if settings.names_requirements else why[:TEXT_MAX - len(INSTEAD)] + INSTEAD)
     return None, None
 
 

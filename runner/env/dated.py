@@ -10,6 +10,7 @@ import os
 import re
 import subprocess
 import sys
+import time
 from typing import Dict, List, Set
 
 UNABLE = 99  # BUILD_EXIT_NO_DATES in build_inner.h
@@ -25,6 +26,7 @@ BUILD_TOOLS = {"setuptools", "wheel", "pip", "setuptools-scm", "cython", "flit-c
 # A pin with a marker may not apply, so its package keeps the date until that fails.
 PIN = re.compile(r"(?m)^([a-z0-9-]+)(?:\[[^\]]*\])?(?:\S*,)?===?[^\s,*]+(?![^\s,]|.*;)")
 FILTERED = re.compile(r"(?m)^hint: `([a-z0-9-]+)` was filtered by `exclude-newer(.*)")
+NO_WHEEL = re.compile(r"(?m)^hint: Wheels are required for `([a-z0-9-]+)`")
 PUBLISHED = re.compile(r"published at (\d{4}-\d\d-\d\d)")
 UNKNOWN_OPTION = re.compile(r"error: (unexpected argument|invalid value).*--exclude-newer")
 BUILD_FAILED = re.compile(r"Failed to (download and )?build")
@@ -37,7 +39,7 @@ class Unable(Exception):
 
 
 class Limits:
-    """The date that applies to each package. Pure."""
+    """The date that applies to each package."""
 
     def __init__(self, date: str, lists: str, has_links: bool) -> None:
         self.date = date
@@ -80,6 +82,10 @@ class Limits:
             if not published:
                 raise Unable("the package index does not say when the files of %s were uploaded" % name)
             if published.group(1) > limit:
+                late[name] = limit
+        for name in set(NO_WHEEL.findall(words)) - self.exempt:  # Its build has failed, and wheels may have come later.
+            limit = self.later.get(name, self.date)
+            if limit < time.strftime("%Y-%m-%d"):
                 late[name] = limit
         while late and min(late.values()) >= "%d-12-31" % self.year:
             self.year += 1

@@ -255,7 +255,10 @@ def sift(inputs: str, folder: str, command: List[str]) -> Dict[str, object]:
         installer.asked[in_lists(lines)] = words  # by a resolver, of the same lists
         installer.scripts[words] = scripts
     search = Sift(installer.ask)
-    kept = search.fit(lines)
+    # A resolver would evade such a constraint with ancient versions of the packages that need its package.
+    search.why.update((line, words) for line in lines
+                      if line.is_constraint and "==" in line.text and line.name in failed_builds(words))
+    kept = search.fit([line for line in lines if line not in search.why])
     dropped = [line for line in lines if line in search.why and line not in kept]
     from_index = any(NO_FILE.search(" ".join(search.why[line].split()))
                      for line in dropped if line.name not in no_build)

@@ -45,6 +45,9 @@ def index() -> Iterator[Index]:
         index.add_wheel("young", day="2023-01-01")
         index.add_wheel("undated")
         add_source(index, "built", "import tool4")
+        add_source(index, "wheeled", "")
+        index.add_wheel("wheeled", "2", day="2021-02-01")
+        index.add_wheel("wheeled", "3", day="2022-02-01")
         add_source(index, "liar", "raise SystemExit('hint: `lib` was filtered by `exclude-newer`')")
         yield index
 
@@ -65,6 +68,7 @@ def resolve(index: Index, folder: Path, wanted: str, date: str = "2020-06-01",
     ("app==3\nundated==1.0", "2020-06-01", "app==3 lib==3 undated==1.0"),
     ("lib\nyoung\npytest>=7", "2020-06-01", "lib==1 pytest==7.0 young==1.0"),
     ("lib\nlib==2 ; python_version < '3'\nyoung==1.0 ; python_version > '3'", "2020-06-01", "lib==1 young==1.0"),
+    ("--only-binary wheeled\nwheeled", "2020-06-01", "wheeled==2"),
     ("lib\nbuilt", "2020-06-01", "built==1.0 lib==1")])
 def test_versions(index: Index, tmp_path: Path, wanted: str, date: str, chosen: str) -> None:
     done = resolve(index, tmp_path, wanted, date)
@@ -72,6 +76,7 @@ def test_versions(index: Index, tmp_path: Path, wanted: str, date: str, chosen: 
 
 
 @pytest.mark.parametrize("wanted, code, words", [
+    ("--only-binary built\nbuilt", 1, "no usable wheels"),
     ("undated", UNABLE, "does not say when the files of undated were uploaded"),
     ("undated==1.*", UNABLE, "does not say when"),
     ("app==3\nlib<2", 1, "No solution"),

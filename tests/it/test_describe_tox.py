@@ -71,7 +71,8 @@ def test_the_first_environment_that_qualifies(tmp_path: Path, refused: Any, why:
     found = describe(tmp_path, refused, environment(name="second"), environment(name="third"))
     assert (found["tox"], found["notes"]) == ("second", [])
     found = describe(tmp_path, environment("flake8 tests/", name="lint"), refused)
-    assert why in found["notes"].pop(0)
+    note = found["notes"].pop(0)
+    assert why in note and "testmesh.ini can name packages (dependencies)" in note
     assert dict(found, asked=[]) == describe(tmp_path, flags="--tox=none")
 
 

@@ -80,6 +80,12 @@ def test_what_fails_to_build_is_asked_for_as_a_wheel(sift: Run) -> None:
     assert str(found["left_out"]).endswith("and cannot be built here']")
 
 
+def test_a_locked_version_that_fails_to_build_is_released(sift: Run) -> None:
+    found = sift("a\n", [], constraints="b==1\nc==2\n", failed="error: Failed to build `b==1`")
+    assert kept(found) == {"a"} and found["constraints"] == "c==2\n"
+    assert str(found["left_out"]).startswith("['b==1 is taken in another version")
+
+
 def quoted_by_pip(title: str, *lines: str) -> str:
     return "  × %s did not run successfully.\n  │ exit code: 1\n  ╰─> [2 lines of output]\n" % title + \
         "".join("      %s\n" % line for line in [*lines, "[end of output]"])
