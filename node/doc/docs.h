@@ -61,8 +61,8 @@ struct docs {
      * clock; 0: of none. May be NULL. */
     uint64_t (*evicted_ms)(void *arg);
 
-    /* `doc` is from find(), and is not final. May be NULL. */
-    enum docs_loss (*loss)(void *arg, const struct doc *doc);
+    /* Of a document that is absent or not final; `created_ms` is 0 if unknown. May be NULL. */
+    enum docs_loss (*loss)(void *arg, uint64_t id, uint64_t created_ms);
 
     void *arg;
 };

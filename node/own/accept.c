@@ -26,6 +26,14 @@ static bool is_enough(const struct own *self, size_t count)
     return count >= 2 || self->config.allow_single || !peers_known(self);
 }
 
+/* A repeated request must wait for the repair, or it would use its first ballot again. */
+static bool has_lost(const struct own *self, uint64_t id)
+{
+    const struct docs *docs = self->config.docs;
+    return docs->loss && docs->loss(docs->arg, id, 0) == DOCS_LOST_RESULT &&
+           !OWN_BREAKS(self, OWN_VOTE_AFTER_LOSS);
+}
+
 void accept_submit(struct own *self, const struct own_event *event)
 {
     const struct delta *delta = event->delta;
@@ -41,7 +49,7 @@ void accept_submit(struct own *self, const struct own_event *event)
         refuse(self, delta->id, OWN_TAKEN);
         return;
     }
-    if (!is_enough(self, count)) {
+    if (!is_enough(self, count) || has_lost(self, delta->id)) {
         refuse(self, delta->id, OWN_TOO_FEW);
         return;
     }

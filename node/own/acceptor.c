@@ -19,7 +19,7 @@ bool acceptor_abstains(const struct own *self, const struct doc *doc)
     const struct docs *docs = self->config.docs;
     if (!docs->loss || !doc->fence || doc_is_final(doc) || OWN_BREAKS(self, OWN_VOTE_AFTER_LOSS))
         return false;
-    enum docs_loss loss = docs->loss(docs->arg, doc);
+    enum docs_loss loss = docs->loss(docs->arg, doc->id, doc->req ? doc->req->created_ms : 0);
     for (size_t i = 0; loss != DOCS_LOST_NOTHING && i < doc->fence->rep_count; i++) {
         uint64_t rep = id_node_short(&doc->fence->reps[i]);
         const struct peer *peer = peers_find(self, rep);

@@ -104,11 +104,10 @@ static uint64_t evicted_ms(void *arg)
     return used_s > 0 ? (uint64_t)(used_s + 2) * 1000 : 0;
 }
 
-static enum docs_loss loss(void *arg, const struct doc *doc)
+static enum docs_loss loss(void *arg, uint64_t id, uint64_t created_ms)
 {
     const struct store *self = arg;
-    uint64_t created_ms = doc->req ? doc->req->created_ms : 0;
-    if (store_has_lost(self, doc->id))
+    if (store_has_lost(self, id))
         return DOCS_LOST_RESULT;
     return created_ms < self->losses.records_ms ? DOCS_LOST_RECORDS : DOCS_LOST_NOTHING;
 }

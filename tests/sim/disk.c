@@ -102,10 +102,11 @@ static bool docs_has_blob_fn(void *arg, const struct hash *blob)
     return disk_has_blob(&node->disk, blob);
 }
 
-static enum docs_loss docs_loss_fn(void *arg, const struct doc *doc)
+static enum docs_loss docs_loss_fn(void *arg, uint64_t id, uint64_t created_ms)
 {
     const struct sim_node *node = arg;
-    return disk_loss(&node->disk, doc->id);
+    (void)created_ms;
+    return disk_loss(&node->disk, id);
 }
 
 struct docs disk_docs(struct sim_node *node)

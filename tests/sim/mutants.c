@@ -61,6 +61,7 @@ static const struct mutant {
     {"vote-without-log", .mutation = OWN_VOTE_AFTER_LOSS, .scenario = "lost-log"},
     {"feed-unsettled", .mutation = OWN_FEED_UNSETTLED, .scenario = "overtaken"},
     {"keep-failure-alone", .mutation = OWN_KEEP_FAILURE_ALONE, .scenario = "failing-worker"},
+    {"accept-after-loss", .mutation = OWN_VOTE_AFTER_LOSS, .scenario = "lost-and-repeated"},
     {"no-refetch", .mutation = OWN_NO_REFETCH, .scenario = "quarantined"},
     {"trust-restarted", .mutation = OWN_TRUST_RESTARTED, .scenario = "vanished-down"},
     {"trust-for-ever", .mutation = OWN_TRUST_FOR_EVER, .scenario = "vanished-up"},

@@ -32,6 +32,7 @@ const struct scenario scenarios[] = {
     {"overtaken", 3, play_overtaken},
     {"overtaken-whole", 3, play_overtaken_whole},
     {"failing-worker", 3, play_failing_worker},
+    {"lost-and-repeated", 3, play_lost_and_repeated},
     {"lost-seal", 3, play_lost_seal},
     {"lost-log", 3, play_lost_log},
     {"lost-result", 3, play_lost_result},

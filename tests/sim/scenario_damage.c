@@ -35,6 +35,24 @@ void play_lost_result(struct sim *sim)
     scenario_end(sim);
 }
 
+/* The request is repeated while the only node with its result is down (I6). */
+void play_lost_and_repeated(struct sim *sim)
+{
+    struct sim_eval *eval = begin(sim);
+    if (!eval)
+        return;
+    for (unsigned n = 0; n < sim->node_count; n++)
+        node_crash(sim, n, NODE_KILLED);
+    for (unsigned n = 0; n + 1 < sim->node_count; n++) {
+        damage_records(sim, &sim->nodes[n], eval->id);
+        node_boot(sim, n);
+    }
+    scenario_wait(sim, 5 * SIM_S);
+    load_submit(sim, eval, 0);
+    scenario_wait(sim, 2 * SIM_S);
+    scenario_end(sim);
+}
+
 void play_quarantined(struct sim *sim)
 {
     lose_sources(sim, true);
