@@ -97,6 +97,16 @@ void stage_note_other_python(struct prepare_work *work, const char *other)
                                 other, work->python));
 }
 
+enum stage_result stage_acquire_tools(struct prepare_work *work, const char *requirements)
+{
+    operation_acquire(&work->operation, work->host->config.envs,
+                      &(struct env_request){.requirements = requirements,
+                                            .python = work->python,
+                                            .name = work->project,
+                                            .is_strict = true});
+    return STAGE_PENDING;
+}
+
 void stage_release_env(struct prepare_work *work)
 {
     if (work->held_env)

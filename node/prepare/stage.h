@@ -68,6 +68,10 @@ void stage_name_python(struct prepare_work *work, const char *version);
 /* Notes that the version `other` replaces `work->python`, which was a wish. */
 void stage_note_other_python(struct prepare_work *work, const char *other);
 
+/* Starts to acquire the environment of a tool or a build backend: all of `requirements`, for the
+ * project's Python and without a date. Returns STAGE_PENDING. */
+enum stage_result stage_acquire_tools(struct prepare_work *work, const char *requirements);
+
 /* Releases `work->held_env`, if any. */
 void stage_release_env(struct prepare_work *work);
 

@@ -119,12 +119,7 @@ static enum stage_result start_packages(struct prepare_work *work)
         return take_failure(work, BLAME_PROJECT, "the node does not have uv");
     if (env_store_read(envs, &question->packages, true, &lines, &notes, &err))
         return take_failure(work, BLAME_PROJECT, err.text);
-    operation_acquire(&work->operation, envs,
-                      &(struct env_request){.requirements = buf_str(&lines),
-                                            .python = work->python,
-                                            .name = work->project,
-                                            .is_strict = true});
-    return STAGE_PENDING;
+    return stage_acquire_tools(work, buf_str(&lines));
 }
 
 static enum stage_result finish_packages(struct prepare_work *work, const struct operation_end *end)

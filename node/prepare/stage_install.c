@@ -70,12 +70,7 @@ static enum stage_result ask_for_build_env(struct prepare_work *work, const char
     if (env_store_read(envs, work->self.recipe.build.packages, true, &lines, &notes, &err))
         return fail(work, BLAME_PROJECT, err.text);
     buf_puts(&lines, more);
-    operation_acquire(&work->operation, envs,
-                      &(struct env_request){.requirements = buf_str(&lines),
-                                            .python = work->python,
-                                            .name = work->project,
-                                            .is_strict = true});
-    return STAGE_PENDING;
+    return stage_acquire_tools(work, buf_str(&lines));
 }
 
 static enum stage_result start_packages(struct prepare_work *work)
