@@ -35,9 +35,8 @@ def uv_pins(project: Project, lock: Dict[str, Any]) -> List[str]:
 
 
 def select(marker: str, chosen: Dict[str, Set[str]]) -> Union[bool, str]:
-    """What remains of a marker of pylock.toml when its `"x" in extras` and `"x" in dependency_groups` are decided,
-    or of a marker of metadata and its `extra == "x"`. Installers do not take these, and `packaging` cannot evaluate a
-    part of a marker."""
+    """Evaluates the conditions `"x" in extras`, `"x" in dependency_groups` and `extra == "x"` in a marker, and returns
+    the rest of it. Installers do not take these conditions, and `packaging` cannot evaluate a part of a marker."""
     values: List[Union[bool, str]] = []
 
     def decide(found: "re.Match[str]") -> str:

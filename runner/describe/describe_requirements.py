@@ -256,7 +256,7 @@ def cfg_list(project: Project, value: Optional[str]) -> List[str]:
 
 
 def own_dependencies(project: Project) -> Own:
-    """Those of the settings, or of describe_backend.py where the project computes them."""
+    """The project's dependencies, from its settings or, if it computes them, from describe_backend.py."""
     own = stated_dependencies(project)
     if not project.metadata:
         return own

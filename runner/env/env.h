@@ -13,7 +13,7 @@
  *   data/envs/<key>.same  a list that another key's folder serves (env_same.c)
  *   data/envs/tmp/     what goes away: private caches, folders on their way out
  *   data/envs/cache/   the installer's cache of wheels; thrown away when it is over a quarter of
- *                      what environments may take. The cache has no manifest, so it also goes
+ *                      the space for environments. The cache has no manifest, so it also goes
  *                      after a start, after damage to an environment, and after a day
  *   data/envs/pyc/     byte code that environments share (pyc.h); no jail sees it
  *

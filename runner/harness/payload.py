@@ -274,7 +274,7 @@ def has_src_layout(src):
 
 
 def pose_for(job, root, paths):
-    """Returns the arguments of pytest: those of tox and of the request, and `paths` unless the request names its own."""
+    """Returns pytest's arguments from tox and the request, followed by `paths` unless the request names paths."""
     home, command = find_home(job, root), read_run(root).get("command")
     folder, first = home.get("folder", ""), []
     if home and job["kind"] != "discover" and all(module in home["outside"] for module in modules_of(job)):
