@@ -42,6 +42,9 @@ void recipe_put_line(const struct recipe_text *self, struct buf *out)
         buf_puts(out, "; a set-up step");
     if (*services != '\0')
         buf_printf(out, "; %s", services);
+    /* A suite that passes here can fail under a bare `pytest`, which has a shorter import path. */
+    if (!self->req->grading && !self->req->options.has_own_command)
+        buf_puts(out, "; run as python -m pytest");
 }
 
 /* ---- the file -------------------------------------------------------------------------------- */

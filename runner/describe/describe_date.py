@@ -7,6 +7,7 @@ from describe_project import Project
 LOCK_FILES = ("uv.lock", "pylock.toml", "poetry.lock", "pdm.lock", "Pipfile.lock")
 RELEASE_DAYS = {8: 14, 9: 5, 10: 4, 11: 24, 12: 2}  # Python 3.N appears in October of the year 2011 + N.
 USUAL_RELEASE_DAY = 7
+OLDEST_PYTEST_DAY = "2021-08-30"  # the release of 6.2.5
 
 
 class Date(NamedTuple):
@@ -22,6 +23,9 @@ def find_date(project: Project, own: Optional[str], asked: Asked) -> Date:
     day = asked.as_of or (None if asked.given else own)
     if not day or day == "none":
         return Date(None, not day, asked.versions)
+    if day < OLDEST_PYTEST_DAY:
+        project.note("the pytest of %s is too old for testmesh; a version from 6.2.5 on is used, which old packages "
+                     "and conftest.py files may not support" % day)
     return Date(day, False, order_pythons(asked, day))
 
 

@@ -138,12 +138,13 @@ def test_an_archive_gets_the_suggestion(node: Node) -> None:
     assert row["errors"] == 1 and "try --as-of DATE" in row["notes"][0], row
     assert upload(node, {**OLD, "test_it.py": "from own import x\n", "own.py": ""})["notes"] == []
     for row in (upload(node, OLD, as_of=DAY, strict=True), upload(node, {**OLD, "testmesh.ini": f"as_of = {DAY}\n"})):
-        assert (row["passed"], row["as_of"], row["notes"]) == (1, DAY, []), row
+        assert (row["passed"], row["as_of"], len(row["notes"])) == (1, DAY, 1), row
+        assert row["notes"][0].startswith(f"the pytest of {DAY} is too old")
 
 
 def test_the_date_holds_when_a_package_is_left_out(node: Node) -> None:
     row = upload(node, {**OLD, "requirements.txt": "oldlib==7\n"}, as_of=DAY)
-    assert row["passed"] == 1 and "taken in another version" in row["notes"][0], row
+    assert row["passed"] == 1 and "taken in another version" in "\n".join(row["notes"]), row
 
 
 def test_only_the_instructors_date_counts(node: Node) -> None:

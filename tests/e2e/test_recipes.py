@@ -76,7 +76,7 @@ def test_the_printed_recipe_replaces_the_options(node: Node) -> None:
     options = {"setup": "echo 'a #1' >made.txt ; true\necho b >>made.txt", "variables": VARIABLES, "strict": True}
     id, project = finish(node, post(node, SHOP, options=options, env={"TOKEN": SECRET}))
     assert project["passed"] == 1, project
-    assert f"recipe: Python {project['python']}; a set-up step\n" in show(node, id)
+    assert f"recipe: Python {project['python']}; a set-up step; run as python -m pytest\n" in show(node, id)
     ini = show(node, id, "--recipe")
     assert SECRET not in ini and "secret: TOKEN\n" in ini and '{"strict":true}' in ini
     assert "services = none\n" in ini and "\n    pytest==" in ini
