@@ -14,14 +14,20 @@ static bool can_keep(const struct sim_node *node)
            (view.member.feat & WIRE_FEATURE_COPIES) && !wire_member_is_worker(&view.member);
 }
 
+/* A node that has another request under this id (check_is_torn()) has no document for the files. */
+static bool is_other_request(const struct doc *doc, const struct doc *final)
+{
+    return doc && doc->req && doc->req->created_ms != final->req->created_ms;
+}
+
 /* A node on which the evaluation has expired counts: its copy is not restored. */
-static bool has_enough(const struct sim *self, uint64_t eval, const struct hash *blob)
+static bool has_enough(const struct sim *self, const struct doc *final, const struct hash *blob)
 {
     size_t nodes = 0, copies = 0;
     for (unsigned i = 0; i < self->node_count; i++) {
         const struct sim_node *node = &self->nodes[i];
-        const struct doc *doc = disk_find(&node->disk, eval);
-        if (!can_keep(node))
+        const struct doc *doc = disk_find(&node->disk, final->id);
+        if (!can_keep(node) || (is_other_request(doc, final) && !disk_has_blob(&node->disk, blob)))
             continue;
         nodes++;
         copies += disk_has_blob(&node->disk, blob) || (doc && doc_is_gone(doc));
@@ -34,8 +40,7 @@ static bool are_copied(const struct sim *self, const struct sim_node *node, cons
     owned_mem struct wire_file *files = NULL;
     size_t count = doc_is_final(doc) ? keeper_list_files(doc, &files) : 0;
     for (size_t i = 0; i < count; i++)
-        if (disk_has_blob(&node->disk, &files[i].hash) &&
-            !has_enough(self, doc->id, &files[i].hash))
+        if (disk_has_blob(&node->disk, &files[i].hash) && !has_enough(self, doc, &files[i].hash))
             return false;
     return true;
 }

@@ -202,6 +202,24 @@ static bool has_handed_over(struct sim *self, const struct sim_node *node, const
            doc_hash_is_set(&doc->req->secret);
 }
 
+/* A replica's disk may also be damaged in that time. */
+static bool has_lost_copy(const struct sim *self, const struct sim_node *node, uint64_t eval)
+{
+    for (size_t i = 0; i < self->check->loss_count; i++)
+        if (self->check->losses[i].node == node->index && self->check->losses[i].eval == eval)
+            return may_hold(self, node->id, eval);
+    return false;
+}
+
+/* The last peer may leave during a submission, and a new one may join while the shortened list of
+ * replicas is being written. */
+static void note_alone(struct sim *self, const struct sim_node *node, const struct delta *delta)
+{
+    struct sim_eval *eval = delta->fence ? load_find(self, delta->id) : NULL;
+    if (eval && eval->is_pending && eval->at == node->index && !check_knows_others(node))
+        eval->is_alone = true;
+}
+
 /* I1: so many nodes have the request, a fence and the bundles on their disks. */
 static void check_accepted(struct sim *self, struct sim_node *node,
                            const struct mesh_effect *effect)
@@ -209,6 +227,7 @@ static void check_accepted(struct sim *self, struct sim_node *node,
     struct sim_eval *eval = load_find(self, effect->eval);
     if (!eval)
         return;
+    size_t damaged = 0;
     eval->holder_count = 0;
     for (unsigned i = 0; i < self->node_count; i++) {
         const struct sim_node *holder = &self->nodes[i];
@@ -216,6 +235,8 @@ static void check_accepted(struct sim *self, struct sim_node *node,
         if (doc && doc->req && doc->fence &&
             (has_blobs(self, holder, doc) || has_handed_over(self, holder, doc)))
             eval->holders[eval->holder_count++] = holder->id;
+        else
+            damaged += has_lost_copy(self, holder, eval->id);
     }
     const struct doc *mine = disk_find(&node->disk, eval->id);
     const struct doc_fence *newest = check_newest_fence(self, eval->id);
@@ -226,7 +247,7 @@ static void check_accepted(struct sim *self, struct sim_node *node,
         if (!node_by_id(self, rep)) /* it has lost its disk since it said so */
             eval->holders[eval->holder_count++] = rep;
     }
-    if (eval->holder_count < effect->replicas)
+    if (eval->holder_count + damaged < effect->replicas)
         check_violation(self, "I1", "%s acknowledges %" PRIu64 " with %u replicas, %zu have it",
                         node->label, eval->id, effect->replicas, eval->holder_count);
     /* Sent again, it was known: finished, or taken in by a node that was alone. */
@@ -387,6 +408,7 @@ void check_effect(struct sim *self, struct sim_node *node, const struct mesh_eff
         check_fetch(self, node, effect);
         return;
     case MESH_APPEND:
+        note_alone(self, node, effect->delta);
         if (!workers_is_one(self, node)) /* it shows nothing */
             check_append(self, node, effect->delta);
         return;
