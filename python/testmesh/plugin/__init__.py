@@ -22,6 +22,9 @@ def pytest_addoption(parser: pytest.Parser, pluginmanager: pytest.PytestPluginMa
                     help="run the tests on the mesh of this node; without a URL on that of $TESTMESH_NODE")
     group.addoption("--mesh-or-local", action="store_true",
                     help="like --mesh, but run the tests here if no node answers")
+    group.addoption("--mesh-mode", choices=("mirror", "detect"),
+                    help="mirror: use the packages and tests of this environment, or fail; "
+                         "detect: let the mesh find them in the project's files")
     group.addoption("--mesh-lenient", action="store_true",
                     help="judge as for marks: a test that fails with others and passes alone has passed")
     group.addoption("--mesh-dist", choices=("loadfile", "load", "no"),
@@ -116,6 +119,7 @@ def pytest_load_initial_conftests(early_config: pytest.Config, parser: pytest.Pa
         return
     line = command.Command(early_config, parser, args)
     line.tolerate_settings()
+    mesh_run = run.MeshRun(early_config, node, line)
     yield
     args[:] = line.read()
-    early_config.pluginmanager.register(run.MeshRun(early_config, node, line), "mesh-run")
+    early_config.pluginmanager.register(mesh_run, "mesh-run")

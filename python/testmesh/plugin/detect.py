@@ -1,0 +1,96 @@
+"""Detect mode: the mesh finds the packages and collects the tests.
+
+The tests run while pytest would collect, and each failure is announced in a line. Then their reports go through
+pytest's own hooks in the order of the files, so that a file which cannot be collected ends the run as it does without a
+mesh, and other plugins see nothing new.
+"""
+
+from __future__ import annotations
+
+from types import SimpleNamespace
+
+import pytest
+
+from testmesh.plugin import request, returned, verdict
+from testmesh.plugin.choice import Choice
+from testmesh.plugin.early import is_failure
+from testmesh.plugin.remote import Remote
+from testmesh.plugin.reports import is_collector
+from testmesh.plugin.verdict import Record
+
+
+class Detect:
+    def __init__(self, remote: Remote) -> None:
+        self.remote, self.config = remote, remote.config
+        self.tests: list[Record] = []
+        self.collects_more = False  # behind the last file that cannot be collected
+
+    def collect(self, session: pytest.Session) -> None:
+        remote, choice = self.remote, self.remote.choice
+        session.items = []
+        if choice.is_nothing:
+            return
+        if request.coverage_form(self.config, remote.command) == "data":
+            returned.stop_measuring(self.config)
+        if self.config.getoption("newfirst", False):
+            remote.summary.notes.append("warning: --nf has no effect on a mesh")
+        try:
+            if choice.is_stale(record["test"] for record in remote.evaluate().tests):
+                choice.failed.clear()
+                remote.evaluate()
+        except KeyboardInterrupt:
+            self._report(session, choice)
+            remote.replay_all(session, self.tests)
+            raise
+        self._report(session, choice)
+        remote.finish()
+
+    def run(self, session: pytest.Session) -> None:
+        self.remote.replay_all(session, self.tests)
+
+    def _report(self, session: pytest.Session, choice: Choice) -> None:
+        """Reports the collection, and keeps the tests for the loop."""
+        document, tests, warned = self.remote.results
+        left_out = sum(module.get("deselected") or 0 for module in verdict.modules(document).values())
+        tests.sort(key=lambda record: (choice.place(record["test"]), record["module"].split("/")))
+        left_out += self._take(tests, choice)
+        broken = [record["module"].split("/") for record in tests
+                  if is_collector(record) and record["outcome"] == "error"]
+        self.collects_more = bool(broken) and any(path.split("/") > max(broken) for path in verdict.modules(document))
+        if left_out:
+            self.config.hook.pytest_deselected(items=[SimpleNamespace(nodeid="") for _ in range(left_out)])
+        self._warn(warned)
+        session.testscollected = len(self.tests)
+
+    def _take(self, records: list[Record], choice: Choice) -> int:
+        """Returns how many of them pytest would call deselected."""
+        left_out = 0
+        collectors = set()  # each file below a broken folder tells of it
+        for record in records:
+            if is_collector(record):
+                if record["test"] not in collectors:
+                    self.config.hook.pytest_collectreport(report=self.remote.translator.collector(record))
+                collectors.add(record["test"])
+                if is_failure(record):
+                    self.remote.reported.add(record["test"])
+            elif choice.is_left_out(record["test"]):
+                left_out += choice.is_deselected(record["test"])
+            else:
+                self.tests.append(record)
+        self._forget_collect_errors({record["module"] for record in self.tests} - collectors)
+        return left_out
+
+    def _forget_collect_errors(self, modules: set[str]) -> None:
+        """--lf remembers files that could not be collected, until they can."""
+        cache = getattr(self.config, "cache", None)
+        for path in sorted(modules & set(cache.get("cache/lastfailed", {}) if cache else ())):
+            self.config.hook.pytest_collectreport(report=pytest.CollectReport(path, "passed", None, []))
+
+    def _warn(self, warned: list[Record]) -> None:
+        """Reports each warning of the collection once, although every process that imports a file gets it."""
+        seen = set()
+        for record in warned:
+            place = (record["category"], record["message"], record["path"], record["line"])
+            if "test" not in record and place not in seen:
+                seen.add(place)
+                self.remote.tell_warning(record, "collect")

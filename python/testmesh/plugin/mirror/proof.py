@@ -1,0 +1,23 @@
+"""The last line of a run in mirror mode. Pure."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+
+def count(number: int, noun: str) -> str:
+    return f"{number} {noun}" + ("" if number == 1 else "s")
+
+
+@dataclass
+class Proof:
+    collected: int = 0
+    on_mesh: int = 0  # tests that were reported with a result of the mesh
+    nodes: int = 0
+    here: int = 0
+    equal: int = 0  # packages that were compared, or sent
+
+    def __str__(self) -> str:
+        left = self.collected - self.on_mesh - self.here
+        return (f"{self.collected} collected, {self.on_mesh} ran on {count(self.nodes, 'node')}, {self.here} here"
+                + (f", {left} not reported" if left else "") + f"; {count(self.equal, 'package')} equal")

@@ -1,0 +1,34 @@
+"""Adds the files of the reserved folder to the upload."""
+
+from __future__ import annotations
+
+import json
+import os
+import tempfile
+from typing import Any
+
+import pytest
+
+FOLDER = ".testmesh-mirror"
+
+
+class Upload:
+    """Names are relative to FOLDER. A second file of one name replaces the first."""
+
+    def __init__(self, config: pytest.Config, files: dict[str, str]) -> None:
+        self.files = files
+        self.scratch = tempfile.TemporaryDirectory(prefix="testmesh-")
+        config.add_cleanup(self.scratch.cleanup)
+
+    def add_file(self, name: str, path: str) -> None:
+        self.files[f"{FOLDER}/{name}"] = path
+
+    def add_bytes(self, name: str, content: bytes) -> None:
+        handle, path = tempfile.mkstemp(dir=self.scratch.name)
+        with os.fdopen(handle, "wb") as file:
+            file.write(content)
+        os.chmod(path, 0o644)
+        self.add_file(name, path)
+
+    def add_json(self, name: str, value: Any) -> None:
+        self.add_bytes(name, json.dumps(value, separators=(",", ":")).encode())

@@ -1,0 +1,153 @@
+"""The part that both modes share: evaluates the project on the mesh, and passes results to pytest's hooks."""
+
+from __future__ import annotations
+
+import time
+from typing import Any, Callable
+
+import pytest
+
+from testmesh.plugin import request, returned, verdict
+from testmesh.plugin.choice import Choice
+from testmesh.plugin.client import Node
+from testmesh.plugin.command import Command
+from testmesh.plugin.early import Early, is_failure
+from testmesh.plugin.evaluation import Evaluation, Results
+from testmesh.plugin.layout import PROJECT, Layout
+from testmesh.plugin.reports import Translator
+from testmesh.plugin.summary import Summary
+from testmesh.plugin.verdict import Fault, Record
+
+
+class Remote:
+    """A mode may change `options` and `layout.files` before each evaluate(), and calls finish() after the last."""
+
+    def __init__(self, config: pytest.Config, node: Node, command: Command, choice: Choice, summary: Summary) -> None:
+        self.config, self.node, self.command, self.choice, self.summary = config, node, command, choice, summary
+        self.begin = time.monotonic()
+        self.layout = Layout(config)
+        # The mesh also runs tests that --lf leaves out, and their failures must stop nothing.
+        self.stops_itself = request.is_as_pytest(config) and not choice.failed  # the mesh's pytest applies --maxfail
+        self.options: dict[str, Any] = {}  # override those of request.make_options()
+        self.secrets = request.read_secrets(config.option.mesh_env)
+        self.translator = Translator(PROJECT, str(self.layout.top))
+        self.evaluation = Evaluation(config, node, self.layout.files, self.secrets)
+        self.early = Early(config, self.layout, choice, self.translator, self.evaluation.progress.alert)
+        self.check: Callable[[Record], None] = verdict.check  # raises if a document has no results
+        self.results = Results({}, [], [])  # of the last evaluation, also those that the report does not come to
+        self.reported: set[str] = set()  # the failures among them that it has
+        self.warned: dict[str, list[Record]] = {}  # by test
+        self.faults: list[Fault] = []
+        self.is_cut_short = False  # files were cancelled
+        self.coverage_report = ""
+
+    def make_options(self) -> dict[str, Any]:
+        options = {**request.make_options(self.config, self.command, self.layout, self.stops_itself), **self.options}
+        return {key: value for key, value in options.items() if value}
+
+    def evaluate(self, waits: bool = False) -> Results:
+        """After a KeyboardInterrupt, `results` has the tests that had ended. `waits`: no early failure stops it."""
+        layout, choice, evaluation, options = self.layout, self.choice, self.evaluation, self.make_options()
+        self.summary.notes += layout.notes
+        if self.secrets and not self.node.is_private:
+            self.summary.notes.append(f"warning: the values of --mesh-env went to {self.node.name} without TLS")
+        self.early.forget()
+        paths = [layout.name(layout.root / path) for path in choice.paths()]
+        is_narrowed = paths and all(path in layout.files for path in paths)
+        failed = sorted({layout.name(layout.root / nodeid.partition("::")[0]) for nodeid in choice.before})
+        keeps_order = options.get("dist") == "no" or self.early.is_independent is False
+        evaluation.submit({**options, "paths": paths} if is_narrowed else options, None if keeps_order else failed)
+        enough = 0 if choice.failed or request.is_as_pytest(self.config) else self.config.getoption("maxfail", 0)
+        try:
+            # Only a process that ends by itself returns files.
+            is_stopped = evaluation.follow(enough, self.early, waits or "fetch" in options or "coverage" in options)
+        except KeyboardInterrupt:
+            evaluation.cancel()
+            self.results = self._fetch(self.early)
+            self._note_results()
+            raise
+        self.results = results = self._fetch(self.early if is_stopped else None)
+        is_selection = self.config.getoption("lf", False) or self.config.option.file_or_dir or self.config.option.keyword
+        self.early.remember(results.tests, verdict.modules(results.document),
+                            not (self.is_cut_short or is_selection or options.get("dist") == "no"))
+        if is_stopped and self.is_cut_short and sum(map(is_failure, results.tests)) < enough:
+            return self.evaluate(waits=True)  # a failure was taken back
+        return results
+
+    def _fetch(self, early: Early | None) -> Results:
+        """With the node ids of here. A fault that the mesh counts as a test is none. `early` stands in for the files
+        that were cancelled."""
+        evaluation, layout = self.evaluation, self.layout
+        document, tests, warned = evaluation.fetch()
+        self.check(document)
+        evaluation.memory.keep(None if document.get("ignored") else evaluation.id)
+        modules = verdict.modules(document)
+        ran = {path for path, module in modules.items() if module.get("outcome") != "cancelled"}
+        tests = [record for record in tests if record["module"] in ran and record.get("phase") != "session"]
+        self.is_cut_short = len(ran) < len(modules) or document.get("status") == "cancelled"
+        self.faults = verdict.faults(document, tests)
+        tests = [record for record in tests if not verdict.is_echo(record, self.faults)]
+        if early:
+            begun = early.records_outside(ran)
+            self.summary.notes += early.doubts(begun)
+            tests += begun
+        for record in tests + warned:
+            record.update({key: layout.local_id(record[key]) for key in ("module", "test") if key in record})
+        return Results(document, tests, warned)
+
+    def _note_results(self) -> None:
+        document, tests, warned = self.results
+        self.summary.notes += verdict.notes(document, tests, bool(self.config.option.mesh_python))
+        self.summary.faults += self.faults
+        for record in warned:
+            if "test" in record:
+                self.warned.setdefault(record["test"], []).append(record)
+
+    def finish(self) -> None:
+        """Takes the notes, faults, files and coverage data of the last evaluation."""
+        config, evaluation, notes = self.config, self.evaluation, self.summary.notes
+        document, options = self.results.document, self.make_options()
+        self._note_results()
+        notes += [] if "dist" in options else verdict.suggestions(document, self.layout.local_id)
+        self._take_returned(returned.Returned(self.layout, evaluation.zips(document)), options)
+        if config.getoption("capture", None) in ("no", "tee-sys") or config.getoption("log_cli_level", None):
+            notes.append(f"the tests printed on the mesh; see: testmesh logs {evaluation.id} project MODULE")
+        kilobytes = (self.node.sent + self.node.heard) / 1000
+        evaluation.progress.end(
+            f"evaluation {evaluation.id} took {time.monotonic() - self.begin:.1f} s and {kilobytes:.1f} kB")
+
+    def _take_returned(self, files: returned.Returned, options: dict[str, Any]) -> None:
+        files.write_files(options.get("fetch", []), options.get("coverage") == "report")
+        if options.get("coverage") == "data":
+            plugin: Any = self.config.pluginmanager.getplugin("_cov")
+            files.leave_coverage(plugin.cov_controller.cov.config.data_file)
+        self.coverage_report = files.coverage_report()
+        self.summary.notes += files.notes + request.unmeasured(options)
+        self.summary.faults += map(Fault, files.faults)
+
+    def tell_warning(self, record: Record, when: str) -> None:
+        self.config.hook.pytest_warning_recorded.call_historic(kwargs={
+            "warning_message": self.translator.warning(record), "when": when, "nodeid": record.get("test", ""),
+            "location": None})
+
+    def replay(self, record: Record) -> None:
+        """Reports one test as if it had just run here."""
+        hook = self.config.hook
+        reports = list(self.translator.tests(record))
+        location = reports[0].location
+        hook.pytest_runtest_logstart(nodeid=record["test"], location=location)
+        for report in reports:
+            hook.pytest_runtest_logreport(report=report)
+        if is_failure(record):
+            self.reported.add(record["test"])
+        for warning in self.warned.get(record["test"], ()):
+            self.tell_warning(warning, "runtest")
+        hook.pytest_runtest_logfinish(nodeid=record["test"], location=location)
+
+    def replay_all(self, session: pytest.Session, records: list[Record]) -> None:
+        for record in records:
+            self.replay(record)
+            if session.shouldfail and (record is records[-1] or not self.stops_itself):
+                raise session.Failed(session.shouldfail)
+            if session.shouldstop:
+                raise session.Interrupted(session.shouldstop)
