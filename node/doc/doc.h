@@ -120,6 +120,7 @@ struct doc_options {
     uint32_t services;               /* to start; a set as in runner/services/services.h */
     /* The rest needs doc_has_recipes(). Each text replaces that key of testmesh.ini, or is NULL. */
     bool has_own_command; /* tox adds nothing to `pytest_args` and `directory` */
+    bool is_mirror;       /* the upload describes the caller's environment: describe_mirror.py */
     const char *tox;   /* the environment of tox, or "none" */
     const char *setup; /* shell commands that run before the tests */
     const char *as_of; /* the date of the packages, "2020-08-07"; or "none" for today's */

@@ -75,6 +75,7 @@ const struct doc_option doc_options_rows[] = {
     {"as_of", 5, TEXT(as_of, DOC_NAME_MAX), .form = DOC_FORM_DATE,
      .why = "must be a date such as \"2020-08-07\""},
     {"own_command", 5, FLAG(has_own_command), .form = DOC_FORM_DERIVED},
+    {"mirror", 5, FLAG(is_mirror)},
 };
 
 const size_t doc_options_row_count = countof(doc_options_rows);

@@ -73,7 +73,8 @@ struct doc_recipe doc_copy_recipe(struct arena *arena, struct doc_recipe from)
 {
     return (struct doc_recipe){.choices = doc_copy_choices(arena, from.choices),
                                .line = arena_text(arena, from.line, DOC_TEXT_MAX),
-                               .ini = from.ini};
+                               .ini = from.ini,
+                               .compared = arena_text(arena, from.compared, DOC_VERSIONS_MAX)};
 }
 
 void put_recipe(struct json_out *json, const struct doc_recipe *recipe)
@@ -81,6 +82,7 @@ void put_recipe(struct json_out *json, const struct doc_recipe *recipe)
     put_choices(json, &recipe->choices);
     put_optional(json, "recipe", recipe->line);
     put_hash(json, "ini", &recipe->ini);
+    put_optional(json, "compared", recipe->compared);
 }
 
 struct doc_recipe take_recipe(struct take *in, const json_t *plan)
@@ -88,6 +90,7 @@ struct doc_recipe take_recipe(struct take *in, const json_t *plan)
     struct doc_recipe to = {.choices = take_choices(in, plan)};
     to.line = take_optional(in, plan, "recipe", DOC_TEXT_MAX);
     to.ini = take_hash(in, plan, "ini");
+    to.compared = take_optional(in, plan, "compared", DOC_VERSIONS_MAX);
     return to;
 }
 

@@ -33,6 +33,9 @@ struct doc_recipe {
     struct doc_choices choices;
     const char *line; /* a summary for people; or NULL */
     struct hash ini;  /* blob: all of it, as a testmesh.ini; or none */
+    /* With the option `mirror`: how the node's wheels compare with the caller's, as the JSON object
+     * of runner/env/compare.py; or NULL. At most DOC_VERSIONS_MAX bytes. */
+    const char *compared;
 };
 
 /* The set-up of an earlier evaluation, for the projects of a rerun that name it. */

@@ -164,6 +164,7 @@ void recipe_fill_job(const struct recipe *self, const struct doc_options *option
         (struct job_asked){.is_strict = options->has_strict_verdicts,
                            .is_as_pytest = options->has_strict_verdicts && options->is_undivided,
                            .is_command = self->pytest.is_command,
+                           .is_mirror = options->is_mirror,
                            .directory = self->pytest.directory,
                            .coverage = coverages[options->coverage],
                            .fetch = options->fetch.items,

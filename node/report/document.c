@@ -212,6 +212,15 @@ static void put_date_note(struct json_out *out, const struct summary_project *pr
         json_out_str(out, buf_str(&note));
 }
 
+static void put_compared(struct json_out *out, const char *text)
+{
+    owned_json *compared = text ? json_in_parse(text, strlen(text), NULL) : NULL;
+    if (!json_is_object(compared))
+        return;
+    json_out_key(out, "mirror");
+    json_out_value(out, compared);
+}
+
 static void put_project(struct json_out *out, const struct view *view,
                         const struct summary_project *project, const struct host_live *live,
                         size_t p)
@@ -240,6 +249,7 @@ static void put_project(struct json_out *out, const struct view *view,
     if (project->python)
         json_out_key_str(out, "python", project->python);
     put_optional(out, "recipe", project->recipe);
+    put_compared(out, project->compared);
     if (project->as_of)
         json_out_key_str(out, "as_of", project->as_of);
     json_out_key(out, "notes");

@@ -317,6 +317,7 @@ static void fill_project(struct summary *self, const struct doc *doc, uint32_t p
         project->requirements = plan->requirements;
         project->python = plan->python;
         project->recipe = plan->recipe.line;
+        project->compared = plan->recipe.compared;
         project->ini = doc_hash_is_set(&plan->recipe.ini) ? &plan->recipe.ini : NULL;
         project->notes = plan->notes;
         project->note_count = plan->note_count;

@@ -139,6 +139,7 @@ struct summary_project {
     const char *repeated;     /* as in the record of one of its modules, or NULL */
     const char *python;       /* its minor version, or NULL */
     const char *recipe;       /* in one line, or NULL */
+    const char *compared;     /* as in struct doc_recipe */
     const struct hash *ini;   /* the blob of all of it, or NULL */
     const char *as_of, *todays_error;   /* as in struct doc_choices */
     const char *const *notes; /* for the user */

@@ -190,6 +190,18 @@ static void draft_fini(struct draft *self)
     free(self->older);
 }
 
+/* A refusal lets the caller choose another mode at once, and leaves no failed evaluation. */
+static int check_mirror(const struct doc_req *req, struct err *err)
+{
+    const char *python = req->options.python;
+    if (!req->options.is_mirror || !python)
+        return 0;
+    for (size_t i = 0; i < req->pythons.count; i++)
+        if (doc_python_minor(req->pythons.items[i]) == doc_python_minor(python))
+            return 0;
+    return err_refuse(err, ERR_UNPROCESSABLE, "python-missing", "no node has Python %s", python);
+}
+
 int submit_request_build(const struct submit *self, const struct submit_facts *facts,
                          struct delta *out, struct err *err)
 {
@@ -202,7 +214,7 @@ int submit_request_build(const struct submit *self, const struct submit_facts *f
         return err_refuse(err, ERR_UNAVAILABLE, "mesh-upgrading",
                           "%s runs an earlier release, which does not support \"%s\"",
                           facts->oldest, key);
-    return 0;
+    return check_mirror(out->req, err);
 }
 
 static int build(struct submit *self, const struct submit_facts *facts, struct submit_effect *out,

@@ -204,6 +204,8 @@ int submit_run_check(const struct doc_req *req, struct err *err)
                               options->pytest_args[i]);
     if (options->directory)
         return bad(err, "directory", "is not allowed with an instructor's tests");
+    if (options->is_mirror)
+        return bad(err, "mirror", "is not allowed with an instructor's tests");
     if (options->tox && strcasecmp(options->tox, "none") != 0)
         return bad(err, "tox", "is not allowed with an instructor's tests");
     if (options->coverage == DOC_COVERAGE_REPORT &&

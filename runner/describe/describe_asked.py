@@ -28,6 +28,7 @@ class Asked(NamedTuple):
     settings: str        # the file of runner/intake/ini_files.h; "" if the upload has no testmesh.ini
     answers: str         # the file of node/prepare/answers.h; "" if there are none
     has_recipes: bool    # doc_has_recipes(); without it, projects are read as in earlier releases
+    is_mirror: bool      # the caller's environment decides, see describe_mirror.py
 
 
 def read_asked(args: Sequence[str]) -> Asked:
@@ -40,7 +41,7 @@ def read_asked(args: Sequence[str]) -> Asked:
                  "--given" in args, next(iter(values("class-python")), None), values("here"), values("service"),
                  "".join(values("tox")), values("path"), "--own-command" in args,
                  "".join(values("as-of")), values("dated-python"),
-                 "".join(values("settings")), "".join(values("answers")), "--recipes" in args)
+                 "".join(values("settings")), "".join(values("answers")), "--recipes" in args, "--mirror" in args)
 
 
 def asked_python(asked: Asked, required: Optional[str]) -> str:

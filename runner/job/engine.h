@@ -157,6 +157,7 @@ struct job_asked {
     bool is_undivided;     /* the whole suite runs in one process */
     bool is_as_pytest;     /* and there pytest orders the tests, and stops, as its options say */
     bool is_command;       /* `args` are a whole command line, which names what is collected */
+    bool is_mirror;        /* .testmesh-mirror in the tree describes the caller's run */
     bool imports;          /* discover: counts the modules that can be imported (imports.py) */
     const char *directory; /* where pytest starts, relative to the tree; NULL: at its top */
     enum job_coverage coverage;

@@ -147,11 +147,12 @@ static void put_asked(msgpack_packer *packer, const struct job_asked *asked)
 {
     static const char *const coverages[] = {"", "data", "report"};
     put_text(packer, "asked");
-    msgpack_pack_map(packer, 9);
+    msgpack_pack_map(packer, 10);
     put_key_flag(packer, "imports", asked->imports);
     put_key_flag(packer, "is_strict", asked->is_strict);
     put_key_flag(packer, "is_as_pytest", asked->is_as_pytest);
     put_key_flag(packer, "is_command", asked->is_command);
+    put_key_flag(packer, "is_mirror", asked->is_mirror);
     put_key_text(packer, "directory", asked->directory ? asked->directory : "");
     put_key_text(packer, "coverage", coverages[asked->coverage]);
     put_key_texts(packer, "fetch", asked->fetch, asked->fetch_count);

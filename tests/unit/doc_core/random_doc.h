@@ -81,6 +81,7 @@ static const struct doc_req random_req = {
                 .variables = {random_variables, 1},
                 .services = 1,
                 .has_own_command = true,
+                .is_mirror = true,
                 .tox = "py311",
                 .setup = "make",
                 .as_of = "2020-08-07"},
@@ -171,6 +172,7 @@ static inline struct doc_plan random_plan(struct rand *rand, uint32_t p)
         plan.is_undivided = true;
         plan.services = 3;
         plan.recipe = (struct doc_recipe){.choices = random_kept.choices, .line = "Python 3.11"};
+        plan.recipe.compared = "{}";
     }
     if (rand_below(rand, 4) == 0)
         plan.setup = (struct doc_setup){.outcome = OUTCOME_SETUP_FAILED,

@@ -91,6 +91,7 @@ static const struct {
     {"options", "setup", 5},
     {"options", "as_of", 5},
     {"options", "own_command", 5},
+    {"options", "mirror", 5},
     {"req", "given_setup", 5},
     {"req", "given_as_of", 5},
     {"req", "kept", 5},
@@ -103,6 +104,7 @@ static const struct {
     {"plans", "todays_error", 5},
     {"plans", "recipe", 5},
     {"plans", "ini", 5},
+    {"plans", "compared", 5},
     {"plans", "unanswered", 5},
     {"res", "skips", 5},
 };
