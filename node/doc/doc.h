@@ -121,6 +121,7 @@ struct doc_options {
     /* The rest needs doc_has_recipes(). Each text replaces that key of testmesh.ini, or is NULL. */
     bool has_own_command; /* tox adds nothing to `pytest_args` and `directory` */
     bool is_mirror;       /* the upload describes the caller's environment: describe_mirror.py */
+    uint32_t collected;   /* tests of the caller, which runs those without a result itself; or 0 */
     const char *tox;   /* the environment of tox, or "none" */
     const char *setup; /* shell commands that run before the tests */
     const char *as_of; /* the date of the packages, "2020-08-07"; or "none" for today's */

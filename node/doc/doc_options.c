@@ -76,6 +76,7 @@ const struct doc_option doc_options_rows[] = {
      .why = "must be a date such as \"2020-08-07\""},
     {"own_command", 5, FLAG(has_own_command), .form = DOC_FORM_DERIVED},
     {"mirror", 5, FLAG(is_mirror)},
+    {"collected", 5, COUNT(collected, UINT32_MAX), .min = 1, .max = INT32_MAX},
 };
 
 const size_t doc_options_row_count = countof(doc_options_rows);

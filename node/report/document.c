@@ -221,6 +221,20 @@ static void put_compared(struct json_out *out, const char *text)
     json_out_value(out, compared);
 }
 
+/* Counts the tests that `pytest --mesh` runs on the caller's machine: those without a result. The
+ * count is 0 if results may be missing for another reason, such as --maxfail in one process. */
+static uint64_t count_elsewhere(const struct view *view, const struct summary_project *project)
+{
+    if (view->summary.status != SUMMARY_DONE || !view->doc->req || project->fault_count > 0)
+        return 0;
+    const struct doc_options *options = &view->doc->req->options;
+    const struct summary_tally *tally = &project->tally;
+    uint64_t bad = tally->failed + tally->errors;
+    uint64_t results = summary_good(tally) + bad + tally->skipped + tally->xfailed;
+    bool may_be_partial = options->path_count > 0 || (options->is_undivided && bad > 0);
+    return may_be_partial || results > options->collected ? 0 : options->collected - results;
+}
+
 static void put_project(struct json_out *out, const struct view *view,
                         const struct summary_project *project, const struct host_live *live,
                         size_t p)
@@ -262,6 +276,12 @@ static void put_project(struct json_out *out, const struct view *view,
         owned_mem char *note = mem_printf("tests ran again because %s", project->repeated);
         json_out_str(out, note);
     }
+    uint64_t elsewhere = count_elsewhere(view, project);
+    if (elsewhere > 0) {
+        owned_mem char *note =
+            mem_printf("tests left to the caller's machine: %llu", (unsigned long long)elsewhere);
+        json_out_str(out, note);
+    }
     put_only(out, project->only_alone, "with other modules and passed when their module ran alone");
     put_only(out, project->only_together, "without other modules and passed together with them");
     json_out_close_array(out);
@@ -273,6 +293,7 @@ static void put_project(struct json_out *out, const struct view *view,
     json_out_key_uint(out, "errors", project->tally.errors);
     json_out_key_uint(out, "skipped", project->tally.skipped);
     skips_put(summary, project, out);
+    put_count(out, "elsewhere", elsewhere);
     if (project->failed_skips > 0)
         json_out_key_uint(out, "failed_skips", project->failed_skips);
     json_out_key_str(out, "status", summary_phase_name(project->phase));

@@ -89,7 +89,8 @@ static bool take_removed(struct verdict *self, const struct record *record)
     if (record->removed.index >= self->case_count)
         return tampered(self, "an unknown test is deselected");
     struct verdict_case *test = &self->cases[record->removed.index];
-    if (test->called || test->finished)
+    /* In mirror mode, a test may be handed back to the caller as late as in its teardown. */
+    if (test->finished || (test->called && self->given))
         return tampered(self, "a test is deselected after it ran");
     test->removed = true;
     return false;
@@ -198,8 +199,8 @@ static bool take_turn(struct verdict *self, const struct record *record)
     if (record->turn.begins) {
         test->begun = true;
         self->turns++;
-    } else if (test->called && !test->finished) { /* a plugin's protocol without a teardown */
-        test->finished = true;
+    } else if (test->called && !test->finished && !test->removed) {
+        test->finished = true; /* a plugin's protocol without a teardown */
         return count_progress(self, test);
     }
     return false;
@@ -232,6 +233,16 @@ static void add_note(struct verdict *self, struct cursor_text text)
         snprintf(self->notes + len, sizeof self->notes - len, "%s\n", line);
 }
 
+/* The categories of harness/handback.py have extra room, so that no flood of less important
+ * warnings displaces them. */
+static size_t room_for_warnings(struct cursor_text category)
+{
+    size_t shares = cursor_text_is(category, "testmesh.warning")  ? 3
+                    : cursor_text_is(category, "testmesh.reason") ? 2
+                                                                  : 1;
+    return shares * VERDICT_WARNED_BYTES;
+}
+
 static bool take_warned(struct verdict *self, const struct record *record)
 {
     struct json_out json;
@@ -249,7 +260,7 @@ static bool take_warned(struct verdict *self, const struct record *record)
     json_out_key_uint(&json, "line", record->warned.line);
     json_out_close_object(&json);
     buf_putc(&line, '\n');
-    if (self->warned.len + line.len <= VERDICT_WARNED_BYTES)
+    if (self->warned.len + line.len <= room_for_warnings(record->warned.category))
         buf_append(&self->warned, line.data, line.len);
     return false;
 }

@@ -82,6 +82,7 @@ static const struct doc_req random_req = {
                 .services = 1,
                 .has_own_command = true,
                 .is_mirror = true,
+                .collected = 784,
                 .tox = "py311",
                 .setup = "make",
                 .as_of = "2020-08-07"},

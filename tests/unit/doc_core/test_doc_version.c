@@ -92,6 +92,7 @@ static const struct {
     {"options", "as_of", 5},
     {"options", "own_command", 5},
     {"options", "mirror", 5},
+    {"options", "collected", 5},
     {"req", "given_setup", 5},
     {"req", "given_as_of", 5},
     {"req", "kept", 5},

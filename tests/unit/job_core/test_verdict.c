@@ -312,6 +312,49 @@ static void a_test_that_is_deselected_while_it_runs_counts(void **unused)
     assert_int_equal(result.counts.failed, 1);
 }
 
+static void a_test_that_is_handed_back_in_its_teardown_is_none(void **unused)
+{
+    (void)unused;
+    given_a_job(JOB_RUN);
+    collected(2);
+    ran(0, RECORD_PASSED);
+    phase(1, RECORD_SETUP, RECORD_PASSED);
+    phase(1, RECORD_CALL, RECORD_FAILED);
+    begin_record(RECORD_REMOVED, 1);
+    put_uint(1);
+    sent();
+    ended(1);
+    judged();
+    came_to("passed");
+    assert_int_equal(result.counts.failed, 0);
+}
+
+static void warned(const char *category, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        begin_record(RECORD_WARNED, 5);
+        put_text("");
+        put_text(category);
+        put_text("a message");
+        put_text("");
+        put_uint(0);
+        sent();
+    }
+}
+
+static void a_flood_of_warnings_hides_none_of_mirror_mode(void **unused)
+{
+    (void)unused;
+    given_a_job(JOB_RUN);
+    warned("UserWarning", VERDICT_WARNED_BYTES / 16);
+    warned("testmesh.reason", VERDICT_WARNED_BYTES / 16);
+    warned("testmesh.warning", 1);
+    ended(0);
+    judged();
+    assert_non_null(strstr(buf_str(&cases), "testmesh.reason"));
+    assert_non_null(strstr(buf_str(&cases), "testmesh.warning"));
+}
+
 static void nothing_and_only_skipped_are_no_passes(void **unused)
 {
     (void)unused;
@@ -748,6 +791,8 @@ int main(void)
         cmocka_unit_test(a_limit_may_be_what_it_died_of),
         cmocka_unit_test(a_test_says_that_the_disk_is_full),
         cmocka_unit_test(our_own_failure_costs_no_mark),
+        cmocka_unit_test(a_test_that_is_handed_back_in_its_teardown_is_none),
+        cmocka_unit_test(a_flood_of_warnings_hides_none_of_mirror_mode),
         cmocka_unit_test(cancelling_wins),
         cmocka_unit_test(records_that_do_not_fit_are_tampered_with),
         cmocka_unit_test(a_record_of_another_process_is_tampering),
