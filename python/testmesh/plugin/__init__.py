@@ -38,6 +38,8 @@ def pytest_addoption(parser: pytest.Parser, pluginmanager: pytest.PytestPluginMa
                     help="install this dependency group, too")
     group.addoption("--mesh-service", action="append", default=[], metavar="NAME",
                     help="start this server beside the tests, such as postgresql or redis")
+    group.addoption("--mesh-include", action="append", default=[], metavar="GLOB",
+                    help="also send the ignored files of this pattern, which is relative to the project")
     group.addoption("--mesh-fetch", action="append", default=[], metavar="GLOB",
                     help="bring back the files of this pattern that the tests write")
     postpone_required_plugins(pluginmanager.get_plugin("pytestconfig"))

@@ -11,7 +11,7 @@ from typing import Any, Iterator
 
 import pytest
 
-from testmesh.plugin import tree
+from testmesh.plugin import sensitive, tree
 from testmesh.plugin.command import Word
 from testmesh.plugin.paths import join, relative
 
@@ -77,6 +77,24 @@ def path_dependencies(folder: Path) -> Iterator[Path]:
     yield from sorted(members(folder))
 
 
+def needs_naming(path: Path) -> bool:
+    return path.is_symlink() or path.name in tree.FOLDERS or sensitive.is_store(path.name)
+
+
+def expand(top: Path, pattern: str) -> Iterator[Path]:
+    """The files of a pattern of --mesh-include. A link, a cache or a file such as .env counts only if the pattern
+    spells out its name."""
+    for match in sorted(glob.glob(os.path.join(glob.escape(str(top)), pattern), recursive=True)):
+        path = join(top, match)
+        below = [path / name for name in tree.walk(match)] if path.is_dir() else [path]
+        spelled = set(Path(pattern).parts)
+        for file in below:
+            unasked = [each for each in (file, *file.parents)
+                       if each.name not in spelled and not top.is_relative_to(each)]
+            if file.is_file() and not any(map(needs_naming, unasked)):
+                yield file
+
+
 class Layout:
     def __init__(self, config: pytest.Config) -> None:
         self.root, self.here = config.rootpath, config.invocation_params.dir
@@ -87,6 +105,9 @@ class Layout:
         if not self.files:
             raise pytest.UsageError(f"--mesh: {self.top} has no files")
         self._add_dependencies()
+        self.folders = [self.top]  # and, in mirror mode, those of the import path
+        self.included = self._include(config.option.mesh_include)
+        self.files.update(self.included)
         if config.inipath and self.name(config.inipath) not in self.files:
             raise pytest.UsageError(f"--mesh: {config.inipath} is not among the files of {self.top} that are sent")
 
@@ -97,9 +118,37 @@ class Layout:
                         if found not in folders and found.is_dir()]
         for folder in folders:
             if not folder.is_relative_to(self.top):
-                place = OUTSIDE + "/" + "/".join("_" if part == ".." else part for part in self.name(folder).split("/"))
-                self.files.update({f"{place}/{name}": path
-                                   for name, path in tree.gather(str(folder), self.notes).items()})
+                self.add_files(folder, tree.gather(str(folder), self.notes))
+
+    def _include(self, patterns: list[str]) -> dict[str, str]:
+        included = {}
+        for pattern in patterns:
+            found = {self.place(path): os.path.realpath(path) for path in expand(self.top, pattern)} if pattern else {}
+            included.update(found)
+            if not found:
+                self.notes.append(f"--mesh-include {pattern} adds no file; patterns are relative to {self.top}")
+        return included
+
+    def add_files(self, folder: Path, files: dict[str, str]) -> None:
+        """The names in `files` are relative to the folder."""
+        prefix = self.prefix(folder)
+        self.files.update({prefix + name: path for name, path in files.items()})
+
+    def add_folder(self, path: Path) -> None:
+        """Registers a folder or a module of the import path. mirror/files.py chooses its files."""
+        if path not in self.folders:
+            self.folders.append(path)
+
+    def place(self, path: Path) -> str:
+        """The name on the mesh of any local path."""
+        name = self.name(path)
+        if path.is_relative_to(self.top):
+            return name
+        return "/".join([OUTSIDE, *("_" if part == ".." else part.rstrip(":") for part in name.split("/") if part)])
+
+    def prefix(self, folder: Path) -> str:
+        """The beginning of the names that the folder's files have on the mesh."""
+        return "" if folder == self.top else self.place(folder) + "/"
 
     def name(self, path: Path) -> str:
         """Relative to the top."""

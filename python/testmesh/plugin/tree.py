@@ -36,15 +36,22 @@ def walk(root: str, folder: str = "") -> Iterator[str]:
             yield path
 
 
-def ask_git(root: str) -> list[str] | None:
-    """The files that git tracks, and new ones that it does not ignore; None where there is no checkout."""
-    words = ["git", "-C", root, "ls-files", "-z", "--cached", "--others", "--exclude-standard"]
+def run_git(folder: str, *words: str) -> bytes | None:
+    """Returns git's output; None if git fails or is not installed."""
+    # A hook of git has variables that would make every folder the top of the hook's repository.
+    env = {name: value for name, value in os.environ.items() if name not in ("GIT_DIR", "GIT_INDEX_FILE")}
     try:
-        done = subprocess.run(words, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL,
-                              check=False)
+        done = subprocess.run(["git", "-C", folder, *words], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                              stderr=subprocess.DEVNULL, env=None if "GIT_WORK_TREE" in env else env, check=False)
     except OSError:
         return None
-    return sorted({os.fsdecode(name) for name in done.stdout.split(b"\0") if name}) if done.returncode == 0 else None
+    return done.stdout if done.returncode == 0 else None
+
+
+def ask_git(root: str) -> list[str] | None:
+    """The files that git tracks, and new ones that it does not ignore; None where there is no checkout."""
+    names = run_git(root, "ls-files", "-z", "--cached", "--others", "--exclude-standard")
+    return None if names is None else sorted({os.fsdecode(name) for name in names.split(b"\0") if name})
 
 
 def list_files(root: str) -> list[str]:

@@ -1,0 +1,128 @@
+"""Gives the mesh the files and variables of this machine that may leave it, and the names of the others."""
+
+from __future__ import annotations
+
+import os
+import sys
+import time
+from pathlib import Path
+from typing import Iterable
+
+import pytest
+
+from testmesh.plugin import request, sensitive
+from testmesh.plugin.layout import OUTSIDE, Layout
+from testmesh.plugin.mirror import unignored, variables, withheld
+from testmesh.plugin.mirror.ignored import Folder
+from testmesh.plugin.mirror.loaded import LIBRARY, Loaded
+from testmesh.plugin.mirror.upload import Upload
+from testmesh.plugin.remote import Remote
+
+KEY = "testmesh/added"  # the ignored files that a note has listed
+LISTED_MAX = 20
+
+
+def drop_unsafe(layout: Layout) -> None:
+    """Reduces a new layout to the files that mirror mode may send. Call it before anything is uploaded.
+
+    Declared path dependencies are dropped too, since the import path decides on the folders outside."""
+    inside = {name: path for name, path in layout.files.items() if not name.startswith(OUTSIDE + "/")}
+    layout.files.clear()
+    layout.files.update({**unignored.keep_safe(layout.top, inside), **layout.included})
+    outdated = tuple(f"the link {name} " for name in inside if name not in layout.files)
+    layout.notes[:] = [note for note in layout.notes if not note.startswith(outdated)]
+
+
+def sent_below(layout: Layout, folder: Path) -> set[str]:
+    prefix = layout.prefix(folder)
+    return {name[len(prefix):] for name in layout.files if name.startswith(prefix)}
+
+
+def add_import_path(layout: Layout) -> None:
+    for path in layout.folders[1:]:
+        if os.path.isfile(path):  # an editable package may be a single module
+            if unignored.is_fit_target(os.path.realpath(path)):
+                layout.files.setdefault(layout.place(path), os.path.realpath(path))
+        elif not (path.is_relative_to(layout.top) and sent_below(layout, path)):
+            layout.add_files(path, unignored.gather(path))
+
+
+def add_ignored(layout: Layout, loaded: Loaded) -> set[Path]:
+    """Adds the ignored files that the collection needs, and returns them."""
+    added: set[Path] = set()
+    for path in filter(os.path.isdir, layout.folders):
+        sent = sent_below(layout, path)
+        if sent or not sensitive.is_like_settings(path.name):  # the name of a wholly ignored folder counts too
+            chosen = Folder(path).choose(loaded, sent)
+            layout.add_files(path, chosen)
+            added.update(path / name for name in chosen)
+    return added
+
+
+def is_for_this_system(library: str) -> bool:
+    if not os.path.isfile(library):
+        return False
+    with open(library, "rb") as file:
+        return sys.platform != "linux" or file.read(4) == b"\x7fELF"
+
+
+def list_libraries(layout: Layout, needed: set[str]) -> list[str]:
+    """Returns the sent libraries among these files, for runner/harness/libraries.py."""
+    paths = list(filter(LIBRARY.search, needed))
+    names = {layout.prefix(folder) + name for folder in layout.folders for name in Folder(folder).names(paths)}
+    return sorted(name for name in names if name in layout.files and is_for_this_system(layout.files[name]))
+
+
+def list_withheld(layout: Layout, outputs: set[Path]) -> list[str]:
+    names = {layout.place(path) for path in layout.folders if os.path.isfile(path)}.difference(layout.files)
+    for path in layout.folders:
+        prefix = layout.prefix(path)
+        names.update(prefix + name for name in withheld.list_unsent(Folder(path), sent_below(layout, path), outputs))
+    return withheld.shorten(names)
+
+
+class Files:
+    """Made before pytest loads a conftest.py, which may load a library or set variables from a file."""
+
+    def __init__(self, config: pytest.Config) -> None:
+        self.config = config
+        self.environ = dict(os.environ)
+        self.loaded = Loaded()
+
+    def describe(self, remote: Remote, upload: Upload, modules: Iterable[str]) -> None:
+        """Follows the collection and every Layout.add_folder(). `modules` are those of the left-out packages."""
+        layout = remote.layout
+        self.loaded.stop()
+        add_import_path(layout)
+        added = add_ignored(layout, self.loaded)
+        self._list_additions(remote, set(map(layout.name, added)))
+        upload.add_json("libraries.json", list_libraries(layout, self.loaded.files.union(map(str, added))))
+        upload.add_json("withheld.json", {
+            "variables": variables.withheld(self.environ, [*self._forward(remote, upload), *remote.secrets]),
+            "files": list_withheld(layout, withheld.list_outputs(self.config)), "modules": sorted(modules),
+            "git": any(os.path.exists(folder / ".git") for folder in (layout.top, *layout.top.parents))})
+
+    def _list_additions(self, remote: Remote, added: set[str]) -> None:
+        cache = getattr(self.config, "cache", None)
+        known = cache.get(KEY, []) if cache else []
+        new = sorted(added.difference(known))
+        if not new:
+            return
+        shown = new[:LISTED_MAX] if cache else new
+        more = f" and {len(new) - len(shown)} more (pytest --cache-show {KEY})" if shown != new else ""
+        remote.summary.notes.append(f"these ignored files are sent too: {', '.join(shown)}{more}")
+        if cache:
+            cache.set(KEY, known + new)
+
+    def _forward(self, remote: Remote, upload: Upload) -> dict[str, str]:
+        """Returns all public variables of the request."""
+        public = {**remote.options.get("variables", request.public_variables()),
+                  **variables.forwarded(self.environ, remote.secrets)}
+        remote.options["variables"] = public
+        zone = variables.read_zone(public.get("TZ", ""))
+        if zone:
+            upload.add_bytes("localtime", zone)
+        elif "TZ" not in self.environ and time.daylight:
+            remote.summary.notes.append("the tests get today's offset from UTC all year; "
+                                        "--mesh-env TZ=AREA/CITY names a time zone")
+        return public

@@ -1,0 +1,54 @@
+"""Divides the caller's environment variables into the few that are forwarded and the names of all others."""
+
+from __future__ import annotations
+
+import os
+import time
+import zoneinfo
+from typing import Iterable, Mapping
+
+CATEGORIES = ("ALL", "COLLATE", "CTYPE", "MESSAGES", "MONETARY", "NUMERIC", "TIME", "ADDRESS", "IDENTIFICATION",
+              "MEASUREMENT", "NAME", "PAPER", "TELEPHONE")  # other LC_* variables carry arbitrary data through ssh
+FORWARDED = ("DJANGO_SETTINGS_MODULE", "TZ", "LANG", "LANGUAGE", *("LC_" + name for name in CATEGORIES))
+# The sandbox (runner/job/wire.c), the harness, pytest or any shell sets these.
+SET_THERE = frozenset(("PATH", "HOME", "TMPDIR", "USER", "LOGNAME", "PYTHONPATH", "PYTEST_VERSION",
+                       "PYTEST_CURRENT_TEST", "_", "OLDPWD", "SHLVL"))
+SYSTEM_ZONE = "/etc/localtime"
+ZONE_MAX = 1 << 16
+
+
+def forwarded(environ: Mapping[str, str], secrets: Iterable[str]) -> dict[str, str]:
+    """The value of a secret never becomes public, whatever its name."""
+    variables = {"TZ": name_system_zone(), **{name: environ[name] for name in FORWARDED if name in environ}}
+    return {name: value for name, value in variables.items() if name not in secrets}
+
+
+def withheld(environ: Mapping[str, str], sent: Iterable[str]) -> list[str]:
+    return sorted(set(environ).difference(sent, SET_THERE))
+
+
+def name_system_zone() -> str:
+    """Returns the value of TZ that means the system's time zone. Without a file for it, that is today's offset."""
+    if not os.path.exists(SYSTEM_ZONE):
+        return spell_offset(time.localtime().tm_gmtoff)
+    target = os.readlink(SYSTEM_ZONE) if os.path.islink(SYSTEM_ZONE) else ""
+    return target.partition("/zoneinfo/")[2] or ":" + SYSTEM_ZONE
+
+
+def spell_offset(east_s: int) -> str:
+    """POSIX counts the offset to the west."""
+    hours, minutes = divmod(abs(east_s) // 60, 60)
+    east, west = "+-" if east_s > 0 else "-+"
+    return f"<{east}{hours:02}{minutes:02}>{west}{hours}:{minutes:02}" if east_s else "UTC"
+
+
+def read_zone(value: str) -> bytes | None:
+    """Returns the file that this value of TZ names, for a node that lacks it. A rule such as EST5 has no file."""
+    for folder in (os.environ.get("TZDIR", os.sep), *zoneinfo.TZPATH):
+        try:
+            with open(os.path.join(folder, value.lstrip(":")), "rb") as file:
+                content = file.read(ZONE_MAX)
+        except OSError:
+            continue
+        return content if content.startswith(b"TZif") else None
+    return None

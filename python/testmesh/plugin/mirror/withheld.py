@@ -1,0 +1,84 @@
+"""Lists the names of the files that stay on this machine, so that the mesh notices a test that needs one.
+
+The list is part of the upload. It must not change from one run to the next, or no cache of the mesh would hit.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+from collections import Counter
+from pathlib import Path
+from typing import Iterable, Iterator
+
+import pytest
+
+from testmesh.plugin import tree
+from testmesh.plugin.mirror.ignored import Folder, is_environment, list_entries
+from testmesh.plugin.paths import join
+from testmesh.plugin.request import REPORTS
+
+NAMES_MAX = 5000
+CACHES = (tree.FOLDERS | tree.FILES | {".benchmarks", ".idea", ".vscode"}) - {"node_modules"}
+LITTER = re.compile(r"\.coverage(\..*)?|\.testmondata.*|.*(\.py[co]|\.sw[a-p]|~)|\.#.*", re.S)
+OUTPUT_OPTIONS = ("xmlpath", "htmlpath", "log_file", "debug", "basetemp", "report_log", "json_report_file",
+                  "allure_report_dir")
+
+
+def parents(name: str) -> Iterator[str]:
+    """Yields the folders above a name, from the nearest to the top, which is ""."""
+    name = name.rstrip("/")
+    while name:
+        name = name.rpartition("/")[0]
+        yield name
+
+
+def list_outputs(config: pytest.Config) -> set[Path]:
+    """Returns the reports and caches that this run of pytest writes."""
+    words = [getattr(config.option, name, None) for name in OUTPUT_OPTIONS]
+    reports = getattr(config.option, "cov_report", None)
+    if isinstance(reports, dict):
+        words += [path or REPORTS.get(kind) for kind, path in reports.items()]
+    if config.pluginmanager.hasplugin("logging"):
+        words.append(config.getini("log_file"))
+    if config.pluginmanager.hasplugin("cacheprovider"):
+        words.append(config.rootpath / config.getini("cache_dir"))
+    return {join(config.invocation_params.dir, str(word)) for word in words if word}
+
+
+def has_only(path: str, outputs: set[str]) -> bool:
+    """Whether the path is an output, or a folder that was made for outputs."""
+    return path in outputs or (any(output.startswith(path + os.sep) for output in outputs)
+                               and all(has_only(entry.path, outputs) for entry in list_entries(path)))
+
+
+def list_unsent(folder: Folder, sent: set[str], outputs: set[Path]) -> Iterator[str]:
+    """A folder from which nothing is sent is one name with a final slash, and is never read."""
+    entered = {""}.union(*map(parents, sent))
+    written = set(map(str, outputs))
+    for parent in entered:
+        for entry in list_entries(folder.locate(parent)):
+            name = f"{parent}/{entry.name}".lstrip("/")
+            if name in sent or name in entered or entry.name in CACHES or LITTER.fullmatch(entry.name):
+                continue
+            is_folder = os.path.isdir(entry.path)
+            if not has_only(entry.path, written) and not (is_folder and is_environment(entry.path)):
+                yield name + "/" * is_folder
+
+
+def shorten(names: Iterable[str], most: int = NAMES_MAX) -> list[str]:
+    """Replaces the names in the most crowded folders by these folders, until at most `most` are left. Pure.
+
+    The top, "./", is the last resort, because every file that is absent on the mesh then seems withheld."""
+    left = set(names)
+    while len(left) > most:
+        crowds = Counter(next(parents(name)) for name in left)
+        if crowds.pop("", 0) > most:
+            return ["./"]
+        excess, folded = len(left) - most, set()
+        for folder, size in sorted(crowds.items(), key=lambda crowd: (-crowd[1], crowd[0])):
+            if excess > 0:
+                folded.add(folder)
+                excess -= size - 1
+        left = {name for name in left.union(folder + "/" for folder in folded) if folded.isdisjoint(parents(name))}
+    return sorted(left)

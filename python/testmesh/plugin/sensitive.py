@@ -1,0 +1,28 @@
+"""Tells from its name whether a file that git does not track may hold secrets. Pure.
+
+A name is a relative path with slashes. Each of its folders counts as well, and letter case does not.
+"""
+
+from __future__ import annotations
+
+import re
+
+STORE = re.compile(r"\.env(rc|[._-].*)?|.*\.env|\.?(secrets?|credentials?)(\..*)?|local_settings\.py|settings_local\.py"
+                   r"|\.(netrc|pypirc|npmrc|pgpass|git-credentials|ssh|aws|gnupg|kube)|id_(rsa|dsa|ecdsa|ed25519)",
+                   re.I | re.S)
+TEMPLATES = (".example", ".sample", ".template")
+IN_ANY_FILE = re.compile(r"setting|secret|credential", re.I)
+# Build tools generate __config__.py.
+IN_SOURCE = re.compile(r"config(?!__)|passw|apikey|(?<![a-z])(conf|cfg|creds?|env|keys?|tokens?|local|private|prod"
+                       r"|production)(?![a-z])", re.I)
+
+
+def is_store(name: str) -> bool:
+    """Whether it is a usual place for secrets. This narrow rule is for files that are not ignored."""
+    return any(STORE.fullmatch(part) and not part.endswith(TEMPLATES) for part in name.split("/"))
+
+
+def is_like_settings(name: str) -> bool:
+    """This wide rule is for ignored files: the reason to ignore such a module is usually a secret in it."""
+    is_source = name.lower().endswith(".py")
+    return is_store(name) or bool(IN_ANY_FILE.search(name) or (is_source and IN_SOURCE.search(name)))
