@@ -29,6 +29,8 @@ static bool has_say(const struct prepare_work *work)
 
 static bool needs_pytest(const struct prepare_work *work)
 {
+    if (work->req->options.is_mirror) /* the caller lists the modules: describe_listed.py */
+        return !work->self.describe.is_simple;
     return work->given_count == 0 &&
            (!work->self.describe.is_simple || has_say(work) || work->is_installed || work->tree);
 }

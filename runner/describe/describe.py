@@ -53,6 +53,7 @@ from describe_better import find_better
 from describe_build import find_build
 from describe_date import find_date, is_locked
 from describe_home import describe_upload
+from describe_listed import describe_listed
 from describe_local import find_parts, has_module, source_roots, without
 from describe_project import Project
 from describe_questions import load_answers
@@ -145,6 +146,8 @@ def describe(root, args=(), formats=None):
     asked = read_asked(args)
     ini_files = load_files(root, asked.settings)
     found = describe_upload(root, lambda project: describe_folder(project, asked, packages, ini_files), asked.given)
+    if asked.is_mirror:
+        found.update(describe_listed(root))
     return clean(dict(found, notes=notes + found["notes"],
                       run=dict(found["run"] or {}, formats=names) if names else found["run"]))
 

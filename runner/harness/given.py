@@ -190,7 +190,7 @@ class Guard(plugin.Recorder):
                 if hasattr(option, name):
                     setattr(option, name, getattr(asked, name, None))
         super().pytest_cmdline_main(config)
-        plugin.run_all_in_order(option)
+        plugin.run_all_in_order(option, keeps_seeds=False)
         config.args = list(self.modules)
 
     @pytest.hookimpl(tryfirst=True)

@@ -20,6 +20,7 @@ r = None  # records.py; server.py loads these files without sys.modules and hand
 causes = None  # cause.py
 ending = None  # ending.py
 load_slices = None  # returns slices.py
+load_selection = None  # returns selection.py
 beginning = None  # begin.py's, where the server has made one
 
 _WHENS = {}
@@ -27,11 +28,12 @@ _NO_GRADES = {}
 
 
 OUTSIDE = ".testmesh-outside"  # path dependencies that `pytest --mesh` sends along; they have no tests to run
+MIRROR = ".testmesh-mirror"  # describes the caller's run, and has no tests either
 
 
-def setup(records, cause, ending_, load_slices_):
-    global r, causes, ending, load_slices
-    r, causes, ending, load_slices = records, cause, ending_, load_slices_
+def setup(records, cause, ending_, load_slices_, load_selection_):
+    global r, causes, ending, load_slices, load_selection
+    r, causes, ending, load_slices, load_selection = records, cause, ending_, load_slices_, load_selection_
     _WHENS.update(setup=r.SETUP, call=r.CALL, teardown=r.TEARDOWN)
 
 
@@ -116,12 +118,14 @@ def run_in_this_process(option):
         option.numprocesses, option.dist, option.tx = 0, "no", []
 
 
-def run_all_in_order(option):
-    """Whatever some files come to, and without chance."""
-    if hasattr(option, "randomly_seed"):
+def run_all_in_order(option, keeps_seeds=True):
+    """Whatever some files come to, and without chance. With `keeps_seeds`, a seed that somebody chose stays."""
+    if hasattr(option, "randomly_seed") and not (keeps_seeds and isinstance(option.randomly_seed, int)):
         option.randomly_seed = 1
-    if hasattr(option, "random_order_seed"):
+    if hasattr(option, "random_order_seed") and not keeps_seeds:
         option.random_order_seed = "1"
+    elif str(getattr(option, "random_order_seed", "")).startswith("default:"):
+        option.random_order_seed = "default:1"  # without the prefix, it would turn the shuffling on
     option.continue_on_collection_errors = True
 
 
@@ -172,6 +176,7 @@ class _Ids:
     def __init__(self, root):
         self.root = root
         self.prefix = ""
+        self.names = {}  # of the caller's tests, see selection.py
 
     def configure(self, config):
         base = os.path.relpath(str(getattr(config, "rootpath", None) or config.rootdir), self.root)
@@ -179,7 +184,7 @@ class _Ids:
             self.prefix = base.replace(os.sep, "/") + "/"
 
     def of(self, nodeid, fallback):
-        return self.prefix + nodeid if nodeid else fallback
+        return self.names.get(nodeid) or (self.prefix + nodeid if nodeid else fallback)
 
 
 class Watcher:
@@ -189,7 +194,7 @@ class Watcher:
     def __init__(self, stream, root, causes_):
         self.stream = stream
         self.causes = causes_
-        self.outside = os.path.join(root, OUTSIDE)
+        self.outside = (os.path.join(root, OUTSIDE), os.path.join(root, MIRROR))
         self.told = False
         self.collected = False
         self.interruption = None
@@ -215,10 +220,10 @@ class Watcher:
 
     if MAJOR < 7:
         def pytest_ignore_collect(self, path):
-            return str(path) == self.outside or None
+            return str(path) in self.outside or None
     else:
         def pytest_ignore_collect(self, collection_path):
-            return str(collection_path) == self.outside or None
+            return str(collection_path) in self.outside or None
 
     def pytest_collectreport(self, report):
         if report.outcome == "failed":
@@ -275,10 +280,15 @@ class Recorder:
         self.ending = ending.Ending(stream, root, job, r)
         self.helpers = [self.ending]
         self.slicer = None     # where files may be divided
+        self.selection = None  # where the caller has collected the tests
+        modules = job["together"]["modules"] if job["together"] else [module]
         if job["slices"]:
-            modules = job["together"]["modules"] if job["together"] else [module]
             self.slicer = load_slices().Slicer([os.path.join(root, path) for path in modules], job["slices"], path_of)
             self.helpers.append(self.slicer)
+        if job["asked"]["is_mirror"] and os.path.exists(os.path.join(root, MIRROR, "tests.json")):
+            self.selection = load_selection().Selection(root, job, modules, self.slicer)
+            self.ids.names = self.selection.names
+            self.helpers += [self.selection, self.selection.census]
         self.known = {}        # hash of an id -> [(index, is done)], of earlier processes
         for index, (key, done) in enumerate(struct.iter_unpack("<8s?", job["known"])):
             self.known.setdefault(key, []).append((index, done))
@@ -368,6 +378,7 @@ class Recorder:
         if self.counted:
             return
         self.counted = True
+        self._restore_selection(session)
         self._end_collection(session)
         if self.slicer:
             self.slicer.keep(session.items)
@@ -380,6 +391,11 @@ class Recorder:
             self._tell_gone(item, index, done)
         self.stream.send(r.COUNTED, self.index_count, self.deselected_count)
         self.seen = self.seen if self.deselected else []  # ids of objects hold while those live
+
+    def _restore_selection(self, session):
+        """A project may also select in its own pytest_collection_finish()."""
+        if self.selection:
+            session.items[:] = self.selection.items
 
     def _tell_sliced(self, path):
         self.stream.send(r.SLICED, self.slicer.digest_of(path))

@@ -135,7 +135,8 @@ def load_plugin(parts, will_serve):
     blake2b = parts["compiler"].blake2b  # an import from here on may find a file of the project
     parts["plugin"] = load("plugin", blake2b=blake2b)
     parts["ending"] = load("ending")
-    parts["plugin"].setup(parts["records"], parts["cause"], parts["ending"], lambda: load("slices", blake2b=blake2b))
+    parts["plugin"].setup(parts["records"], parts["cause"], parts["ending"], lambda: load("slices", blake2b=blake2b),
+                          lambda: load("selection", plugin=parts["plugin"], identity=load("identity")))
     parts["together"] = load("together", **parts)
     parts["imports"] = lambda: load("imports", plugin=parts["plugin"], r=parts["records"])
     parts["seeds"] = load("seeds", plugin=parts["plugin"], blake2b=blake2b)

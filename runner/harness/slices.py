@@ -20,12 +20,12 @@ WIDE = ("session", "package", "module")  # fixtures that every part pays for
 _clock = time.perf_counter  # a suite may replace the name
 
 
-def labels_of(item: Any) -> list[str]:
+def labels_of(item: Any, name: str) -> list[str]:
     """Tests with a common label stay together."""
     classes = [node.nodeid for node in item.listchain() if isinstance(node, pytest.Class)]
     groups = ["@%s" % (mark.args[0] if mark.args else mark.kwargs.get("name", "default"))
               for mark in item.iter_markers("xdist_group")]
-    return classes[:1] + sorted(groups) or [item.nodeid]
+    return classes[:1] + sorted(groups) or [name]
 
 
 def assign(tests: Sequence[tuple[str, str, list[str]]]) -> list[int]:
@@ -75,6 +75,7 @@ class Slicer:
         self.lines: dict[str, set[str]] = {}   # path -> what its digest is made of
         self.problems: dict[str, set[str]] = {}  # path -> its classes that could not be collected
         self.wide_seconds = 0.0
+        self.is_led = False  # selection.py calls divide()
 
     def is_part(self, path: str) -> bool:
         return self.ranges[path][0][:2] != (0, SLICES)
@@ -116,12 +117,17 @@ class Slicer:
     def pytest_collection_modifyitems(self, items: list[Any]) -> Iterator[None]:
         """Other plugins see all tests and then a selection, as with -k. Their shuffling changes no slice."""
         yield
+        if not self.is_led:
+            self.divide(items, {item.nodeid: item.nodeid for item in items})
+
+    def divide(self, items: list[Any], names: dict[str, str]) -> None:
+        """`names`, by node id, must be the same in all processes."""
         files: dict[str, list[Any]] = {}
         for item in sorted(items, key=lambda item: self.order.get(id(item), len(self.order))):
             files.setdefault(self.path_of(item), []).append(item)
         for path, found in files.items():
-            tests = [(item.parent.nodeid + "::" + (getattr(item, "originalname", None) or item.name), item.nodeid,
-                      labels_of(item)) for item in found]
+            tests = [(item.parent.nodeid + "::" + (getattr(item, "originalname", None) or item.name),
+                      names[item.nodeid], labels_of(item, names[item.nodeid])) for item in found]
             slices = assign(tests)
             self.slices.update(zip((item.nodeid for item in found), slices))
             self.lines[path] = {"%d %s" % (place, labels[0]) for place, (_, _, labels) in zip(slices, tests)}

@@ -184,6 +184,7 @@ class Recorder(plugin.Recorder):
         if self.counted or sys.exc_info()[0]:  # pytest calls it, too, when something ends the collection
             return
         self.counted = True
+        self._restore_selection(session)
         kept = [item for item in session.items if self._place_of_item(item) != NOBODY]
         if len(kept) < len(session.items):
             self._admit_part()

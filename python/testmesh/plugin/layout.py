@@ -7,7 +7,7 @@ import os
 import re
 import sys
 from pathlib import Path
-from typing import Any, Iterator
+from typing import Any, Callable, Iterator
 
 import pytest
 
@@ -100,6 +100,7 @@ class Layout:
         self.root, self.here = config.rootpath, config.invocation_params.dir
         self.top = find_top(self.root, self.here)
         self.start = self.here if self.here.is_relative_to(self.top) else self.root  # of pytest on the mesh
+        self.known_id: Callable[[str], str | None] = lambda name: None  # of a test that was collected here
         self.notes = [] if self.top == self.root else [f"the project is {self.top}, above the rootdir"]
         self.files = tree.gather(str(self.top), self.notes)  # by their names on the mesh
         if not self.files:
@@ -156,8 +157,9 @@ class Layout:
 
     def local_id(self, nodeid: str) -> str:
         """Node ids are relative to the top on the mesh, and to the rootdir here."""
-        if self.top == self.root:
-            return nodeid
+        known = self.known_id(nodeid)
+        if known or self.top == self.root:
+            return known or nodeid
         path, separator, rest = nodeid.partition("::")
         return relative(join(self.top, path), self.root) + separator + rest
 

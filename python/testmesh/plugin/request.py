@@ -12,7 +12,7 @@ from testmesh.plugin.command import Command
 from testmesh.plugin.layout import Layout
 from testmesh.plugin.paths import join
 
-PUBLIC = ("CI", "PYTEST_DISABLE_PLUGIN_AUTOLOAD")  # variables that change what pytest does
+PUBLIC = ("CI", "PYTEST_DISABLE_PLUGIN_AUTOLOAD", "PYTHONHASHSEED")  # variables that change what pytest does
 REPORTS = {"xml": "coverage.xml", "html": "htmlcov", "json": "coverage.json", "lcov": "coverage.lcov",
            "markdown": "coverage.md"}  # of --cov-report, with their usual names
 

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import pytest
 
+from testmesh.plugin import verdict
 from testmesh.plugin.mirror.proof import Proof
+from testmesh.plugin.mirror.tests import Tests
 from testmesh.plugin.mirror.upload import Upload
 from testmesh.plugin.remote import Remote
-from testmesh.plugin.reports import is_collector
 
 
 class Mirror:
@@ -16,6 +17,7 @@ class Mirror:
     def __init__(self, config: pytest.Config) -> None:
         self.config = config
         self.proof = Proof()
+        self.tests = Tests(config)
 
     def run(self, session: pytest.Session, remote: Remote) -> None:
         """Takes the place of pytest's loop over `session.items`, which is not empty."""
@@ -32,11 +34,13 @@ class Mirror:
     def _describe(self, session: pytest.Session, remote: Remote, upload: Upload) -> None:
         """Adds the packages, the files and the tests of this machine to the request."""
         remote.options["mirror"] = True
+        upload.add_json("tests.json", self.tests.describe(session.items, remote.layout, lambda item: ""))
 
     def _evaluate(self, remote: Remote, upload: Upload) -> None:
         remote.evaluate()
 
     def _report(self, session: pytest.Session, remote: Remote) -> None:
-        records = [record for record in remote.results.tests if not is_collector(record)]
+        records = [record for _, record in self.tests.match(remote.results.tests) if record] + self.tests.others
+        remote.summary.notes += self.tests.notes(verdict.modules(remote.results.document))
         self.proof.on_mesh = len(records)
         remote.replay_all(session, records)

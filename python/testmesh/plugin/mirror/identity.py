@@ -1,0 +1,126 @@
+"""Recognises a test of the caller among the tests that a process on the mesh collects.
+
+The plugin and the node's harness both run this file, so it needs only pytest and works with Python 3.8. Ids may contain
+secrets, and therefore only their digests travel. tests.json has this form, with paths that are relative to the top:
+
+    {"modules": {path: [[rank, flags, function, parameters, position, cases]]},   in the order of their first tests
+     "read": [path],             other files that the caller collected, with whatever result
+     "seeds": {option: value}}
+
+The rank is the index of a test in the caller's order. The last four fields are its Identity.
+"""
+
+from __future__ import annotations
+
+import collections
+import hashlib
+import re
+from operator import attrgetter
+from typing import Any, Generator, Iterable, NamedTuple, Sequence
+
+import pytest
+
+SECRET_MIN = 8  # VARIABLES_MASK_MIN of node/prepare/variables.h
+PLAIN_MAX = 8000  # characters; the harness may shorten a longer id
+RANKED = re.compile(r" (?P<how>[#~])(?P<rank>[0-9]{1,9})\Z")  # ends a name that is not the caller's id
+BY_DIGEST, BY_POSITION = "#", "~"
+
+
+class Identity(NamedTuple):
+    function: str    # a digest
+    parameters: str  # a digest, or "" if they contain a secret, which could be guessed from a digest
+    position: int    # among the cases of the function, before any selection
+    cases: int       # 0 for a test that a hook added
+
+
+def digest(text: str) -> str:
+    return hashlib.sha256(text.encode("utf-8", "backslashreplace")).hexdigest()[:16]
+
+
+def split(nodeid: str) -> tuple[str, str]:
+    """The function and the parameters, such as ("TestA::test_b", "[1]")."""
+    function, bracket, rest = nodeid.partition("::")[2].partition("[")
+    return function, bracket + rest
+
+
+def spellings(text: str) -> list[str]:
+    """The forms that a text has in an id: pytest escapes it unless a setting says otherwise."""
+    return [text.encode("unicode_escape").decode("ascii"), text]
+
+
+class Census:
+    """A plugin that numbers the cases of each function, before --lf, an argument or a hook selects among them."""
+
+    def __init__(self) -> None:
+        self.positions: dict[int, tuple[int, int]] = {}  # by the id() of an item, whose hash a hook may change
+        self.items: list[pytest.Item] = []
+
+    @pytest.hookimpl(hookwrapper=True, trylast=True)
+    def pytest_make_collect_report(self) -> Generator[None, Any, None]:
+        outcome = yield
+        functions = collections.defaultdict(list)
+        for node in () if outcome.excinfo else outcome.get_result().result:
+            if isinstance(node, pytest.Item):
+                functions[split(node.nodeid)[0]].append(node)
+        for cases in functions.values():
+            self.items += cases
+            self.positions.update((id(item), (at, len(cases))) for at, item in enumerate(cases))
+
+    def identify(self, items: Sequence[pytest.Item], top: str, secrets: Iterable[str] = ()) -> list[Identity]:
+        """A path below `top` has the same digest on both sides."""
+        escaped, plain = spellings(top)
+        parts = [(function, text.replace(escaped, "\0").replace(plain, "\0"))
+                 for function, text in (split(item.nodeid) for item in items)]
+        whole = "\n".join(text for _, text in parts)
+        used = {form for secret in secrets if len(secret) >= SECRET_MIN for form in spellings(secret) if form in whole}
+        return [Identity(digest(function), "" if any(form in text for form in used) else digest(text),
+                         *self.positions.get(id(item), (0, 0)))
+                for item, (function, text) in zip(items, parts)]
+
+
+def pair(wanted: Sequence[Identity], found: Sequence[Identity]) -> dict[int, int]:
+    """Maps indexes of `wanted` to distinct indexes of `found`, within one module.
+
+    Equal ids come first, because the parameters from a set have another order in each process. A test that is left
+    over takes the case at its position, if its function has the same number of cases on both sides."""
+    pairs: dict[int, int] = {}
+    for key in (attrgetter("function", "parameters"), attrgetter("function", "position", "cases")):
+        taken, free = set(pairs.values()), collections.defaultdict(list)
+        for at in reversed(range(len(found))):
+            if at not in taken:
+                free[key(found[at])].append(at)
+        for at, test in enumerate(wanted):
+            if at not in pairs and free.get(key(test)):
+                pairs[at] = free[key(test)].pop()
+    return pairs
+
+
+def plain_name(module: str, nodeid: str) -> str:
+    return module + "::" + nodeid.partition("::")[2]
+
+
+def pieces_of(text: str) -> Iterable[bytes]:
+    """The node masks nothing in a text that has no piece in common with a secret."""
+    data = text.encode("utf-8", "backslashreplace")
+    return (data[at:at + SECRET_MIN] for at in range(len(data) - SECRET_MIN + 1))
+
+
+class Namer:
+    """Names the tests in the results. A name is the same in every process, and leads the caller to one id."""
+
+    def __init__(self, top: str, secrets: Iterable[str]) -> None:
+        self.tops = spellings(top)
+        self.masked = {piece for secret in secrets for piece in pieces_of(secret)}
+
+    def name(self, module: str, nodeid: str, rank: int, is_equal: bool) -> str:
+        if not is_equal:
+            return f"{module}::{split(nodeid)[0]}[...] {BY_POSITION}{rank}"
+        name = plain_name(module, nodeid)
+        return name if self._arrives_as_callers(name) else f"{name} {BY_DIGEST}{rank}"
+
+    def _arrives_as_callers(self, name: str) -> bool:
+        if len(name) > PLAIN_MAX or not name.isprintable() or RANKED.search(name):
+            return False
+        parameters = name.partition("[")[2]
+        is_masked = self.masked and not self.masked.isdisjoint(pieces_of(parameters))
+        return not is_masked and not any(top in parameters for top in self.tops)

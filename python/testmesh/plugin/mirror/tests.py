@@ -1,0 +1,122 @@
+"""Lists the collected tests for the mesh (see identity.py), and finds the result of each."""
+
+from __future__ import annotations
+
+import collections
+import functools
+import os
+from pathlib import Path
+from typing import Any, Callable, Generator, Iterable
+
+import pytest
+
+from testmesh.plugin.early import is_failure
+from testmesh.plugin.layout import Layout
+from testmesh.plugin.mirror.identity import BY_POSITION, RANKED, Census, plain_name, split
+from testmesh.plugin.reports import is_collector
+from testmesh.plugin.verdict import Record
+
+NAMED_MAX = 10  # in one note
+UNCHOSEN = "default:"  # begins the default values of pytest-random-order
+
+
+def read_seeds(option: Any) -> dict[str, Any]:
+    """The seeds that plugins drew for this run. Other seeds, such as that of Hypothesis, are among the arguments."""
+    seeds = {"randomly_seed": option.randomly_seed} if hasattr(option, "randomly_seed") else {}
+    if getattr(option, "random_order_enabled", False) or \
+            not getattr(option, "random_order_bucket", UNCHOSEN).startswith(UNCHOSEN):
+        seeds["random_order_seed"] = option.random_order_seed.removeprefix(UNCHOSEN)
+    return seeds
+
+
+def list_some(names: Iterable[str]) -> str:
+    ordered = sorted(names)
+    return ", ".join(ordered[:NAMED_MAX]) + (f" and {len(ordered) - NAMED_MAX} more" if ordered[NAMED_MAX:] else "")
+
+
+class Tests:
+    """Watches the collection. Then describe() comes before the evaluation, and match() after it."""
+
+    layout: Layout
+
+    def __init__(self, config: pytest.Config) -> None:
+        self.config = config
+        self.census = Census()
+        self.read: set[Path] = set()
+        self.skipped: set[Path] = set()     # modules that skip themselves
+        self.items: list[pytest.Item] = []  # by rank
+        self.ids: dict[str, str] = {}       # by their plain names on the mesh
+        self.changed: set[str] = set()      # functions with cases that were matched by position
+        self.problems: dict[str, str] = {}  # the messages of collectors on the mesh, by module
+        self.others: list[Record] = []      # results without an item, such as of a test that a plugin made on the way
+        config.pluginmanager.register(self.census)
+        config.pluginmanager.register(self)
+
+    @pytest.hookimpl(hookwrapper=True)
+    def pytest_make_collect_report(self, collector: pytest.Collector) -> Generator[None, Any, None]:
+        outcome = yield
+        if outcome.excinfo or not isinstance(collector, pytest.File) or isinstance(collector, pytest.Package):
+            return
+        report = outcome.get_result()
+        if report.skipped:
+            self.skipped.add(collector.path)
+        if report.result or not report.passed or getattr(collector, "_obj", None):  # --lf imports only some files
+            self.read.add(collector.path)
+
+    def describe(self, items: list[pytest.Item], layout: Layout,
+                 flags_of: Callable[[pytest.Item], str | None]) -> dict[str, Any]:
+        """The content of tests.json. It lacks the items without flags, and those whose file is not sent."""
+        self.items, self.layout, layout.known_id = list(items), layout, self._find_id
+        name_of = functools.cache(layout.name)
+        modules: dict[str, list[Any]] = {}
+        for rank, identity in enumerate(self.census.identify(items, str(layout.top), os.environ.values())):
+            item = items[rank]
+            module, flags = name_of(item.path), flags_of(item)
+            if flags is not None and module in layout.files:
+                modules.setdefault(module, []).append((rank, flags, *identity))
+                self.ids[plain_name(module, item.nodeid)] = item.nodeid
+        for module in self._name_sent(self.skipped):  # the mesh finds out whether it would skip them, too
+            modules.setdefault(module, [])
+        return {"modules": modules, "read": [name for name in self._name_sent(self.read) if name not in modules],
+                "seeds": read_seeds(self.config.option)}
+
+    def _name_sent(self, paths: Iterable[Path]) -> list[str]:
+        return sorted(name for name in map(self.layout.name, paths) if name in self.layout.files)
+
+    def _find_id(self, name: str) -> str | None:
+        ranked = RANKED.search(name)
+        if not ranked or int(ranked["rank"]) >= len(self.items):
+            return self.ids.get(name)
+        nodeid = self.items[int(ranked["rank"])].nodeid
+        if ranked["how"] == BY_POSITION:
+            self.changed.add(nodeid.removesuffix(split(nodeid)[1]))
+        return nodeid
+
+    def match(self, records: list[Record]) -> list[tuple[pytest.Item, Record | None]]:
+        """Each item with its result, in the caller's order. The records have local ids."""
+        waiting: dict[str, list[Record]] = collections.defaultdict(list)
+        for record in reversed(records):
+            waiting[record["test"]].append(record)
+        pairs = [(item, waiting[item.nodeid].pop() if waiting[item.nodeid] else None) for item in self.items]
+        left = [record for same in waiting.values() for record in same][::-1]
+        ran = {record["module"] for _, record in pairs if record}
+        self.problems = {record["module"]: record.get("message", "") for record in left if is_collector(record)}
+        self.others = [record for record in left
+                       if not is_collector(record) or (is_failure(record) and record["module"] in ran)]
+        return pairs
+
+    def why_missing(self, item: pytest.Item) -> str:
+        """The reason why an item with flags has no result, in a run that was not stopped."""
+        module = self.layout.name(item.path)
+        if module not in self.layout.files:
+            return "its file is not sent"
+        problem = self.problems.get(self.layout.local_id(module), "").partition("\n")[0]
+        return "the mesh cannot collect it" + (f" ({problem})" if problem else "")
+
+    def notes(self, modules: dict[str, Record]) -> list[str]:
+        """`modules` are the results of the evaluation, by their paths on the mesh."""
+        only_here = [self.layout.local_id(name) for name in self._name_sent(self.skipped)
+                     if modules.get(name, {}).get("outcome") == "no_tests"]
+        lists = {"these modules are skipped only on this machine, so they did not run on the mesh either": only_here,
+                 "cases of these tests were matched by position, and may have had other values on the mesh": self.changed}
+        return [f"{text}: {list_some(names)}" for text, names in lists.items() if names]

@@ -1,0 +1,38 @@
+"""In mirror mode the caller has collected the tests, so pytest need not be asked for the modules: a part of describe.py.
+
+python/testmesh/plugin/mirror/identity.py describes the list.
+"""
+import json
+import os
+from typing import Any, Dict
+
+LIST = ".testmesh-mirror/tests.json"
+ROW = [int, str, str, str, int, int]
+
+
+def is_module(root: str, path: Any) -> bool:
+    return isinstance(path, str) and not {"", ".", ".."}.intersection(path.split("/")) and \
+        os.path.isfile(os.path.join(root, path))
+
+
+def is_well_formed(listed: Any) -> bool:
+    if not isinstance(listed, dict) or [type(listed.get(key)) for key in ("modules", "read", "seeds")] != [dict, list, dict]:
+        return False
+    return all(isinstance(path, str) for path in listed["read"]) and all(
+        isinstance(rows, list) and all(isinstance(row, list) and list(map(type, row)) == ROW for row in rows)
+        for rows in listed["modules"].values())
+
+
+def describe_listed(root: str) -> Dict[str, Any]:
+    """The fields of the description that the list replaces. Without a list, pytest collects the tests on the mesh."""
+    try:
+        with open(os.path.join(root, LIST), encoding="utf-8") as file:
+            listed = json.load(file)
+    except FileNotFoundError:
+        return {"simple": False}
+    except (OSError, ValueError, RecursionError):
+        listed = None
+    if not is_well_formed(listed):
+        return {"refusal": LIST + " is not a list of tests"}
+    modules = [path for path in listed["modules"] if is_module(root, path)]
+    return {"candidates": modules, "candidates_cut": False, "simple": True, "test_files": [], "near": None}

@@ -1,0 +1,82 @@
+"""In mirror mode, makes a process run the tests that the caller selected, in the caller's order and with its seeds.
+
+The project's hooks run as usual, for their markers and other effects. But they see only the modules of this process,
+so their selection and their order are discarded.
+"""
+from __future__ import annotations
+
+import json
+import os
+from typing import TYPE_CHECKING, Any, Generator, Iterator
+
+import pytest
+
+if TYPE_CHECKING:  # server.py supplies these at run time
+    import plugin
+    from testmesh.plugin.mirror import identity
+
+
+class Selection:
+    """A plugin beside the recorder. `modules` are those of the job, and `slicer` divides them, unless it is None."""
+
+    def __init__(self, root: str, job: dict[str, Any], modules: list[str], slicer: Any) -> None:
+        with open(os.path.join(root, plugin.MIRROR, "tests.json"), encoding="utf-8") as file:
+            listed = json.load(file)
+        self.root, self.slicer, self.seeds = root, slicer, listed["seeds"]
+        self.rows = {module: listed["modules"][module] for module in modules}
+        self.read = {os.path.join(root, path) for path in (*listed["modules"], *listed["read"])}
+        self.census = identity.Census()
+        self.namer = identity.Namer(root, job["secrets"].values())
+        self.items: list[pytest.Item] = []  # to run
+        self.names: dict[str, str] = {}     # by node id, as are the flags
+        self.flags: dict[str, str] = {}
+        if slicer:
+            slicer.is_led = True
+
+    def flags_of(self, item: pytest.Item) -> str:
+        return self.flags.get(item.nodeid, "")
+
+    @pytest.hookimpl(hookwrapper=True)
+    def pytest_cmdline_main(self, config: pytest.Config) -> Iterator[None]:
+        """Files are collected whole, because an id among the arguments may not exist here."""
+        vars(config.option).update(self.seeds)
+        files = [word.partition("::")[0] for word in config.args]
+        config.args = files if config.args == files else list(dict.fromkeys(files))
+        yield
+
+    def pytest_ignore_collect(self, collection_path: Any) -> bool | None:
+        is_unread = str(collection_path) not in self.read and collection_path.name != "__init__.py"
+        return True if is_unread and not collection_path.is_dir() else None
+
+    @pytest.hookimpl(hookwrapper=True)
+    def pytest_make_collect_report(self, collector: pytest.Collector) -> Generator[None, Any, None]:
+        """An error of collection fails nothing here: the caller has reported it already, or runs the tests itself."""
+        outcome = yield
+        if not outcome.excinfo and outcome.get_result().failed:
+            report = outcome.get_result()
+            report.outcome, report.longrepr = "skipped", (plugin.path_of(collector), 1, plugin._explain(report)[0])
+
+    @pytest.hookimpl(hookwrapper=True, tryfirst=True)
+    def pytest_collection_finish(self, session: pytest.Session) -> Iterator[None]:
+        """No pytest_collection_modifyitems() comes later, and plugins that note the selection see the right one."""
+        kept = set(map(id, session.items))
+        files: dict[str, list[pytest.Item]] = {}
+        for item in (*session.items, *(item for item in self.census.items if id(item) not in kept)):
+            files.setdefault(plugin.path_of(item), []).append(item)
+        ranked = {rank: item for module in self.rows
+                  for rank, item in self._choose(module, files.get(os.path.join(self.root, module), []))}
+        self.items = [ranked[rank] for rank in sorted(ranked)]
+        if self.slicer:
+            self.slicer.divide(self.items, self.names)
+        session.items[:] = self.items
+        yield
+
+    def _choose(self, module: str, items: list[pytest.Item]) -> Iterator[tuple[int, pytest.Item]]:
+        rows = self.rows[module]
+        wanted, found = [identity.Identity(*row[2:]) for row in rows], self.census.identify(items, self.root)
+        for theirs, ours in identity.pair(wanted, found).items():
+            (rank, flags), item = rows[theirs][:2], items[ours]
+            is_equal = wanted[theirs].parameters == found[ours].parameters
+            self.names[item.nodeid] = self.namer.name(module, item.nodeid, rank, is_equal)
+            self.flags[item.nodeid] = flags
+            yield rank, item
