@@ -1,7 +1,7 @@
 """`pytest --mesh`: pytest as always, with the tests running on a mesh.
 
-Without the option this module only adds its options to pytest, and warns if they are used. The other modules are
-imported when they are needed.
+Without the option this module only adds its options and settings to pytest, and warns if the options are used. The
+other modules are imported when they are needed.
 """
 
 from __future__ import annotations
@@ -11,6 +11,8 @@ import re
 from typing import Any, Generator
 
 import pytest
+
+from testmesh.plugin import settings
 
 OLDEST_PYTEST = 7  # for --mesh; beside older ones this module must still load
 HOST_AND_PORT = re.compile(r"[A-Za-z0-9.-]+:[0-9]+|\[[0-9A-Fa-f:]+\]:[0-9]+")
@@ -42,6 +44,7 @@ def pytest_addoption(parser: pytest.Parser, pluginmanager: pytest.PytestPluginMa
                     help="also send the ignored files of this pattern, which is relative to the project")
     group.addoption("--mesh-fetch", action="append", default=[], metavar="GLOB",
                     help="bring back the files of this pattern that the tests write")
+    settings.declare(parser)
     postpone_required_plugins(pluginmanager.get_plugin("pytestconfig"))
 
 
@@ -49,11 +52,13 @@ def postpone_required_plugins(config: Any) -> None:
     """`required_plugins` must be where the tests run. pytest checks them before it calls any other hook."""
     check = getattr(config, "_validate_plugins", None)
     if check:
-        config._validate_plugins = lambda: None if is_asked_for(config.known_args_namespace) else check()
+        config._validate_plugins = lambda: None if is_asked_for(config) else check()
 
 
-def is_asked_for(options: Any) -> bool:
-    wanted = getattr(options, "mesh", None) is not None or getattr(options, "mesh_or_local", False)
+def is_asked_for(config: pytest.Config) -> bool:
+    options = config.known_args_namespace
+    wanted = (getattr(options, "mesh", None) is not None or getattr(options, "mesh_or_local", False)
+              or config.getini("mesh_or_local"))
     runs_no_test = ("collectonly", "help", "version", "markers", "showfixtures", "show_fixtures_per_test", "cacheshow")
     return wanted and not any(getattr(options, name, False) for name in runs_no_test)
 
@@ -100,7 +105,7 @@ def pytest_load_initial_conftests(early_config: pytest.Config, parser: pytest.Pa
     for place, word in enumerate(args[:-1]):
         if word == "--mesh" and not is_address(args[place + 1]):
             args[place], options.mesh = "--mesh=", ""
-    if not is_asked_for(options):
+    if not is_asked_for(early_config):
         if options.mesh is None and not options.mesh_or_local:
             warn_of_local_run(early_config, args, [])
         yield
@@ -109,19 +114,17 @@ def pytest_load_initial_conftests(early_config: pytest.Config, parser: pytest.Pa
         raise pytest.UsageError(f"--mesh needs pytest {OLDEST_PYTEST} or later; this is pytest {pytest.__version__}")
     from testmesh.plugin import client, command, run
 
+    typed = list(args)
+    settings.apply(early_config, parser, args)
     try:
         node = client.Node(options.mesh or os.environ.get("TESTMESH_NODE") or client.DEFAULT)
         node.ping()
     except (client.NoNode, client.Refused) as error:
         if isinstance(error, client.Refused) or not options.mesh_or_local:
             raise pytest.UsageError(f"--mesh: {error}") from None
-        warn_of_local_run(early_config, args, [f"{error}: the tests run here"])
+        warn_of_local_run(early_config, typed, [f"{error}: the tests run here"])
         type(early_config)._validate_plugins(early_config)
         yield
         return
-    line = command.Command(early_config, parser, args)
-    line.tolerate_settings()
-    mesh_run = run.MeshRun(early_config, node, line)
-    yield
-    args[:] = line.read()
-    early_config.pluginmanager.register(mesh_run, "mesh-run")
+    mesh_run = run.MeshRun(early_config, node, command.Command(early_config, parser, args))
+    mesh_run.start((yield), args)

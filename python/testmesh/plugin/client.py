@@ -136,6 +136,9 @@ class Node:
         self.urls = [self._read(word.strip()) for word in addresses.split(",") if word.strip()] or [DEFAULT]
         self.sent = 0  # bytes of bodies
         self.heard = 0
+        # These are read now, because [env] and the project's modules may change the variables.
+        self.token = os.environ.get("TESTMESH_TOKEN", "").strip(TOKEN_SPACE)
+        self.proxies = proxies()
 
     @staticmethod
     def _read(word: str) -> str:
@@ -159,15 +162,14 @@ class Node:
         headers = {"User-Agent": "testmesh-pytest", **accept}
         parts = urllib.parse.urlsplit(self.url)
         user, _, address = parts.netloc.rpartition("@")
-        token = os.environ.get("TESTMESH_TOKEN", "").strip(TOKEN_SPACE)
-        if token and "\n" not in token and "\r" not in token:
-            headers["Authorization"] = f"Bearer {token}"
+        if self.token and "\n" not in self.token and "\r" not in self.token:
+            headers["Authorization"] = f"Bearer {self.token}"
         elif user:  # for a proxy in front of the node
             headers["Authorization"] = "Basic " + base64.b64encode(urllib.parse.unquote_to_bytes(user)).decode()
         if body:
             headers.update({"Content-Type": body.type, "Content-Length": str(body.size)})
             self.sent += body.size
-        proxy = urllib.request.ProxyHandler({} if is_loopback(parts.hostname or "") else proxies())
+        proxy = urllib.request.ProxyHandler({} if is_loopback(parts.hostname or "") else self.proxies)
         url = urllib.parse.urlunsplit((parts.scheme, address, parts.path + path, "", ""))
         request = urllib.request.Request(url, data=body, headers=headers, method=method)
         tls = [urllib.request.HTTPSHandler(context=tls_context())] if parts.scheme == "https" else []

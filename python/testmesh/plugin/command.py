@@ -67,12 +67,23 @@ class Command:
         self.settings: list[Word] = []  # of `addopts`, which the mesh reads itself
         self.typed: list[Word] = []     # with those of PYTEST_ADDOPTS
 
-    def tolerate_settings(self) -> None:
-        """Settings may speak of packages that only the mesh installs. There they are checked."""
+    def tolerate_settings(self) -> str | None:
+        """Settings may speak of packages that only the mesh installs. There they are checked. Names the first lack."""
         config: Any = self.config
-        config._validate_config_options = lambda: None
+        lacks = []
         for filters in (config.getini("filterwarnings"), config.known_args_namespace.pythonwarnings or []):
+            lacks += [f"the warning filter {text} cannot be imported here" for text in filters if not is_importable(text)]
             filters[:] = filter(is_importable, filters)
+        try:
+            type(config)._validate_plugins(config)
+        except pytest.UsageError as error:
+            lacks.append("required plugins are missing here: " + str(error).partition(": ")[2])
+        return next(iter(lacks), None)
+
+    def name_unknown(self) -> str | None:
+        """After read(): names the first option that belongs to no local plugin."""
+        return next((f"the option {word.name} is unknown here" for word in self.settings + self.typed
+                     if not word.is_known and not word.name.startswith("--mesh")), None)
 
     def read(self) -> list[str]:
         """Returns the words for the pytest here: without the options of plugins that it lacks."""

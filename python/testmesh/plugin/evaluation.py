@@ -11,7 +11,7 @@ from typing import IO, Any, Iterator, NamedTuple
 
 import pytest
 
-from testmesh.plugin import tree
+from testmesh.plugin import mode, tree
 from testmesh.plugin.client import AWAY_S, ROOM_S, Busy, Form, Node, NoNode, Refused
 from testmesh.plugin.early import Early
 from testmesh.plugin.memory import JSON_MAX, Memory
@@ -139,7 +139,7 @@ class Evaluation:
         try:
             return self._send(f"/evaluation/{change.evaluation}/rerun", text, archive)
         except Refused as error:
-            if error.status >= SERVER_ERROR:
+            if error.status >= SERVER_ERROR or mode.by_refusal(error.code, str(error)):
                 raise
             return None  # the whole is sent, and what is wrong with it is told of that
         finally:

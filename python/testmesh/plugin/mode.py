@@ -1,7 +1,78 @@
-"""Chooses between mirror mode and detect mode. Pure."""
+"""The reasons for detect mode. Each function returns one, or None if mirror mode may go on. Pure."""
 
 from __future__ import annotations
+
+import re
+from typing import Any, NamedTuple, Sequence
+
+NAMES_MAX = 10  # in one line
+# The packages of an environment in which only pytest and this plugin were installed.
+BARE = frozenset(("pytest", "pluggy", "iniconfig", "packaging", "pygments", "colorama", "tomli", "exceptiongroup",
+                  "typing-extensions", "attrs", "py", "testmesh", "uv", "pip", "setuptools", "wheel"))
+LACKS_PLUGIN = re.compile(r"not found in `markers`|Unknown config option|Unknown pytest\.mark")
+READ_WITHOUT_DEFAULT = re.compile(r"""\b(?:getenv|environ\.get)\(\s*["'](\w+)["']\s*\)""")
 
 
 class Fallback(Exception):
     """Mirror mode is impossible. The text completes "detect mode, because ..."."""
+
+
+class Failure(NamedTuple):
+    """An exception of the local collection."""
+
+    text: str
+    module: str = ""  # that an ImportError names
+    is_found: bool = False  # the package of that module exists here
+    source: str = ""  # of the project's files in the traceback
+
+
+class Offer(NamedTuple):
+    """An estimate of the things that detect mode would add. It may be generous: a real error recurs on the mesh."""
+
+    absent: Sequence[str] = ()  # declared packages that are not installed
+    lists: str = ""  # the text of all lists of packages, normalised like their names
+    modules: frozenset[str] = frozenset()  # names of the project's modules and folders
+    builds: bool = False  # a step on the mesh may generate modules
+    variables: frozenset[str] = frozenset()  # that are not set here
+
+
+def normalise(name: str) -> str:
+    return re.sub(r"[-_.]+", "-", name).lower()
+
+
+def listed(names: Sequence[str]) -> str:
+    return ", ".join(names[:NAMES_MAX]) + (f" and {len(names) - NAMES_MAX} more" if len(names) > NAMES_MAX else "")
+
+
+def by_options(option: Any, python: str) -> str | None:
+    """`python` is the local minor version."""
+    given = {"--mesh-mode=detect": option.mesh_mode == "detect", "--noconftest": option.noconftest,
+             "--mesh-extra": option.mesh_extra, "--mesh-group": option.mesh_group,
+             "--mesh-lenient": option.mesh_lenient,
+             f"--mesh-python={option.mesh_python}": option.mesh_python and option.mesh_python != python}
+    return next((f"{name} is given" for name, is_given in given.items() if is_given), None)
+
+
+def by_runner(installed: frozenset[str], absent: Sequence[str]) -> str | None:
+    """A bare CI runner leaves the installation to the mesh, even if its tests can be collected."""
+    return f"this CI runner has only pytest, and lacks {listed(absent)}" if absent and installed <= BARE else None
+
+
+def by_refusal(code: str, text: str) -> str | None:
+    if code == "mesh-upgrading" or (code == "bad-option" and "unknown option" in text):
+        return "a node runs an older release"
+    return text.partition("; ")[0] if code == "python-missing" else None
+
+
+def by_failure(failure: Failure, offer: Offer) -> str | None:
+    top = failure.module.partition(".")[0]
+    if top and not failure.is_found and (offer.absent or top in offer.modules or normalise(top) in offer.lists):
+        return f"{failure.module} cannot be imported here"
+    if top and offer.builds and (top in offer.modules or not failure.is_found):
+        return f"{failure.module} cannot be imported here, where the project is not built"
+    if offer.absent and LACKS_PLUGIN.search(failure.text):
+        return f"a marker or setting is unknown here without {listed(offer.absent)}"
+    words = re.findall(r"\w+", failure.text) + failure.text.upper().splitlines()  # pydantic has a line for each field
+    if "None" in failure.text:
+        words += READ_WITHOUT_DEFAULT.findall(failure.source)
+    return next((f"{word} is not set here" for word in words if word in offer.variables), None)

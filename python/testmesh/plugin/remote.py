@@ -36,6 +36,7 @@ class Remote:
         self.check: Callable[[Record], None] = verdict.check  # raises if a document has no results
         self.results = Results({}, [], [])  # of the last evaluation, also those that the report does not come to
         self.reported: set[str] = set()  # the failures among them that it has
+        self.replayed = 0  # tests
         self.warned: dict[str, list[Record]] = {}  # by test
         self.faults: list[Fault] = []
         self.is_cut_short = False  # files were cancelled
@@ -43,6 +44,8 @@ class Remote:
 
     def make_options(self) -> dict[str, Any]:
         options = {**request.make_options(self.config, self.command, self.layout, self.stops_itself), **self.options}
+        options["variables"] = {name: value for name, value in options.get("variables", {}).items()
+                                if name not in self.secrets}
         return {key: value for key, value in options.items() if value}
 
     def evaluate(self, waits: bool = False) -> Results:
@@ -67,7 +70,7 @@ class Remote:
             self._note_results()
             raise
         self.results = results = self._fetch(self.early if is_stopped else None)
-        is_selection = self.config.getoption("lf", False) or self.config.option.file_or_dir or self.config.option.keyword
+        is_selection = any(self.config.getoption(name, None) for name in ("lf", "file_or_dir", "keyword"))
         self.early.remember(results.tests, verdict.modules(results.document),
                             not (self.is_cut_short or is_selection or options.get("dist") == "no"))
         if is_stopped and self.is_cut_short and sum(map(is_failure, results.tests)) < enough:
@@ -133,6 +136,7 @@ class Remote:
     def replay(self, record: Record) -> None:
         """Reports one test as if it had just run here."""
         hook = self.config.hook
+        self.replayed += 1
         reports = list(self.translator.tests(record))
         location = reports[0].location
         hook.pytest_runtest_logstart(nodeid=record["test"], location=location)

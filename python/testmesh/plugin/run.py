@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import contextlib
+import sys
 from typing import Any, Generator, Iterator
 
 import pytest
 
-from testmesh.plugin import write_line
+from testmesh.plugin import environ, mode, verdict, write_line
+from testmesh.plugin.attempt import Attempt, withdraw_collection
 from testmesh.plugin.choice import Choice
 from testmesh.plugin.client import Node, NoNode, Refused
 from testmesh.plugin.command import Command
@@ -20,6 +22,7 @@ from testmesh.plugin.reports import add_faults_to_junit
 from testmesh.plugin.summary import Summary
 
 INTERNAL_ERROR = 3
+PYTHON = "%d.%d" % sys.version_info[:2]
 
 
 @contextlib.contextmanager
@@ -42,13 +45,42 @@ def stop_at_collection_errors(session: pytest.Session) -> None:
 
 
 class MeshRun:
+    """Made before pytest loads a conftest.py, and registered by start() after that."""
+
     def __init__(self, config: pytest.Config, node: Node, command: Command) -> None:
         self.config, self.node, self.command = config, node, command
         self.is_forced = config.known_args_namespace.mesh_mode == "mirror"
         self.summary = Summary(self.is_forced)
-        self.mirror = Mirror(config) if self.is_forced else None
+        self.reason: str | None = None  # for detect mode
+        self.attempt: Attempt | None = None
+        self.mirror: Mirror | None = None
         self.detect: Detect | None = None
         self.remote: Remote | None = None
+        self._fall_back(mode.by_options(config.known_args_namespace, PYTHON))
+        if not self.reason:
+            environ.apply(config)
+            self.attempt = Attempt(config, self._fall_back)
+            self._fall_back(self.attempt.explain_runner())
+        self._fall_back(command.tolerate_settings())
+        if not self.reason:
+            self.mirror = Mirror(config)
+
+    def start(self, loaded: Any, args: list[str]) -> None:
+        """`loaded` is the outcome of loading the first conftest.py files."""
+        plugins = self.config.pluginmanager
+        if self.attempt and self.attempt.rescue(loaded):
+            plugins._noconftest = True
+        args[:] = self.command.read()
+        self._fall_back(self.command.name_unknown())
+        plugins.register(self, "mesh-run")
+        if self.mirror:
+            plugins.register(self.attempt, "mesh-attempt")
+
+    def _fall_back(self, reason: str | None) -> None:
+        """Leaves mirror mode if there is a reason. It is called in hook wrappers, which must not raise."""
+        if reason and not self.reason:
+            self.reason, self.mirror = reason, None
+            self.config._validate_config_options = lambda: None  # type: ignore[method-assign]
 
     @pytest.hookimpl(hookwrapper=True, tryfirst=True)
     def pytest_cmdline_main(self) -> Generator[None, Any, None]:
@@ -63,34 +95,53 @@ class MeshRun:
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_collection(self, session: pytest.Session) -> bool | None:
+        if not self.mirror:
+            self._collect_on_mesh(session)
+            return True
         choice = Choice(self.config)
-        if self.mirror:
-            choice.failed.clear()  # pytest applies --lf itself
+        choice.failed.clear()  # pytest applies --lf itself
         self.remote = Remote(self.config, self.node, self.command, choice, self.summary)
-        if self.mirror:
-            return None
+        self.remote.options.update(python=PYTHON, prefer_python=None)
+        return None
+
+    def _collect_on_mesh(self, session: pytest.Session) -> None:
+        self.summary = Summary(is_strict=False)
+        if self.is_forced:
+            raise pytest.UsageError(f"--mesh-mode=mirror is not possible, because {self.reason}")
+        self.summary.mode = f"detect mode, because {self.reason}"
+        self.remote = Remote(self.config, self.node, self.command, Choice(self.config), self.summary)
         self.detect = Detect(self.remote)
         with blaming():
             self.detect.collect(session)
-        return True
+
+    def _run_mirror(self, session: pytest.Session) -> None:
+        assert self.mirror and self.remote
+        self.mirror.proof.collected = len(session.items)
+        stop_at_collection_errors(session)
+        try:
+            if session.items:
+                self.mirror.run(session, self.remote)
+        except Fallback as reason:
+            self._fall_back(str(reason))
+        except Refused as error:
+            self._fall_back(mode.by_refusal(error.code, str(error)))
+            if not self.reason:
+                raise
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtestloop(self, session: pytest.Session) -> bool:
-        assert self.remote
         if self.mirror:
-            stop_at_collection_errors(session)
-            self.mirror.proof.collected = len(session.items)
-            try:
-                with blaming():
-                    if session.items:
-                        self.mirror.run(session, self.remote)
-            except Fallback as reason:
-                raise pytest.UsageError(f"--mesh-mode=mirror: {reason}") from None
+            with blaming():
+                self._run_mirror(session)
+        if not self.mirror and not self.detect:
+            withdraw_collection(session)
+            self._collect_on_mesh(session)
         if self.detect:
             if session.shouldfail and self.detect.collects_more:
                 raise session.Failed(session.shouldfail)
             stop_at_collection_errors(session)
             self.detect.run(session)
+        assert self.remote
         if self.remote.is_cut_short:
             raise session.Interrupted("the evaluation was cancelled on the mesh")
         return True
@@ -103,7 +154,7 @@ class MeshRun:
         yield
         if faults:
             session.exitstatus = max(fault.code for fault in faults)
-        elif exitstatus != pytest.ExitCode.NO_TESTS_COLLECTED:
+        elif exitstatus != pytest.ExitCode.NO_TESTS_COLLECTED and self.remote and self.remote.evaluation.id:
             session.exitstatus = exitstatus
 
     @pytest.hookimpl(hookwrapper=True, tryfirst=True)
@@ -113,15 +164,25 @@ class MeshRun:
             terminalreporter.write_sep("-", "coverage")
             terminalreporter.write_line(self.remote.coverage_report.strip("\n"))
 
-    @pytest.hookimpl(tryfirst=True)
-    def pytest_unconfigure(self) -> None:
+    @pytest.hookimpl(hookwrapper=True, tryfirst=True)
+    def pytest_unconfigure(self) -> Generator[None, Any, None]:
         """Last of all, and also without a summary: the line of totals does not show a fault."""
+        yield
         if self.remote:
             self.summary.notes += self.remote.early.retractions(self.remote.results.tests, self.remote.reported)
-        if self.mirror:
-            self.summary.proof = str(self.mirror.proof)
+        if self.mirror and self.remote:
+            self._sum_up_mirror(self.mirror, self.remote)
         for text, marks in self.summary.lines():
             write_line(self.config, self._localise(text), **marks)
+
+    def _sum_up_mirror(self, mirror: Mirror, remote: Remote) -> None:
+        assert self.attempt
+        summary, absent = self.summary, self.attempt.absent
+        summary.mode = "mirror mode, " + ("because --mesh-mode=mirror is given" if self.is_forced else "the default")
+        if absent:
+            summary.notes.append(f"declared, but installed neither here nor on the mesh: {mode.listed(absent)}")
+        mirror.proof.on_mesh, mirror.proof.nodes = remote.replayed, len(verdict.nodes(remote.results.document))
+        summary.proof = str(mirror.proof)
 
     def _localise(self, text: str) -> str:
         return self.remote.translator.localise(text) if self.remote else text

@@ -10,6 +10,7 @@ from testmesh.plugin.verdict import Fault
 class Summary:
     def __init__(self, is_strict: bool) -> None:
         self.is_strict = is_strict  # mirror mode is forced
+        self.mode = ""
         self.notes: list[str] = []
         self.warnings: list[str] = []
         self.faults: list[Fault] = []
@@ -24,6 +25,8 @@ class Summary:
 
     def lines(self) -> Iterator[tuple[str, dict[str, bool]]]:
         """Yields each line with its colours."""
+        if self.mode:
+            yield "mesh: " + self.mode, {}
         for note in dict.fromkeys(self.notes + self.warnings):
             yield "mesh: " + note, {"yellow": True}
         for fault in dict.fromkeys(self.faults):

@@ -43,6 +43,12 @@ def modules(document: Record) -> dict[str, Record]:
     return {path: module for found in document.get("module_results", {}).values() for path, module in found.items()}
 
 
+def nodes(document: Record) -> set[str]:
+    """The nodes that ran a module or a part of one."""
+    return {node for module in modules(document).values()
+            for node in (module.get("node"), *module.get("more_nodes", ())) if node}
+
+
 def faults(document: Record, tests: list[Record]) -> list[Fault]:
     """The project's faults, and failures of modules that no test result shows."""
     found = [Fault(fault["message"], fault["detail"], fault["exit_code"] if 0 < fault["exit_code"] < 256 else 1)

@@ -1,0 +1,100 @@
+"""Watches the local collection for errors that detect mode would avoid, and withdraws its reports after a fallback."""
+
+from __future__ import annotations
+
+import functools
+import importlib.util
+import os
+import traceback
+from pathlib import Path
+from typing import Any, Callable, Generator, Iterator
+
+import pytest
+from _pytest.junitxml import LogXML
+
+from testmesh.plugin import declared, mode
+from testmesh.plugin.layout import Layout, find_top
+from testmesh.plugin.mode import Failure, Fallback, Offer
+
+
+def causes(error: BaseException | None) -> Iterator[BaseException]:
+    seen = set()
+    while error is not None and id(error) not in seen:
+        seen.add(id(error))
+        yield error
+        error = error.__cause__ or error.__context__
+
+
+def is_found(module: str) -> bool:
+    """Whether its top-level package exists. A namespace may lack any part, and does not count."""
+    try:
+        spec = importlib.util.find_spec(module.partition(".")[0])
+    except (ImportError, ValueError):
+        return False
+    return bool(spec and spec.origin)
+
+
+def describe(error: BaseException, top: Path) -> Failure:
+    module = error.name or "" if isinstance(error, ImportError) else ""
+    paths = {Path(frame.f_code.co_filename) for frame, _ in traceback.walk_tb(error.__traceback__)}
+    own = sorted(path for path in paths if path.is_relative_to(top) and "site-packages" not in path.parts)
+    text = "" if isinstance(error, (SyntaxError, NameError, ImportError, pytest.Collector.CollectError)) else str(error)
+    is_absent = isinstance(error, ModuleNotFoundError) and ("." not in module or not is_found(module))
+    return Failure(text, module, not is_absent, "\n".join(map(declared.read_text, own)))
+
+
+def withdraw_collection(session: pytest.Session) -> None:
+    """The mesh will report the skipped modules, errors, warnings and deselected tests again."""
+    session.testsfailed = session.testscollected = 0
+    plugins = session.config.pluginmanager
+    getattr(plugins.getplugin("terminalreporter"), "stats", {}).clear()
+    for xml in plugins.get_plugins():
+        if isinstance(xml, LogXML):
+            xml.stats = dict.fromkeys(xml.stats, 0)
+            xml.node_reporters.clear()
+            xml.node_reporters_ordered.clear()
+
+
+class Attempt:
+    """A plugin that is registered if pytest collects locally."""
+
+    def __init__(self, config: pytest.Config, fall_back: Callable[[str | None], None]) -> None:
+        self.config, self.fall_back = config, fall_back
+        self.top = find_top(config.rootpath, config.invocation_params.dir)
+        self.absent = declared.absent_packages(self.top)
+
+    @functools.cached_property
+    def offer(self) -> Offer:
+        return declared.find_offer(Layout(self.config), bool(self.config.known_args_namespace.mesh_service))
+
+    def explain_runner(self) -> str | None:
+        is_ci = os.environ.get("CI", "").lower() not in ("", "0", "false")
+        return mode.by_runner(declared.installed_names(), self.absent) if is_ci and self.absent else None
+
+    def explain(self, error: BaseException) -> str | None:
+        """The reason for detect mode, or None for an error that the project has there, too."""
+        if isinstance(error, Fallback):
+            return str(error)
+        if isinstance(error, (KeyboardInterrupt, pytest.Session.Failed)):
+            return None
+        reasons = (mode.by_failure(describe(cause, self.top), self.offer) for cause in causes(error))
+        return next(filter(None, reasons), None)
+
+    @pytest.hookimpl(tryfirst=True)
+    def pytest_exception_interact(self, call: pytest.CallInfo[Any]) -> None:
+        """Ends the collection before any plugin gets the report of the error."""
+        reason = self.explain(call.excinfo.value) if call.when == "collect" and call.excinfo else None
+        if reason:
+            raise Fallback(reason)
+
+    @pytest.hookimpl(hookwrapper=True, tryfirst=True)
+    def pytest_collection(self) -> Generator[None, Any, None]:
+        self.rescue((yield))
+
+    def rescue(self, outcome: Any) -> bool:
+        """Replaces the exception of a hook with a fallback, if that helps. Returns whether it did."""
+        reason = self.explain(outcome.excinfo[1]) if outcome.excinfo else None
+        if reason:
+            outcome.force_result([])
+            self.fall_back(reason)
+        return bool(reason)

@@ -1,0 +1,124 @@
+"""Reads the packages and variables that a project declares, and compares them with this machine.
+
+This is a small part of the node's detection (runner/describe/). It serves a note and the choice of the mode, and never
+decides what is installed.
+"""
+
+from __future__ import annotations
+
+import configparser
+import contextlib
+import importlib.metadata
+import os
+import re
+from pathlib import Path
+from typing import Any, Iterator
+
+from packaging.requirements import Requirement  # pytest needs it, too
+
+from testmesh.plugin import ini
+from testmesh.plugin.layout import Layout, read_toml, table
+from testmesh.plugin.mode import Offer, normalise
+
+GROUPS = ("test", "tests", "testing", "dev")
+BASE_LISTS = ("requirements.txt", "requirements/base.txt")
+TEST_LISTS = [form.format(group) for group in GROUPS for form in (
+    "requirements-{}.txt", "requirements_{}.txt", "{}-requirements.txt", "requirements/{}.txt", "{}/requirements.txt")]
+ANY_LIST = re.compile(r"(?i)requirement.*\.(txt|in)$|(^|/)((pyproject|pylock|tox|hatch)\.toml|setup\.(py|cfg)|Pipfile"
+                      r"|(tox|testmesh)\.ini|(uv|poetry|pdm|Pipfile)\.lock|environment\.ya?ml|manage\.py)$")
+# Example files for .env, the jobs of CI systems, the settings of tox and Django's manage.py.
+SETS_VARIABLES = re.compile(r"(?i)(^|/)(\.?env[._-][^/]+(?<!\.py)|[^/]+\.env|\.github/workflows/.*|\.gitlab-ci\.yml"
+                            r"|tox\.(ini|toml)|pyproject\.toml|manage\.py)$")
+OF_SERVICES = ("DATABASE_URL", "REDIS_URL", "PGHOST", "PGPORT", "PGUSER", "PGPASSWORD", "PGDATABASE")
+
+
+def read_text(path: Path) -> str:
+    try:
+        return ini.decode(path.read_bytes())
+    except (OSError, ValueError):
+        return ""
+
+
+def read_settings(top: Path, section: str) -> dict[str, str]:
+    return ini.read_section(read_text(top / "testmesh.ini"), section)
+
+
+def read_lists(paths: list[Path]) -> Iterator[str]:
+    for path in paths:  # which grows by the lists that each includes
+        for line in read_text(path).splitlines():
+            included = re.match(r"\s*(?:-r|--requirement)[ =]*([^#]+)", line)
+            if not included:
+                yield line
+            elif (other := Path(os.path.normpath(path.parent / ini.unquote(included[1])))) not in paths:
+                paths.append(other)
+
+
+def first_group(*tables: dict[str, Any]) -> Any:
+    return next((groups[name] for name in GROUPS for groups in tables if name in groups), None)
+
+
+def requirements(top: Path) -> Iterator[str]:
+    """The lines of the usual lists for tests. Some may be no requirements."""
+    settings = read_settings(top, "testmesh")
+    if "requirements" in settings or "dependencies" in settings:
+        yield from settings.get("dependencies", "").splitlines()
+        for line in map(ini.without_comment, settings.get("requirements", "").splitlines()):
+            paths = [top / ini.unquote(word) for word in (line, *re.split(r"[,\s]+", line))]
+            yield from read_lists(paths) if any(map(os.path.isfile, paths)) else [line]
+        return
+    for names in (BASE_LISTS, TEST_LISTS):
+        yield from read_lists([top / name for name in names if os.path.isfile(top / name)][:1])
+    toml = read_toml(top / "pyproject.toml")
+    for items in (table(toml, "project").get("dependencies"),
+                  first_group(table(toml, "dependency-groups"), table(toml, "project", "optional-dependencies"))):
+        yield from map(str, items if isinstance(items, list) else ())
+    poetry, pipfile = table(toml, "tool", "poetry"), read_toml(top / "Pipfile")
+    for rows in (table(poetry, "dependencies"), table(first_group(table(poetry, "group")), "dependencies"),
+                 table(poetry, "dev-dependencies"), table(pipfile, "packages"), table(pipfile, "dev-packages")):
+        yield from (name for name, row in rows.items()  # other keys make a package optional or conditional
+                    if name != "python" and not isinstance(row, list) and set(table(row)) <= {"version", "extras"})
+    with contextlib.suppress(configparser.Error):
+        parser = configparser.RawConfigParser()
+        parser.read_string(read_text(top / "setup.cfg"))
+        yield from parser.get("options", "install_requires").splitlines()
+    for items in re.findall(r"""install_requires\s*=\s*\[((?:"[^"]*"|'[^']*'|[\s,]|#.*\n)*)""", read_text(top / "setup.py")):
+        yield from (item for _, item in re.findall(r"""#.*|(["'])(.*?)\1""", items))
+
+
+def is_installed(name: str) -> bool:
+    return any(importlib.metadata.distributions(name=normalise(name).replace("-", "_")))
+
+
+def installed_names() -> frozenset[str]:
+    return frozenset(normalise(package.metadata["Name"] or "") for package in importlib.metadata.distributions())
+
+
+def absent_packages(top: Path) -> list[str]:
+    names = set()
+    for line in requirements(top):
+        with contextlib.suppress(ValueError, KeyError):  # of a line or a marker that is not valid
+            wanted = Requirement(ini.unquote(re.split(r"\s(#|--|\\)", line)[0]))
+            if not wanted.marker or wanted.marker.evaluate({"extra": ""}):
+                names.add(normalise(wanted.name))
+    return sorted(name for name in names if not is_installed(name))
+
+
+def is_built_only_on_mesh(top: Path) -> bool:
+    toml = read_toml(top / "pyproject.toml")
+    stated = re.search(r"""\bname\s*=\s*["']?([\w.-]+)""", read_text(top / "setup.cfg") + read_text(top / "setup.py"))
+    name = table(toml, "project").get("name") or table(toml, "tool", "poetry").get("name") or (stated and stated[1])
+    return ("build-system" in toml or (top / "setup.py").exists()) and not is_installed(str(name or top.name))
+
+
+def find_offer(layout: Layout, names_service: bool) -> Offer:
+    def text_of(pattern: re.Pattern[str]) -> str:
+        return "\n".join(read_text(Path(path)) for name, path in layout.files.items() if pattern.search(name))
+
+    settings = read_settings(layout.top, "testmesh")
+    variables = set(re.findall(r"""\b([A-Z][A-Z0-9_]+)(?:\s*[=:]|["'],)""", text_of(SETS_VARIABLES)))
+    if names_service or re.search("(?i)postgres|redis", settings.get("services", "")):
+        variables.update(OF_SERVICES)
+    modules = {part for name in layout.files if name.endswith((".py", ".pyx", ".pyi", ".c"))
+               for part in name.rpartition(".")[0].split("/")}
+    return Offer(absent_packages(layout.top), normalise(text_of(ANY_LIST)), frozenset(modules),
+                 bool(settings.get("setup")) or is_built_only_on_mesh(layout.top), frozenset(variables - set(os.environ)))

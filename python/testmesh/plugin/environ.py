@@ -1,0 +1,43 @@
+"""Gives the local pytest the variables of [env] and --mesh-env, which the tests have on the mesh."""
+
+from __future__ import annotations
+
+import os
+import re
+import sys
+import time
+from typing import Mapping
+
+import pytest
+
+from testmesh.plugin.declared import read_settings
+from testmesh.plugin.layout import PROJECT, find_top
+
+# Their values describe the sandbox. Here they could break git, or change which files it ignores.
+ONLY_ON_MESH = re.compile(r"PATH|HOME|TMPDIR|XDG_CONFIG_HOME|LD_.*|GIT_(?!AUTHOR_|COMMITTER_).*")
+
+
+def update(values: Mapping[str, str | None]) -> None:
+    for name, value in values.items():
+        if value is None:
+            os.environ.pop(name, None)
+        else:
+            os.environ[name] = value
+    if "TZ" in values and hasattr(time, "tzset"):
+        time.tzset()
+
+
+def apply(config: pytest.Config) -> None:
+    """Called before pytest loads a conftest.py. The variables stay until pytest ends."""
+    top = find_top(config.rootpath, config.invocation_params.dir)
+    values = {name: value.replace(PROJECT, str(top)) for name, value in read_settings(top, "env").items()}
+    for word in config.known_args_namespace.mesh_env:
+        name, has_value, value = word.partition("=")
+        values[name] = value
+        if not name or not has_value:
+            del values[name]
+    values = {name: value for name, value in values.items() if not ONLY_ON_MESH.fullmatch(name)}
+    before = {name: os.environ.get(name) for name in values}
+    config.add_cleanup(lambda: update(before))
+    update(values)
+    sys.path[:0] = [os.path.normpath(top / path) for path in values.get("PYTHONPATH", "").split(":") if path]

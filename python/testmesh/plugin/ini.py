@@ -1,0 +1,69 @@
+"""Reads the sections [testmesh] and [env] of a testmesh.ini as the node does (proto/base/ini.c and saved.c). Pure.
+
+tests/it/test_plugin_mode.py compares the two.
+"""
+
+from __future__ import annotations
+
+import codecs
+import re
+
+CURLY = "«»‘’‚“”„"
+QUOTES = "\"'`" + CURLY
+QUOTED = re.compile(f"""[ \t]*(?:(["'`]).*?\\1|[{CURLY}].*?[{CURLY}]|["'].*)|""")
+COMMENT = re.compile(r"[ \t][#;]")
+PLAIN = {"[\0\xad\u200b\u200e\u200f\u202a-\u202e\u2060\u2066-\u2069\ufeff]": "",
+         "[\v\f\xa0\u2000-\u200a\u202f\u205f\u3000]": " ", "\r\n?|[\u2028\u2029]": "\n"}
+
+
+def decode(data: bytes) -> str:
+    """The text of a file in UTF-8, UTF-16 or Windows-1252, with plain spaces and line ends."""
+    if not re.search(rb"[\x80-\xfd]", data) and b"\0" in data and re.search(rb"(?<!\0)\n(?!\0)", data):
+        text = data.decode("ascii", "ignore")  # PowerShell has appended UTF-16 to other text
+    elif re.match(rb"\xff\xfe|([^\0]\0){2}", data):
+        text = data.decode("utf-16-le", "replace")
+    elif re.match(rb"\xfe\xff|(\0[^\0]){2}", data):
+        text = data.decode("utf-16-be", "replace")
+    else:
+        try:
+            text = data.decode()
+        except UnicodeDecodeError:
+            text = data.removeprefix(codecs.BOM_UTF8).decode("cp1252", "replace")
+    for pattern, plain in PLAIN.items():
+        text = re.sub(pattern, plain, text)
+    return text
+
+
+def unquote(text: str) -> str:
+    text = text.strip()
+    return text[1:-1].strip() if len(text) > 1 and text[0] in QUOTES and text[-1] in QUOTES else text
+
+
+def without_comment(text: str) -> str:
+    quoted = QUOTED.match(text)
+    comment = COMMENT.search(text, quoted.end() if quoted else 0)
+    return text[:comment.start() if comment else None]
+
+
+def read_section(text: str, wanted: str) -> dict[str, str]:
+    """Only the keys of [env] keep their case, and only its values lose their comments and quotes."""
+    values: dict[tuple[str, str], str] = {}
+    section, key, key_indent, gap = "testmesh", "", 0, ""
+    clean = without_comment if wanted == "env" else str
+    for whole in text.split("\n"):
+        line, indent = whole.strip(), len(whole) - len(whole.lstrip())
+        if not line or line[0] in "#;":
+            gap += "" if line else "\n"
+            continue
+        if key and indent > key_indent:
+            values[section, key] += gap + "\n" + clean(line).strip()
+        elif line[0] == "[":
+            key, section = "", unquote(line[1:].partition("]")[0]).lower() if "]" in line else section
+        else:
+            name = without_comment(re.split("=|(?<=.):", line)[0])
+            key = re.sub(r"^export[ \t]+", "", unquote(name)) if section == "env" else unquote(name).lower()
+            key_indent = indent
+            values[section, key] = clean(line[len(name) + 1:]).strip() if line.startswith(("=", ":"), len(name)) else ""
+        gap = ""
+    return {key: unquote(value) if wanted == "env" else value for (section, key), value in values.items()
+            if section == wanted and re.fullmatch(r"[A-Za-z_]\w*", key, re.A)}

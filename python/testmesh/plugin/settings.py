@@ -1,0 +1,53 @@
+"""Gives each option `--mesh-NAME` the key `mesh_NAME` in pytest's settings."""
+
+from __future__ import annotations
+
+import os
+from typing import Any, Iterator
+
+import pytest
+
+
+def options(parser: pytest.Parser) -> Iterator[tuple[str, str, dict[str, Any]]]:
+    """Yields the name, the key and the attributes of each option."""
+    for option in parser.getgroup("mesh").options:
+        if option.dest != "mesh":
+            yield option.names()[0], option.dest, dict(option.attrs())
+
+
+def kind(attributes: dict[str, Any]) -> Any:
+    """The type of an option's setting. pytest 9 does not keep the name of the action."""
+    if attributes.get("action") == "store_true" or attributes.get("nargs") == 0:
+        return "bool"
+    return "args" if attributes.get("default") == [] else None
+
+
+def declare(parser: pytest.Parser) -> None:
+    for name, key, attributes in options(parser):
+        parser.addini(key, f"default for {name}", type=kind(attributes))
+
+
+def spell(config: pytest.Config, parser: pytest.Parser) -> Iterator[str]:
+    """The settings as words of a command line. Their patterns of files are relative to the rootdir."""
+    for name, key, attributes in options(parser):
+        value = config.getini(key)
+        if isinstance(value, list):
+            items = [item for word in value for item in ([word] if "=" in word else word.split(",")) if item]
+            folder = config.rootpath if attributes.get("metavar") == "GLOB" else ""
+            yield from (f"{name}={os.path.join(folder, item)}" for item in items)
+        elif value:
+            yield name if value is True else f"{name}={value}"
+
+
+def apply(config: pytest.Config, parser: pytest.Parser, args: list[str]) -> None:
+    """Puts the settings in front of the typed words, which therefore replace a value and extend a list."""
+    try:
+        words = list(spell(config, parser))
+    except (TypeError, ValueError) as error:
+        raise pytest.UsageError(f"--mesh: a setting is not valid: {error}") from None
+    if words:
+        place = len(config.getini("addopts"))
+        args[place:place] = words
+        parsed = parser.parse_known_args(args)
+        for _, key, _ in options(parser):
+            setattr(config.known_args_namespace, key, getattr(parsed, key))
