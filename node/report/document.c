@@ -91,6 +91,27 @@ static void put_files(struct json_out *out, const struct summary_module *module)
         json_out_close_array(out);
 }
 
+/* Lists the nodes besides `module->addr` that ran a part of the module. */
+static void put_more_nodes(struct json_out *out, const struct summary_module *module)
+{
+    size_t count, told = 0;
+    const struct doc_rec *const *recs = summary_records(module, &count);
+    for (size_t i = 0; i < count && module->addr; i++) {
+        bool is_new = recs[i]->addr && strcmp(recs[i]->addr, module->addr) != 0;
+        for (size_t k = 0; k < i && is_new; k++)
+            is_new = !recs[k]->addr || strcmp(recs[k]->addr, recs[i]->addr) != 0;
+        if (!is_new)
+            continue;
+        if (told++ == 0) {
+            json_out_key(out, "more_nodes");
+            json_out_open_array(out);
+        }
+        json_out_str(out, recs[i]->addr);
+    }
+    if (told > 0)
+        json_out_close_array(out);
+}
+
 static void put_module(struct json_out *out, const struct summary_module *module)
 {
     json_out_open_object(out);
@@ -120,6 +141,7 @@ static void put_module(struct json_out *out, const struct summary_module *module
         json_out_key_int(out, "exit_code", module->rec->exit_code);
         doc_limit_encode(&module->rec->limit, out);
         put_files(out, module);
+        put_more_nodes(out, module);
         if (module->rec->python)
             json_out_key_str(out, "python", module->rec->python);
         if (module->rec->repeated)
