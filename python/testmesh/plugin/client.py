@@ -179,7 +179,7 @@ class Node:
             wait = error.headers.get("Retry-After", "")
             refused = _problem(error)
             seconds = patience(wait)
-            if seconds is not None and error.code in (429, *GATEWAY):
+            if seconds is not None and error.code in (429, *GATEWAY) and refused.code != "mesh-upgrading":
                 raise Busy(refused, seconds) from None
             if error.code in GATEWAY and not refused.code:
                 raise NoNode(str(refused)) from None

@@ -72,7 +72,7 @@ class Command:
         config: Any = self.config
         lacks = []
         for filters in (config.getini("filterwarnings"), config.known_args_namespace.pythonwarnings or []):
-            lacks += [f"the warning filter {text} cannot be imported here" for text in filters if not is_importable(text)]
+            lacks += [f"the warning filter {text} needs a package" for text in filters if not is_importable(text)]
             filters[:] = filter(is_importable, filters)
         try:
             type(config)._validate_plugins(config)

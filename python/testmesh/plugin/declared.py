@@ -24,6 +24,7 @@ GROUPS = ("test", "tests", "testing", "dev")
 BASE_LISTS = ("requirements.txt", "requirements/base.txt")
 TEST_LISTS = [form.format(group) for group in GROUPS for form in (
     "requirements-{}.txt", "requirements_{}.txt", "{}-requirements.txt", "requirements/{}.txt", "{}/requirements.txt")]
+INSTALL_REQUIRES = re.compile(r"""install_requires\s*=\s*\[((?:"[^"]*"|'[^']*'|[\s,]|#.*\n)*)""")
 ANY_LIST = re.compile(r"(?i)requirement.*\.(txt|in)$|(^|/)((pyproject|pylock|tox|hatch)\.toml|setup\.(py|cfg)|Pipfile"
                       r"|(tox|testmesh)\.ini|(uv|poetry|pdm|Pipfile)\.lock|environment\.ya?ml|manage\.py)$")
 # Example files for .env, the jobs of CI systems, the settings of tox and Django's manage.py.
@@ -81,7 +82,7 @@ def requirements(top: Path) -> Iterator[str]:
         parser = configparser.RawConfigParser()
         parser.read_string(read_text(top / "setup.cfg"))
         yield from parser.get("options", "install_requires").splitlines()
-    for items in re.findall(r"""install_requires\s*=\s*\[((?:"[^"]*"|'[^']*'|[\s,]|#.*\n)*)""", read_text(top / "setup.py")):
+    for items in INSTALL_REQUIRES.findall(read_text(top / "setup.py")):
         yield from (item for _, item in re.findall(r"""#.*|(["'])(.*?)\1""", items))
 
 
@@ -121,4 +122,5 @@ def find_offer(layout: Layout, names_service: bool) -> Offer:
     modules = {part for name in layout.files if name.endswith((".py", ".pyx", ".pyi", ".c"))
                for part in name.rpartition(".")[0].split("/")}
     return Offer(absent_packages(layout.top), normalise(text_of(ANY_LIST)), frozenset(modules),
-                 bool(settings.get("setup")) or is_built_only_on_mesh(layout.top), frozenset(variables - set(os.environ)))
+                 bool(settings.get("setup")) or is_built_only_on_mesh(layout.top),
+                 frozenset(variables - set(os.environ)))

@@ -45,6 +45,13 @@ def without_comment(text: str) -> str:
     return text[:comment.start() if comment else None]
 
 
+def read_key(text: str, section: str) -> str:
+    key = text.strip()
+    if len(key) > 1 and (key[0] == key[-1] in QUOTES or {key[0], key[-1]} <= set(CURLY)):
+        key = unquote(key)
+    return re.sub(r"^export[ \t]+", "", key) if section == "env" else key.lower()
+
+
 def read_section(text: str, wanted: str) -> dict[str, str]:
     """Only the keys of [env] keep their case, and only its values lose their comments and quotes."""
     values: dict[tuple[str, str], str] = {}
@@ -61,8 +68,7 @@ def read_section(text: str, wanted: str) -> dict[str, str]:
             key, section = "", unquote(line[1:].partition("]")[0]).lower() if "]" in line else section
         else:
             name = without_comment(re.split("=|(?<=.):", line)[0])
-            key = re.sub(r"^export[ \t]+", "", unquote(name)) if section == "env" else unquote(name).lower()
-            key_indent = indent
+            key, key_indent = read_key(name, section), indent
             values[section, key] = clean(line[len(name) + 1:]).strip() if line.startswith(("=", ":"), len(name)) else ""
         gap = ""
     return {key: unquote(value) if wanted == "env" else value for (section, key), value in values.items()
