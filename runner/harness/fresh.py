@@ -20,7 +20,8 @@ READ_AT_START = ("PYTHON", "LANG", "LC_", "TZ", "LD_", "OPENSSL_")
 
 def begin_anew(job: Dict[str, Any], fds: Tuple[int, ...], root: str, folders: List[str], parts: Dict[str, Any]) -> None:
     """Becomes `server.py --anew` where that is needed; else returns. `folders` are on the path from the start."""
-    if "plugin" not in parts or not (any(name.startswith(READ_AT_START) for name in job["variables"]) or
+    pending = set(job["variables"]).difference(job.get("adopted", ()))  # see locales.py
+    if "plugin" not in parts or not (any(name.startswith(READ_AT_START) for name in pending) or
                                      has_hidden(root, folders, parts)):
         return
     data = marshal.dumps((job, fds, root, parts["codes"]))

@@ -23,6 +23,9 @@ def run(job, fds, root, parts):
     status = 3
     try:
         trees = {} if stream.number else begin(job, root, stream, parts)
+        is_mirror = job["kind"] in NEED_PYTEST and job["asked"]["is_mirror"]
+        if is_mirror:
+            parts["locales"]().adopt(job, root)
         if job["kind"] in NEED_PYTEST and not is_isolated(job):
             parts["fresh"].begin_anew(dict(job, sent=stream.number), fds, root, first_on_path(root), parts)
         if job["given"]:
@@ -31,6 +34,8 @@ def run(job, fds, root, parts):
             if not is_isolated(job):
                 put_on_path(root)  # as `python -m` has it when it looks for pytest
             parts["import_pytest"]()
+        if is_mirror:
+            parts["libraries"]().watch(job, root)
         status = KINDS[job["kind"]](job, root, stream, parts)
     except BaseException as error:
         message, text = parts["cause"].Causes(root).of(error)

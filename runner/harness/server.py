@@ -118,6 +118,7 @@ def load_parts():
     parts["syntax"] = load("syntax", source=parts["source"])
     parts["hidden"] = lambda: load("hidden", source=parts["source"])
     parts["commands"] = lambda: load("commands", payload=parts["payload"], skip=parts["skip"])
+    parts["locales"], parts["libraries"] = lambda: load("locales"), lambda: load("libraries")
     parts["describe"] = lambda: load_archive("describe")
     parts["ask"] = lambda: load_archive("ask")
     parts["survey"] = lambda: load_archive(SURVEY)

@@ -10,7 +10,7 @@ from typing import Iterable
 
 import pytest
 
-from testmesh.plugin import request, sensitive
+from testmesh.plugin import request
 from testmesh.plugin.layout import OUTSIDE, Layout
 from testmesh.plugin.mirror import unignored, variables, withheld
 from testmesh.plugin.mirror.ignored import Folder
@@ -51,11 +51,10 @@ def add_ignored(layout: Layout, loaded: Loaded) -> set[Path]:
     """Adds the ignored files that the collection needs, and returns them."""
     added: set[Path] = set()
     for path in filter(os.path.isdir, layout.folders):
-        sent = sent_below(layout, path)
-        if sent or not sensitive.is_like_settings(path.name):  # the name of a wholly ignored folder counts too
-            chosen = Folder(path).choose(loaded, sent)
-            layout.add_files(path, chosen)
-            added.update(path / name for name in chosen)
+        above = layout.prefix(path) if path.is_relative_to(layout.top) else path.name + "/"
+        chosen = Folder(path).choose(loaded, sent_below(layout, path), above)
+        layout.add_files(path, chosen)
+        added.update(path / name for name in chosen)
     return added
 
 

@@ -67,11 +67,13 @@ class Folder:
                 elif is_regular and entry.is_dir(follow_symlinks=False) and (name, True) not in seen:
                     left.append((name, True))
 
-    def choose(self, loaded: Loaded, sent: set[str]) -> dict[str, str]:
-        """Returns the paths of the files to add to `sent`, by name. A link never brings a file along, but it may give
-        a second name to a file that is sent anyway, as libfast.so does to libfast.so.1."""
+    def choose(self, loaded: Loaded, sent: set[str], above: str) -> dict[str, str]:
+        """Returns the paths of the files to add to `sent`, by name. `above` counts as the beginning of each name.
+
+        A link never brings a file along, but it may give a second name to a file that is sent anyway, as libfast.so
+        does to libfast.so.1."""
         needed = self.names(loaded.files).union(self._in_packages(self.names(loaded.packages)))
-        paths = {name: self.locate(name) for name in needed - sent if not sensitive.is_like_settings(name)}
+        paths = {name: self.locate(name) for name in needed - sent if not sensitive.is_like_settings(above + name)}
         links = {name: os.path.realpath(path) for name, path in paths.items() if os.path.islink(path)}
         chosen = {name: path for name, path in paths.items() if name not in links and os.path.isfile(path)}
         known = sent.union(chosen)

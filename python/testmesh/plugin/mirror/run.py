@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from testmesh.plugin import verdict
+from testmesh.plugin.mirror.files import Files, drop_unsafe
 from testmesh.plugin.mirror.proof import Proof
 from testmesh.plugin.mirror.tests import Tests
 from testmesh.plugin.mirror.upload import Upload
@@ -17,10 +18,12 @@ class Mirror:
     def __init__(self, config: pytest.Config) -> None:
         self.config = config
         self.proof = Proof()
+        self.files = Files(config)
         self.tests = Tests(config)
 
     def run(self, session: pytest.Session, remote: Remote) -> None:
         """Takes the place of pytest's loop over `session.items`, which is not empty."""
+        drop_unsafe(remote.layout)
         upload = Upload(self.config, remote.layout.files)
         self._describe(session, remote, upload)
         try:
@@ -34,6 +37,7 @@ class Mirror:
     def _describe(self, session: pytest.Session, remote: Remote, upload: Upload) -> None:
         """Adds the packages, the files and the tests of this machine to the request."""
         remote.options["mirror"] = True
+        self.files.describe(remote, upload, [])
         upload.add_json("tests.json", self.tests.describe(session.items, remote.layout, lambda item: ""))
 
     def _evaluate(self, remote: Remote, upload: Upload) -> None:

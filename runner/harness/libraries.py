@@ -1,0 +1,58 @@
+"""Names the caller's compiled libraries that cannot run on this node.
+
+A project often catches that error and falls back on other code, whose tests would then pass without a word.
+"""
+from __future__ import annotations
+
+import _imp
+import contextlib
+import json
+import os
+import sys
+from typing import Any, Callable
+
+__tracebackhide__ = True
+
+LISTED = ".testmesh-mirror/libraries.json"  # from python/testmesh/plugin/mirror/files.py
+
+
+def read_target(path: str) -> bytes:
+    """Returns the magic number, word size, byte order and processor from an ELF header."""
+    with open(path, "rb") as file:
+        header = file.read(20)
+    return header[:6] + header[18:]
+
+
+def watch(job: dict[str, Any], root: str) -> None:
+    """Precedes the project's code. Adds to job["warnings"], now and whenever a listed library fails to load."""
+    try:
+        with open(os.path.join(root, LISTED), "rb") as file:
+            names = {os.path.realpath(os.path.join(root, name)): name for name in json.load(file)}
+        foreign = [path for path in names if read_target(path) != read_target(sys.executable)]
+    except (OSError, ValueError, TypeError):
+        return  # another client than our plugin made the upload
+
+    def warn(path: str, reason: object) -> None:
+        job.setdefault("warnings", []).append(f"the library {names.pop(path)} cannot run on a node: {reason}")
+
+    def watched(load: Callable[..., Any]) -> Callable[..., Any]:
+        def wrapper(subject: Any, *more: Any) -> Any:
+            try:
+                return load(subject, *more)
+            except (OSError, ImportError) as error:
+                asked = os.fsdecode(getattr(subject, "origin", subject) or "")
+                for path in list(names):  # the caller may have found a bare name through LD_LIBRARY_PATH
+                    if path == os.path.realpath(asked) or os.path.basename(names[path]) == asked:
+                        warn(path, error)
+                raise
+
+        return wrapper
+
+    for path in foreign:  # Python does not even try an extension module of another system
+        warn(path, "it is not built for Linux on " + os.uname().machine)
+    if names:
+        _imp.create_dynamic = watched(_imp.create_dynamic)
+        with contextlib.suppress(ImportError):
+            import ctypes
+
+            ctypes._dlopen = watched(ctypes._dlopen)  # type: ignore[attr-defined]
