@@ -49,7 +49,7 @@ def run_side(python: str, folder: str, words: list[str], status: int = 1) -> tup
     done = subprocess.run(argv, cwd=folder, env=env, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
                           check=False)
     seconds = time.perf_counter() - started
-    last = done.stdout.rstrip().rsplit("\n", 1)[-1]
+    last = [line for line in done.stdout.splitlines() if not line.startswith("mesh: ")][-1]
     assert done.returncode == status, done.stdout
     return seconds, {"project": {outcome: int(count) for count, outcome in SUMMARY.findall(last)}}
 

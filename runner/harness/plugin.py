@@ -233,6 +233,11 @@ class Watcher:
         if report.outcome == "failed":
             self.has_failures = True
 
+    def pytest_load_initial_conftests(self, early_config):
+        """The keys mesh_* belong to the plugin of `pytest --mesh`, which is not installed here."""
+        unknown = getattr(early_config, "_get_unknown_ini_keys", list)
+        early_config._get_unknown_ini_keys = lambda: [key for key in unknown() if not key.startswith("mesh_")]
+
     @pytest.hookimpl(hookwrapper=True, trylast=True)
     def pytest_cmdline_parse(self):
         """Before version 8, pytest's own wrapper raises the error, and pluggy then skips the outer ones."""

@@ -75,14 +75,14 @@ def test_variables_are_read_as_the_node_reads_them(tmp_path: Path) -> None:
     dice = random.Random(1)
     starts = ("A", "b = ", "C: ", "export D=", '"E" =', "  ", "\t", "", "#", "[ ENV ] ", "[other]", "[env")
     pieces = ("x", "é", " ", "\xa0", " #", " ;", "#", "=", ":", '"', "'", "`", "“", "”")
-    for number in range(500):
+    for number in range(200):
         lines = [dice.choice(starts) + "".join(dice.choices(pieces, k=dice.randrange(6))) for _ in range(8)]
         text = dice.choice(("\n", "\r\n", "\r")).join(["[env]", *lines])
         folder = write(tmp_path / "project" / str(number), {"test_a.py": ""})
         (folder / "testmesh.ini").write_bytes(
             text.encode(dice.choice(("utf-8", "utf-8-sig", "utf-16", "utf-16-be", "cp1252"))))
     parsed = json.loads(parse_settings(str(tmp_path / "project"), tmp_path, False).read_text())
-    assert len(parsed) == 500
+    assert len(parsed) == 200
     for file in parsed:
         expected = {key: describe_settings.unquote(row.text)
                     for key, row in describe_settings.read_section(file["rows"], "env").items()

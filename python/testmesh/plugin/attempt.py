@@ -13,7 +13,7 @@ import pytest
 from _pytest.junitxml import LogXML
 
 from testmesh.plugin import declared, mode
-from testmesh.plugin.layout import Layout, find_top
+from testmesh.plugin.layout import find_top
 from testmesh.plugin.mode import Failure, Fallback, Offer
 
 
@@ -65,7 +65,7 @@ class Attempt:
 
     @functools.cached_property
     def offer(self) -> Offer:
-        return declared.find_offer(Layout(self.config), bool(self.config.known_args_namespace.mesh_service))
+        return declared.find_offer(self.top, bool(self.config.known_args_namespace.mesh_service))
 
     def explain_runner(self) -> str | None:
         is_ci = os.environ.get("CI", "").lower() not in ("", "0", "false")

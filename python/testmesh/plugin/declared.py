@@ -16,8 +16,8 @@ from typing import Any, Iterator
 
 from packaging.requirements import Requirement  # pytest needs it, too
 
-from testmesh.plugin import ini
-from testmesh.plugin.layout import Layout, read_toml, table
+from testmesh.plugin import ini, tree
+from testmesh.plugin.layout import read_toml, table
 from testmesh.plugin.mode import Offer, normalise
 
 GROUPS = ("test", "tests", "testing", "dev")
@@ -111,16 +111,18 @@ def is_built_only_on_mesh(top: Path) -> bool:
     return ("build-system" in toml or (top / "setup.py").exists()) and not is_installed(str(name or top.name))
 
 
-def find_offer(layout: Layout, names_service: bool) -> Offer:
-    def text_of(pattern: re.Pattern[str]) -> str:
-        return "\n".join(read_text(Path(path)) for name, path in layout.files.items() if pattern.search(name))
+def find_offer(top: Path, names_service: bool) -> Offer:
+    files = [name.replace(os.sep, "/") for name in tree.list_files(str(top))]
 
-    settings = read_settings(layout.top, "testmesh")
+    def text_of(pattern: re.Pattern[str]) -> str:
+        return "\n".join(read_text(top / name) for name in files if pattern.search(name))
+
+    settings = read_settings(top, "testmesh")
     variables = set(re.findall(r"""\b([A-Z][A-Z0-9_]+)(?:\s*[=:]|["'],)""", text_of(SETS_VARIABLES)))
     if names_service or re.search("(?i)postgres|redis", settings.get("services", "")):
         variables.update(OF_SERVICES)
-    modules = {part for name in layout.files if name.endswith((".py", ".pyx", ".pyi", ".c"))
+    modules = {part for name in files if name.endswith((".py", ".pyx", ".pyi", ".c"))
                for part in name.rpartition(".")[0].split("/")}
-    return Offer(absent_packages(layout.top), normalise(text_of(ANY_LIST)), frozenset(modules),
-                 bool(settings.get("setup")) or is_built_only_on_mesh(layout.top),
+    return Offer(absent_packages(top), normalise(text_of(ANY_LIST)), frozenset(modules),
+                 bool(settings.get("setup")) or is_built_only_on_mesh(top),
                  frozenset(variables - set(os.environ)))

@@ -28,12 +28,12 @@ def declare(parser: pytest.Parser) -> None:
 
 
 def spell(config: pytest.Config, parser: pytest.Parser) -> Iterator[str]:
-    """The settings as words of a command line. Their patterns of files are relative to the rootdir."""
-    for name, key, attributes in options(parser):
+    """The settings as words of a command line. They must not depend on the current folder."""
+    for name, key, _ in options(parser):
         value = config.getini(key)
         if isinstance(value, list):
             items = [item for word in value for item in ([word] if "=" in word else word.split(",")) if item]
-            folder = config.rootpath if attributes.get("metavar") == "GLOB" else ""
+            folder = config.rootpath if key == "mesh_fetch" else ""
             yield from (f"{name}={os.path.join(folder, item)}" for item in items)
         elif value:
             yield name if value is True else f"{name}={value}"
