@@ -9,13 +9,13 @@ import os
 import shlex
 import shutil
 import subprocess
-import sys
 from pathlib import Path
 
 import netns
 import pytest
 import transcript
 import warm
+from callers import Caller
 from node import PROGRAM, ROOT, UID_BASE, Node, build_environment, environment
 
 pytestmark = pytest.mark.ci
@@ -37,9 +37,10 @@ def env(tmp_path: Path) -> dict[str, str]:
     """Of a shell in which the program and the plugin are installed."""
     folder = tmp_path / "bin"
     folder.mkdir()
+    python = Caller(tmp_path / "venv").python
     (folder / "testmesh").symlink_to(os.path.abspath(PROGRAM))
     (folder / "pytest").write_text(f"#!/bin/sh\nPYTHONPATH={shlex.quote(os.path.join(ROOT, 'python'))} "
-                                   f'exec {shlex.quote(sys.executable)} -m pytest -p testmesh.plugin "$@"\n')
+                                   f'exec {shlex.quote(python)} -m pytest -p testmesh.plugin "$@"\n')
     (folder / "pytest").chmod(0o755)
     return {**environment(), "PATH": f"{folder}:{os.environ['PATH']}", "COLUMNS": "80", "NO_COLOR": "1"}
 

@@ -156,7 +156,7 @@ def test_the_client_and_the_plugin(server: Machine) -> None:
     document = json.loads(server.run("testmesh run calc --json 2>/dev/null"))
     assert document["projects"]["calc"]["passed"] == 1
     assert "event: " in server.get(f"/evaluation/{document['id']}/events")
-    said = server.run(f"cd calc; {sys.executable} -m pytest -p testmesh.plugin --mesh")
+    said = server.run(f"cd calc; {sys.executable} -m pytest -p testmesh.plugin --mesh --mesh-mode=detect")
     assert f"mesh: {URL}" in said and "1 passed" in said
 
 

@@ -72,8 +72,8 @@ class Caller:
         self.add(name, files or {name + ".pth": f"{folder}\n"}, origin)
 
     def command(self, *words: str, **variables: str) -> tuple[list[str], dict[str, str]]:
-        argv, env = command(*words, **variables)
-        return [self.python, *argv[1:]], env
+        argv, env = command(**variables)
+        return [self.python, *argv[1:], *words], env
 
     def run(self, folder: Path, *words: str, **variables: str) -> subprocess.CompletedProcess[str]:
         """Runs `python -m pytest` with the plugin."""

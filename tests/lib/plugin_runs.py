@@ -8,7 +8,7 @@ import re
 import subprocess
 import sys
 import xml.etree.ElementTree as ElementTree
-from typing import Iterable
+from typing import Callable, Iterable
 
 from node import ROOT, Node, environment
 
@@ -28,6 +28,10 @@ def write(folder: pathlib.Path, files: dict[str, str]) -> pathlib.Path:
 
 
 def command(*words: str, **variables: str) -> tuple[list[str], dict[str, str]]:
+    """Uses detect mode unless told otherwise: our own interpreter has too many packages to mirror (see callers.py)."""
+    names = {word.partition("=")[0] for word in words}
+    if "--mesh" in names and "--mesh-mode" not in names:
+        words += ("--mesh-mode=detect",)
     env = {**environment(), "PYTHONPATH": os.path.join(ROOT, "python"), "COLUMNS": "100", "CI": "", **variables}
     env = {name: value for name, value in env.items() if value or name != "CI"}
     return [sys.executable, "-m", "pytest", "-p", "testmesh.plugin", *words], env
@@ -49,7 +53,8 @@ def counts(report: pathlib.Path) -> tuple[dict[str, str], list[tuple[str, ...]]]
             sorted((case.get("classname", ""), case.get("name", ""), *(child.tag for child in case)) for case in suite))
 
 
-def compare(node: Node, folder: pathlib.Path, words: Iterable[str], code: int) -> None:
+def compare(node: Node, folder: pathlib.Path, words: Iterable[str], code: int,
+            run: Callable[..., subprocess.CompletedProcess[str]] = run) -> None:
     plain = run(folder, *words, "--junitxml=report.xml")
     expected = counts(folder / "report.xml")
     meshed = run(folder, *words, "--junitxml=report.xml", "--mesh", str(node.address))
