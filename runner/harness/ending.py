@@ -6,6 +6,7 @@ The files travel as one zip:
     deleted         what they deleted of those, a path on each line
     coverage        the data file of coverage.py, if the caller combines it
     coverage.txt    the report that pytest-cov printed, if this process made it
+    journal.json    see journal.py
 """
 from __future__ import annotations
 
@@ -18,6 +19,7 @@ import pytest
 
 FILES_MAX = 16 << 20  # bytes of the zip: BLOB_MAX in runner/job/verdict.c
 SECRET_MIN = 8
+ALLURE = ".testmesh-allure"  # a request that fetches this folder gets the results of allure-pytest in it
 RUNTIME = os.path.dirname(__file__)
 LIBRARY = os.path.dirname(os.__file__) + os.sep
 OF_PART = ("; its process ran only a part of the suite, so a check of the whole suite needs dist = no "
@@ -53,17 +55,27 @@ def measurers(plugin: Any) -> list[Any]:
     return [cov for cov in (controller.cov, getattr(controller, "combining_cov", None)) if cov]
 
 
+def spell(secret: str) -> list[str]:
+    """The forms of a secret in a file: plain or from repr(), and either of them in JSON, as Allure writes it."""
+    import json
+
+    forms = [secret, repr(secret)[1:-1], secret.encode("unicode_escape").decode()]
+    return forms + [json.dumps(form, ensure_ascii=is_ascii)[1:-1] for form in forms for is_ascii in (False, True)]
+
+
 class Ending:
-    """A plugin. The recorder sets `is_part` if tests of the suite run in another process."""
+    """A plugin. The recorder sets `is_part` if tests of the suite run in another process, and may set `journal`."""
 
     def __init__(self, stream: Any, root: str, job: dict[str, Any], records: Any) -> None:
         self.stream, self.root, self.records = stream, root, records
         self.is_part = job["is_part"]
         self.wanted = job["asked"]["coverage"]
         self.patterns = job["asked"]["fetch"]
-        self.secrets = [os.fsencode(value) for value in job["secrets"].values() if len(value) >= SECRET_MIN]
+        self.secrets = {os.fsencode(form) for value in job["secrets"].values() if len(value) >= SECRET_MIN
+                        for form in spell(value)}
         self.has_threshold = not job["given"] or job["given"]["has_settings"]
         self.coverage: Any = None
+        self.journal: Any = None
         self.before = self._look()
 
     def _look(self) -> dict[str, tuple[int, int]]:
@@ -84,6 +96,11 @@ class Ending:
         if self.wanted == "report" and getattr(options, "cov_source", None) == []:
             options.cov_source = ["."]
         yield
+
+    @pytest.hookimpl(tryfirst=True)
+    def pytest_cmdline_main(self, config: Any) -> None:
+        if ALLURE in self.patterns:
+            config.option.allure_report_dir = os.path.join(self.root, ALLURE)
 
     @pytest.hookimpl(hookwrapper=True, trylast=True)
     def pytest_runtestloop(self, session: pytest.Session) -> Iterator[None]:
@@ -106,7 +123,10 @@ class Ending:
             if self.coverage:
                 self._add_coverage(files, watcher)
             watcher.check_status(int(status), OF_PART if self.is_part else "")
-            self._add_files(files, watcher)
+            after = self._look()
+            self._add_files(files, after, watcher)
+            if self.journal:
+                files.update(self.journal.close(after))
             self._send(files, watcher)
         except Exception as error:
             watcher.tell(error)
@@ -130,8 +150,7 @@ class Ending:
         if least and should_fail_under(total, least, digits):
             watcher.say("the coverage of %.2f %% is below the required %g %%\n" % (total, least))
 
-    def _add_files(self, files: dict[str, bytes], watcher: Any) -> None:
-        after = self._look()
+    def _add_files(self, files: dict[str, bytes], after: dict[str, tuple[int, int]], watcher: Any) -> None:
         for path in sorted(path for path in after if after[path] != self.before.get(path)):
             with open(os.path.join(self.root, path), "rb") as file:
                 files["files/" + path] = file.read()

@@ -3,6 +3,7 @@
 #include "proto/base/clock.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
+#include "proto/base/rand.h"
 #include "runner/child/child.h"
 #include "runner/jail/jail.h"
 #include "runner/jail/restrictions.h"
@@ -162,21 +163,27 @@ static void fill_arguments(const struct server *self, const char *python, const 
     *argv = NULL;
 }
 
-/* Python takes its locale and its standard streams' encoding from these once, at its start: they
- * are what a job finds. */
-static const char *const server_env[] = {
-    ("PYTHONHASHSEED=" JOB_HASH_SEED), /* only for a seeded server */
-    "PATH=/usr/local/bin:/usr/bin:/bin",
-    "HOME=/nonexistent",
-    "LANG=C.UTF-8",
-    "USER=tester",
-    "LOGNAME=tester",
-    NULL,
+struct server_env {
+    char hash_seed[sizeof "PYTHONHASHSEED=4294967295"];
+    const char *variables[7];
 };
 
-static const char *const *env_of(const struct server *self)
+/* Python takes its locale and its standard streams' encoding from these once, at its start: they
+ * are what a job finds. The node draws the hash seed, because Python does not reveal its own, and
+ * a replay needs it (runner/harness/journal.py). */
+static void fill_env(const struct server *self, struct server_env *env)
 {
-    return self->is_seeded ? server_env : server_env + 1;
+    *env = (struct server_env){
+        .hash_seed = "PYTHONHASHSEED=" JOB_HASH_SEED,
+        .variables = {env->hash_seed, "PATH=/usr/local/bin:/usr/bin:/bin", "HOME=/nonexistent",
+                      "LANG=C.UTF-8", "USER=tester", "LOGNAME=tester", NULL},
+    };
+    if (self->is_seeded)
+        return;
+    uint32_t seed;
+    rand_system(&seed, sizeof seed);
+    /* 0 would turn the randomisation off. */
+    snprintf(env->hash_seed, sizeof env->hash_seed, "PYTHONHASHSEED=%u", seed | 1);
 }
 
 static struct child *start_jailed(struct server *self, struct event_base *base, uid_t uid,
@@ -205,7 +212,7 @@ static struct child *start_jailed(struct server *self, struct event_base *base, 
         .is_template = true,
         .uid = uid,
         .argv = argv,
-        .envp = env_of(self),
+        .envp = child->envp,
     };
     return jail_start(base, &spec, child, on_gone, self, err);
 }
@@ -222,7 +229,6 @@ static struct child *start_plain(struct server *self, struct event_base *base, u
         snprintf(python, sizeof(python), "%s", self->environment.python);
     fill_arguments(self, python, self->config->runtime_dir, script, argv);
     child->argv = argv;
-    child->envp = env_of(self);
     const struct restricted spec = {.child = child, .uid = uid, .is_template = true};
     return restrictions_start(self->config->restrictions, base, &spec, on_gone, self, err);
 }
@@ -235,7 +241,10 @@ static int spawn(struct server *self, struct event_base *base, uid_t uid, struct
     self->control = pair[0];
     owned_fd int theirs = pair[1];
     struct child_fd fds[] = {{.from = theirs, .to = CONTROL_FD}};
+    struct server_env env;
+    fill_env(self, &env);
     struct child_spec child = {
+        .envp = env.variables,
         .out = {.kind = CHILD_DISCARD},
         .err = {.kind = CHILD_COLLECT, .head_bytes = 1024, .tail_bytes = 2048},
         .fds = fds,

@@ -44,6 +44,8 @@ def pytest_addoption(parser: pytest.Parser, pluginmanager: pytest.PytestPluginMa
                     help="also send the ignored files of this pattern, which is relative to the project")
     group.addoption("--mesh-fetch", action="append", default=[], metavar="GLOB",
                     help="bring back the files of this pattern that the tests write")
+    group.addoption("--mesh-replay", metavar="ID[:TEST]",
+                    help="run here the process of this evaluation in which a test failed: same tests, order and seeds")
     settings.declare(parser)
     postpone_required_plugins(pluginmanager.get_plugin("pytestconfig"))
 
@@ -105,7 +107,7 @@ def pytest_load_initial_conftests(early_config: pytest.Config, parser: pytest.Pa
     for place, word in enumerate(args[:-1]):
         if word == "--mesh" and not is_address(args[place + 1]):
             args[place], options.mesh = "--mesh=", ""
-    if not is_asked_for(early_config):
+    if not is_asked_for(early_config) and options.mesh_replay is None:
         if options.mesh is None and not options.mesh_or_local:
             warn_of_local_run(early_config, args, [])
         yield
@@ -116,6 +118,12 @@ def pytest_load_initial_conftests(early_config: pytest.Config, parser: pytest.Pa
 
     typed = list(args)
     settings.apply(early_config, parser, args)
+    if options.mesh_replay is not None:
+        from testmesh.plugin.replay import Replay
+
+        early_config.pluginmanager.register(Replay(early_config), "mesh-replay")
+        yield
+        return
     try:
         node = client.Node(options.mesh or os.environ.get("TESTMESH_NODE") or client.DEFAULT)
         node.ping()

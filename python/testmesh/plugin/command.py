@@ -63,7 +63,7 @@ class Command:
         self.config, self.parser, self.args = config, parser, list(args)
         grouped = {name for group in parser._groups if group.name in LOCAL_GROUPS
                    for option in group.options for name in option.names()}
-        self.local = (grouped | LOCAL | OF_XDIST) - {"--full-trace"}
+        self.local = (grouped | LOCAL | OF_XDIST) - {"--full-trace", "--allure-no-capture"}
         self.settings: list[Word] = []  # of `addopts`, which the mesh reads itself
         self.typed: list[Word] = []     # with those of PYTEST_ADDOPTS
 

@@ -7,12 +7,13 @@ from typing import Any, Callable
 
 import pytest
 
-from testmesh.plugin import request, returned, verdict
+from testmesh.plugin import request, returned, signals, verdict
 from testmesh.plugin.choice import Choice
 from testmesh.plugin.client import Node
 from testmesh.plugin.command import Command
 from testmesh.plugin.early import Early, is_failure
 from testmesh.plugin.evaluation import Evaluation, Results
+from testmesh.plugin.journals import Journals
 from testmesh.plugin.layout import PROJECT, Layout
 from testmesh.plugin.reports import Translator
 from testmesh.plugin.summary import Summary
@@ -38,6 +39,7 @@ class Remote:
         self.reported: set[str] = set()  # the failures among them that it has
         self.replayed = 0  # tests
         self.warned: dict[str, list[Record]] = {}  # by test
+        self.journals = Journals(self.layout)
         self.faults: list[Fault] = []
         self.is_cut_short = False  # files were cancelled
         self.coverage_report = ""
@@ -48,6 +50,7 @@ class Remote:
                                 if name not in self.secrets}
         return {key: value for key, value in options.items() if value}
 
+    @signals.interrupting()
     def evaluate(self, waits: bool = False) -> Results:
         """After a KeyboardInterrupt, `results` has the tests that had ended. `waits`: no early failure stops it."""
         layout, choice, evaluation, options = self.layout, self.choice, self.evaluation, self.make_options()
@@ -120,6 +123,9 @@ class Remote:
             f"evaluation {evaluation.id} took {time.monotonic() - self.begin:.1f} s and {kilobytes:.1f} kB")
 
     def _take_returned(self, files: returned.Returned, options: dict[str, Any]) -> None:
+        self.journals.read(files.versions.get(returned.JOURNAL, ()))
+        if returned.ALLURE in options.get("fetch", ()):
+            files.move_allure(self.layout.here / self.config.option.allure_report_dir)
         files.write_files(options.get("fetch", []), options.get("coverage") == "report")
         if options.get("coverage") == "data":
             plugin: Any = self.config.pluginmanager.getplugin("_cov")
@@ -127,6 +133,13 @@ class Remote:
         self.coverage_report = files.coverage_report()
         self.summary.notes += files.notes + request.unmeasured(options)
         self.summary.faults += map(Fault, files.faults)
+
+    def last_notes(self) -> list[str]:
+        """The notes that depend on the finished report."""
+        notes = self.early.retractions(self.results.tests, self.reported) + self.journals.name_written()
+        if self.reported and self.journals.can_replay:
+            notes.append(f"to run the process of a failed test here, add --mesh-replay {self.evaluation.id}")
+        return notes
 
     def tell_warning(self, record: Record, when: str) -> None:
         self.config.hook.pytest_warning_recorded.call_historic(kwargs={
@@ -141,10 +154,11 @@ class Remote:
         location = reports[0].location
         hook.pytest_runtest_logstart(nodeid=record["test"], location=location)
         for report in reports:
+            report.user_properties = self.journals.properties_of(record["test"])
             hook.pytest_runtest_logreport(report=report)
         if is_failure(record):
             self.reported.add(record["test"])
-        for warning in self.warned.get(record["test"], ()):
+        for warning in self.journals.fill_warnings(record["test"], self.warned.get(record["test"], [])):
             self.tell_warning(warning, "runtest")
         hook.pytest_runtest_logfinish(nodeid=record["test"], location=location)
 

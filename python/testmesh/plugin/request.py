@@ -11,6 +11,7 @@ import pytest
 from testmesh.plugin.command import Command
 from testmesh.plugin.layout import Layout
 from testmesh.plugin.paths import join
+from testmesh.plugin.returned import ALLURE
 
 PUBLIC = ("CI", "PYTEST_DISABLE_PLUGIN_AUTOLOAD", "PYTHONHASHSEED")  # variables that change what pytest does
 REPORTS = {"xml": "coverage.xml", "html": "htmlcov", "json": "coverage.json", "lcov": "coverage.lcov",
@@ -60,7 +61,7 @@ def fetch_patterns(config: pytest.Config, command: Command, layout: Layout) -> l
     if coverage_form(config, command) == "report":
         reports = (value.partition(":") for value in command.values("--cov-report"))
         words += [path or REPORTS[kind] for kind, _, path in reports if kind in REPORTS]
-    patterns = []
+    patterns = [ALLURE] if config.getoption("allure_report_dir", None) else []
     for word in words:
         whole = join(layout.here, word)
         if not whole.is_relative_to(layout.root):

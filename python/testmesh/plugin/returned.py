@@ -6,6 +6,7 @@ import contextlib
 import fnmatch
 import io
 import os
+import re
 import sqlite3
 import tempfile
 import uuid
@@ -16,9 +17,13 @@ from typing import Any, Iterable, Sequence
 import pytest
 
 from testmesh.plugin import paths
-from testmesh.plugin.layout import OUTSIDE, PROJECT, Layout
+from testmesh.plugin.layout import PROJECT, Layout
 
 UNPACKED_MAX = 1 << 30  # bytes of one zip's files
+RESERVED = ".testmesh-"  # begins the folders of an upload whose files lie elsewhere on this machine
+JOURNAL = "journal.json"
+ALLURE = ".testmesh-allure"  # the folder of Allure's results on the mesh
+OF_ALLURE = re.compile(r"[0-9a-f-]{36}-[\w.-]+|environment\.(properties|xml)|(categories|executor)\.json")
 
 
 def matches(pattern: Sequence[str], parts: Sequence[str]) -> bool:
@@ -38,6 +43,19 @@ def stop_measuring(config: pytest.Config) -> Any:
     return cov
 
 
+def unpack(zips: Iterable[bytes], faults: list[str]) -> dict[str, set[bytes]]:
+    """The different contents of each entry. A zip that is too large adds to `faults` instead."""
+    versions: dict[str, set[bytes]] = {}
+    for data in zips:
+        with zipfile.ZipFile(io.BytesIO(data)) as archive:
+            if sum(entry.file_size for entry in archive.infolist()) > UNPACKED_MAX:
+                faults.append(f"the files of one process are larger than {UNPACKED_MAX >> 20} MiB")
+                continue
+            for name in archive.namelist():
+                versions.setdefault(name, set()).add(archive.read(name))
+    return versions
+
+
 class Returned:
     """Tests decide what is in the zips, so no name in them is trusted."""
 
@@ -45,15 +63,8 @@ class Returned:
         self.layout = layout
         self.notes: list[str] = []
         self.faults: list[str] = []
-        self.versions: dict[str, set[bytes]] = {}  # of each entry
+        self.versions = unpack(zips, self.faults)
         self.written: dict[str, str] = {}  # names, by their lower case
-        for data in zips:
-            with zipfile.ZipFile(io.BytesIO(data)) as archive:
-                if sum(entry.file_size for entry in archive.infolist()) > UNPACKED_MAX:
-                    self.faults.append(f"the files of one process are larger than {UNPACKED_MAX >> 20} MiB")
-                    continue
-                for name in archive.namelist():
-                    self.versions.setdefault(name, set()).add(archive.read(name))
 
     def _objection(self, name: str) -> str | None:
         objection = paths.objection(name, self.layout.top, self.layout.root)
@@ -69,11 +80,26 @@ class Returned:
             return "several processes wrote it differently; use --mesh-dist=no"
         return None
 
+    def move_allure(self, folder: Path) -> None:
+        """Called before write_files(). The folder may be anywhere, so only names of Allure's form are written."""
+        entries = [entry for entry in self.versions if entry.startswith(f"files/{ALLURE}/")]
+        if not entries:
+            self.notes.append("warning: the mesh returned no results of Allure")
+        for entry in entries:
+            name, content = entry.split("/", 2)[2], min(self.versions.pop(entry))
+            try:
+                if OF_ALLURE.fullmatch(name):
+                    self._write(folder / name, content)
+                else:
+                    self.notes.append(f"{name} is not fetched: it is not a result of Allure")
+            except OSError as error:
+                self.faults.append(f"the results of Allure cannot be written to {folder}: {error.strerror}")
+
     def write_files(self, patterns: list[str], is_report: bool) -> None:
         """`is_report`: coverage.xml names the folder of the sources."""
         names = sorted(name[len("files/"):] for name in self.versions if name.startswith("files/"))
         found = {pattern: [name for name in names if matches(pattern.split("/"), name.split("/"))]
-                 for pattern in patterns}
+                 for pattern in patterns if pattern != ALLURE}
         self.notes += [f"the tests wrote no file of the pattern {pattern}" for pattern in found if not found[pattern]]
         for name in sorted(set().union(*found.values())):
             content = next(iter(self.versions["files/" + name]))
@@ -129,8 +155,8 @@ class Returned:
         foreign = []
         for number, path in database.execute("select id, path from file").fetchall():
             name = path[len(PROJECT) + 1:] if path.startswith(PROJECT + "/") else None
-            if name is not None and (name in self.layout.files or not name.startswith(OUTSIDE)):
-                local = self.layout.files[name] if name.startswith(OUTSIDE) else self.layout.top / name
+            if name is not None and (name in self.layout.files or not name.startswith(RESERVED)):
+                local = self.layout.files[name] if name.startswith(RESERVED) else self.layout.top / name
                 if os.path.exists(local):
                     database.execute("update file set path = ? where id = ?", (os.path.realpath(local), number))
                     continue

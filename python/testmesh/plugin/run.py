@@ -22,6 +22,7 @@ from testmesh.plugin.reports import add_faults_to_junit
 from testmesh.plugin.summary import Summary
 
 INTERNAL_ERROR = 3
+MAX_WARNINGS_ERROR = 6
 PYTHON = "%d.%d" % sys.version_info[:2]
 
 
@@ -42,6 +43,12 @@ def stop_at_collection_errors(session: pytest.Session) -> None:
     if session.testsfailed and not session.config.option.continue_on_collection_errors:
         many = "s" if session.testsfailed != 1 else ""
         raise session.Interrupted(f"{session.testsfailed} error{many} during collection")
+
+
+def has_too_many_warnings(config: pytest.Config) -> bool:
+    reporter: Any = config.pluginmanager.getplugin("terminalreporter")
+    limit = reporter._get_max_warnings() if hasattr(reporter, "_get_max_warnings") else None
+    return limit is not None and len(reporter.stats.get("warnings", ())) > limit
 
 
 class MeshRun:
@@ -150,6 +157,9 @@ class MeshRun:
     def pytest_sessionfinish(self, session: pytest.Session, exitstatus: int) -> Generator[None, Any, None]:
         """Hooks had their say on the mesh. Here, where no test ran, they may only excuse a run without tests."""
         faults = self.summary.faults
+        if has_too_many_warnings(self.config):  # pytest reports it here, so no process needs to
+            faults[:] = [fault for fault in faults if fault.code != MAX_WARNINGS_ERROR]
+            exitstatus = exitstatus or MAX_WARNINGS_ERROR
         add_faults_to_junit(self.config, [(fault.message, self._localise(fault.detail)) for fault in faults])
         yield
         if faults:
@@ -169,7 +179,7 @@ class MeshRun:
         """Last of all, and also without a summary: the line of totals does not show a fault."""
         yield
         if self.remote:
-            self.summary.notes += self.remote.early.retractions(self.remote.results.tests, self.remote.reported)
+            self.summary.notes += self.remote.last_notes()
         if self.mirror and self.remote:
             self._sum_up_mirror(self.mirror, self.remote)
         for text, marks in self.summary.lines():

@@ -11,7 +11,7 @@ import pytest
 def options(parser: pytest.Parser) -> Iterator[tuple[str, str, dict[str, Any]]]:
     """Yields the name, the key and the attributes of each option."""
     for option in parser.getgroup("mesh").options:
-        if option.dest != "mesh":
+        if option.dest not in ("mesh", "mesh_replay"):
             yield option.names()[0], option.dest, dict(option.attrs())
 
 

@@ -1,0 +1,132 @@
+"""`--mesh-replay`: runs one process of an evaluation locally, as its journal describes it (runner/harness/journal.py).
+
+The evaluation may be somebody else's. So a journal supplies only numbers, and a choice among the local project's files.
+"""
+
+from __future__ import annotations
+
+import collections
+import json
+import os
+import subprocess
+import sys
+import urllib.parse
+from pathlib import Path
+from typing import Any, Iterator, NamedTuple, NoReturn
+
+import pytest
+
+from testmesh.plugin import environ, paths, write_line
+from testmesh.plugin.choice import contains
+from testmesh.plugin.client import DEFAULT, Node, NoNode, Refused
+from testmesh.plugin.evaluation import Evaluation, MeshFault
+from testmesh.plugin.layout import find_top
+from testmesh.plugin.mirror.identity import Census, Identity, pair
+from testmesh.plugin.returned import JOURNAL, unpack
+
+RESTARTED = "mesh-replay"  # an -X option, which prevents a second restart
+
+
+class Process(NamedTuple):
+    failed: list[str]  # node ids without parameters
+    modules: list[Path]
+    tests: list[tuple[Path, Identity]]
+    seeds: dict[str, int]
+    hash_seed: int | None
+
+
+def read_process(text: bytes, top: Path, root: Path) -> Process | None:
+    """Returns None for a process in which no test failed."""
+    try:
+        told = json.loads(text).get("replay")
+        if not told:
+            return None
+        failed = (name.partition("::") for name in told["failed"])
+        return Process([f"{paths.relative(top / path, root)}::{function}" for path, _, function in failed],
+                       [top / name for name in told["modules"] if not paths.objection(name, top, top)],
+                       [(top / name, Identity(str(function), str(parameters), int(position), int(cases)))
+                        for name, function, parameters, position, cases in told["tests"]],
+                       {name: int(value) for name, value in told["seeds"].items() if name.endswith("_seed")},
+                       int(told["hash_seed"]) if str(told["hash_seed"]).isdecimal() else None)
+    except (ValueError, KeyError, TypeError, AttributeError, OverflowError, RecursionError):
+        raise pytest.UsageError("--mesh-replay: the record of a process is damaged") from None
+
+
+def fetch_processes(config: pytest.Config, id: str, top: Path) -> list[Process]:
+    try:
+        node = Node(config.known_args_namespace.mesh or os.environ.get("TESTMESH_NODE") or DEFAULT)
+        evaluation = Evaluation(config, node, {}, {})
+        evaluation.id = urllib.parse.quote(id, safe="")
+        entries = unpack(evaluation.zips(node.ask("GET", f"/evaluation/{evaluation.id}")), [])
+    except (NoNode, Refused, MeshFault) as error:
+        raise pytest.UsageError(f"--mesh-replay: {error}") from None
+    found = (read_process(text, top, config.rootpath) for text in sorted(entries.get(JOURNAL, ())))
+    return sorted((process for process in found if process and process.failed), key=lambda process: process.failed)
+
+
+def restart(config: pytest.Config, hash_seed: int) -> NoReturn:
+    """Python reads PYTHONHASHSEED only when it starts."""
+    script = f"import sys; sys.path[:] = {list(map(str, sys.path))!a}; import pytest; sys.exit(pytest.main())"
+    flags = subprocess._args_from_interpreter_flags()  # type: ignore[attr-defined]
+    words = [sys.executable, *flags, "-X", RESTARTED, "-c", script, *map(str, config.invocation_params.args)]
+    variables = {**os.environ, "PYTHONHASHSEED": str(hash_seed)}
+    if os.name == "nt":  # exec would return to the shell at once
+        sys.exit(subprocess.call(words, env=variables))
+    os.execve(sys.executable, words, variables)
+
+
+class Replay:
+    """A plugin. It is made before pytest captures output or loads a conftest.py, because it may restart pytest."""
+
+    def __init__(self, config: pytest.Config) -> None:
+        id, _, test = config.known_args_namespace.mesh_replay.partition(":")
+        self.top = find_top(config.rootpath, config.invocation_params.dir)
+        processes = fetch_processes(config, id, self.top)
+        chosen = [process for process in processes
+                  if not test or any(contains(test, name) or contains(name, test) for name in process.failed)]
+        if not chosen:
+            raise pytest.UsageError(
+                f"--mesh-replay: {id} has no record of a process in which {test or 'a test'} failed; "
+                "a process leaves none if it crashes or is cancelled, or in lenient mode")
+        self.process = chosen[0]
+        seed = self.process.hash_seed
+        if seed is not None and os.environ.get("PYTHONHASHSEED") != str(seed) and RESTARTED not in sys._xoptions:
+            restart(config, seed)
+        environ.apply(config)
+        self.notes = [f"this was the process of {id} in which {self.process.failed[0]} failed"]
+        self.notes += [f"another process failed, too: --mesh-replay {id}:{other.failed[0]}" for other in chosen[1:]]
+        if seed is None:
+            self.notes.append("warning: its PYTHONHASHSEED is not known")
+        self.census = Census()
+        config.pluginmanager.register(self.census)
+
+    @pytest.hookimpl(hookwrapper=True, tryfirst=True)
+    def pytest_cmdline_main(self, config: pytest.Config) -> Iterator[None]:
+        """Turns off pytest-xdist and --lf, which would run other tests in this process."""
+        options: dict[str, Any] = {**self.process.seeds, "numprocesses": None, "dist": "no", "tx": [], "lf": False}
+        vars(config.option).update((name, value) for name, value in options.items() if hasattr(config.option, name))
+        config.args = [os.path.relpath(path) for path in self.process.modules if path.is_file()]
+        if not config.args:
+            raise pytest.UsageError(f"--mesh-replay: {self.top} has none of the modules of that process")
+        yield
+
+    @pytest.hookimpl(hookwrapper=True, tryfirst=True)
+    def pytest_collection_finish(self, session: pytest.Session) -> Iterator[None]:
+        found, ranks = collections.defaultdict(list), collections.defaultdict(list)  # by module
+        for item in {id(item): item for item in (*session.items, *self.census.items)}.values():
+            found[item.path].append(item)
+        for rank, (path, _) in enumerate(self.process.tests):
+            ranks[path].append(rank)
+        ranked = {}
+        for path, items in found.items():
+            wanted = [self.process.tests[rank][1] for rank in ranks[path]]
+            for theirs, ours in pair(wanted, self.census.identify(items, str(self.top))).items():
+                ranked[ranks[path][theirs]] = items[ours]
+        session.items[:] = [ranked[rank] for rank in sorted(ranked)]
+        if len(ranked) < len(self.process.tests):
+            self.notes.append(f"warning: only {len(ranked)} of its {len(self.process.tests)} tests were found here")
+        yield
+
+    def pytest_unconfigure(self, config: pytest.Config) -> None:
+        for note in self.notes:
+            write_line(config, "mesh: " + note, yellow=True)

@@ -1,0 +1,122 @@
+"""Records what `pytest --mesh` needs to know of a process, beyond the results of its tests.
+
+In strict mode, ending.py returns it as journal.json. Empty fields are left out, and most processes return nothing.
+
+    properties   {test: [[name, value]]} of record_property
+    warnings     {test: count}, if pytest has a limit for warnings; the node keeps only the first ones of a module
+    written      some of the files that the process wrote into the project and does not return
+    replay       if a test failed: {"failed": [function], "modules": [path], "tests": [[path, *Identity]],
+                 "seeds": {option: value}, "hash_seed": text}, each list in the order of the process
+"""
+from __future__ import annotations
+
+import itertools
+import json
+import os
+import re
+import time
+from typing import TYPE_CHECKING, Any, Callable, Container, Iterator
+
+import pytest
+
+if TYPE_CHECKING:  # server.py supplies these at run time
+    import plugin
+    from testmesh.plugin.mirror import identity
+
+WRITTEN_MAX = 100
+OF_TOOLS = re.compile(r"__pycache__|node_modules|\.(testmesh.*|coverage(\..*)?|hypothesis|\w+_cache)")
+ESCAPED = re.compile(r"""[\\'"\n\r\t]""")  # repr() changes a secret at these characters
+
+_scandir, _dumps = os.scandir, json.dumps  # a suite may replace these names, and never restore them
+
+
+def find_written(root: str, since_ns: int) -> Iterator[str]:
+    """Yields paths relative to `root`. It goes by the time of the inode, which a copy does not preserve."""
+    folders = [root]
+    for folder in folders:
+        try:
+            entries = {entry.name: entry for entry in _scandir(folder) if not OF_TOOLS.fullmatch(entry.name)}
+            for entry in () if "CACHEDIR.TAG" in entries else entries.values():
+                if entry.is_dir(follow_symlinks=False):
+                    folders.append(entry.path)
+                elif entry.stat(follow_symlinks=False).st_ctime_ns > since_ns:
+                    yield entry.path[len(root) + 1:]
+        except OSError:  # a test has made the folder unreadable
+            continue
+
+
+def limits_warnings(config: pytest.Config) -> bool:
+    option = config.option
+    return hasattr(option, "max_warnings") and \
+        (option.max_warnings is not None or config.getini("max_warnings") is not None)
+
+
+class Journal:
+    """A plugin beside the recorder and `census`. `name_of` turns a node id into the test's name in the results."""
+
+    def __init__(self, root: str, job: dict[str, Any], census: identity.Census, name_of: Callable[[str], str]) -> None:
+        self.root, self.census, self.name_of = root, census, name_of
+        self.begin_ns = time.time_ns()
+        self.hash_seed = job["hash_seed"]
+        self.secrets = sorted({form for secret in job["secrets"].values() for piece in (secret, *ESCAPED.split(secret))
+                               if len(os.fsencode(piece)) >= identity.SECRET_MIN for form in identity.spellings(piece)},
+                              key=len, reverse=True)
+        self.counts_warnings = False
+        self.seeds: dict[str, int] = {}
+        self.modules: list[str] = []
+        self.items: list[pytest.Item] = []
+        self.failed: set[str] = set()
+        self.properties: dict[str, list[list[str]]] = {}
+        self.warnings: dict[str, int] = {}
+
+    def pytest_collection_finish(self, session: pytest.Session) -> None:
+        self.counts_warnings = limits_warnings(session.config)
+        self.seeds = {name: value for name, value in vars(session.config.option).items()
+                      if name.endswith("_seed") and type(value) is int and str(value) not in self.secrets}
+
+    def pytest_collectstart(self, collector: pytest.Collector) -> None:
+        if isinstance(collector, pytest.File) and not isinstance(collector, pytest.Package):
+            self.modules.append(self._module_of(collector))
+
+    @pytest.hookimpl(hookwrapper=True)
+    def pytest_runtest_protocol(self, item: pytest.Item) -> Iterator[None]:
+        self.items.append(item)
+        yield
+
+    def pytest_runtest_logreport(self, report: Any) -> None:
+        if report.outcome == "failed":
+            self.failed.add(report.nodeid)
+        if report.when == "teardown" and report.user_properties:
+            self.properties[self._mask(self.name_of(report.nodeid))] = [
+                [self._mask(plugin._text_of(part)) for part in pair]
+                for pair in report.user_properties if isinstance(pair, (tuple, list)) and len(pair) == 2]
+
+    def pytest_warning_recorded(self, when: str, nodeid: str) -> None:
+        if self.counts_warnings and when == "runtest":
+            name = self._mask(self.name_of(nodeid))
+            self.warnings[name] = self.warnings.get(name, 0) + 1
+
+    def close(self, returned: Container[str]) -> dict[str, bytes]:
+        """Returns the entries for the zip, after pytest has ended. The caller fetches the paths in `returned`."""
+        written = (self._mask(path) for path in find_written(self.root, self.begin_ns) if path not in returned)
+        fields = {"properties": self.properties, "warnings": self.warnings,
+                  "written": sorted(itertools.islice(written, WRITTEN_MAX)),
+                  "replay": self.failed and self._describe_process()}
+        fields = {key: value for key, value in fields.items() if value}
+        return {"journal.json": _dumps(fields).encode()} if fields else {}
+
+    def _describe_process(self) -> dict[str, Any]:
+        failed = (f"{self._module_of(item)}::{identity.split(item.nodeid)[0]}"
+                  for item in self.items if item.nodeid in self.failed)
+        identities = self.census.identify(self.items, self.root, self.secrets)
+        return {"failed": list(dict.fromkeys(failed)), "modules": list(dict.fromkeys(self.modules)),
+                "tests": [[self._module_of(item), *test] for item, test in zip(self.items, identities)],
+                "seeds": self.seeds, "hash_seed": None if self.hash_seed in self.secrets else self.hash_seed}
+
+    def _module_of(self, node: Any) -> str:
+        return str(plugin.path_of(node)[len(self.root) + 1:])
+
+    def _mask(self, text: str) -> str:
+        for secret in self.secrets:
+            text = text.replace(secret, "***")
+        return text
