@@ -145,6 +145,8 @@ class Command:
             words.append(Word("-o", "", ["addopts=" + shlex.join(kept)]))
         if option.maxfail:
             words.append(Word("--maxfail", "--maxfail=", [str(option.maxfail if stops_itself else 0)]))
+        if "last" in self.values("--randomly-seed") and hasattr(option, "randomly_seed"):  # the cache is only here
+            words.append(Word("--randomly-seed", "--randomly-seed=", [str(option.randomly_seed)]))
         return words + list(self._form_of_messages())
 
     def _form_of_messages(self) -> Iterator[Word]:
