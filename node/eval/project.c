@@ -236,7 +236,8 @@ static void tell_plan(struct project *project, const struct prepared *prepared, 
                             .python = prepared->python[0] ? prepared->python : NULL,
                             .services = prepared->services,
                             .replacing = doc_words_of(&project->prepared->replacing),
-                            .recipe = {.choices = prepare_choices(prepared)},
+                            .recipe = {.choices = prepare_choices(prepared),
+                                       .compared = prepared->compared.data},
                             .modules = modules,
                             .module_count = module_count};
     add_rules(project, prepared, notes, &plan);

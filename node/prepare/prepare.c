@@ -178,6 +178,7 @@ static void forget_results(struct prepare_work *work)
     work->python = work->other_python = NULL;
     describe_fini(&self->describe);
     buf_fini(&self->setup_log);
+    buf_fini(&self->compared);
     mem_free_at(&self->requirements);
     opt_list_fini(&self->replacing);
     opt_list_fini(&self->placed);
@@ -385,7 +386,8 @@ struct prepared *prepare_start(struct prepare_host *host, const struct prepare_s
     work->state = PREPARE_DUE;
     work->wake = event_new(host->config.base, -1, 0, on_wake, work);
     work->operation = (struct operation){.done = on_operation, .arg = work};
-    env_store_expect(host->config.envs);
+    if (!work->req->options.is_mirror)
+        env_store_expect(host->config.envs);
     prepare_add_work(work);
     prepare_enter_queue(work);
     return &work->self;

@@ -115,6 +115,7 @@ struct prepared {
     struct describe describe;
     struct recipe recipe;       /* zeroed for a search, and until the project is described */
     char *requirements;         /* which file was used and why */
+    struct buf compared;        /* as in struct doc_recipe; may be empty */
     const struct env *env;      /* NULL until it is there */
     struct doc_module *modules; /* from prepare_modules(), or the static candidates with a setup */
     size_t module_count;

@@ -101,6 +101,8 @@ static void put_arguments(const struct prepare_work *work, struct buf *out)
         buf_puts(out, "--given\n");
     if (options->is_mirror)
         buf_puts(out, "--mirror\n");
+    if (options->is_mirror && options->directory && !strchr(options->directory, '\n'))
+        buf_printf(out, "--directory=%s\n", options->directory);
     if (doc_has_recipes(work->req))
         buf_puts(out, "--recipes\n");
     if (doc_has_recipes(work->req) && !work->has_given_tests)

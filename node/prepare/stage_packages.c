@@ -85,6 +85,7 @@ static enum stage_result start(struct prepare_work *work)
                                   .constraints = list->constraints,
                                   .overrides = list->overrides,
                                   .is_resolved = list->is_resolved,
+                                  .mirror = list->mirror,
                                   .python = at->attempt > 0 ? work->other_python : work->python,
                                   .name = work->project,
                                   .versions = packages->versions,
@@ -114,6 +115,15 @@ static const struct env *choose_env(struct prepare_work *work, const struct env 
     return second;
 }
 
+static enum stage_result read_compared(struct prepare_work *work)
+{
+    owned_mem char *path = mem_printf("%s/" ENV_COMPARED, work->self.env->dir);
+    struct err err = ERR_INIT;
+    if (file_read(path, DOC_VERSIONS_MAX, &work->self.compared, &err))
+        return stage_fail(work, BLAME_CLUSTER, "%s", err.text);
+    return STAGE_DONE;
+}
+
 static enum stage_result use_env(struct prepare_work *work, const struct env *env)
 {
     const char *unmet = work->self.recipe.python.unmet;
@@ -127,7 +137,7 @@ static enum stage_result use_env(struct prepare_work *work, const struct env *en
                               env->python_version));
     note_lines(work, env->left_out);
     keep_for_jobs(work, "left-out", env->left_out);
-    return STAGE_DONE;
+    return work->req->options.is_mirror ? read_compared(work) : STAGE_DONE;
 }
 
 /* The tools have answered for the wished Python, and may say something else for the default. */
@@ -157,6 +167,8 @@ static enum stage_result finish(struct prepare_work *work, const struct operatio
     if (work->choices.aged.state == AGED_TRYING && strcmp(failure->reason, ENV_NO_DATES) == 0)
         return stage_fail(work, BLAME_PROJECT, "%s",
                           failure->message); /* This only ends the trial. */
+    if (failure->compared && failure->blame == BLAME_PROJECT)
+        buf_puts(&work->self.compared, failure->compared);
     enum stage_result result = stage_fail_modules(work, failure->blame, failure->message);
     work->failure.log = failure->log ? mem_strdup(failure->log) : NULL;
     return result == STAGE_FAILED ? STAGE_REJECTED : result;

@@ -10,6 +10,8 @@ static enum stage_result start(struct prepare_work *work)
         stage_note(work, mem_strdup(work->choices.tox_note));
     if (*work->choices.aged.note)
         stage_note(work, mem_strdup(work->choices.aged.note));
+    if (project->is_unsuitable)
+        buf_puts(&work->self.compared, "{\"reason\":\"native-code\"}");
     if (project->refusal)
         return stage_fail_modules(work, BLAME_PROJECT, project->refusal);
     if (work->plan.list && !project->question.key &&

@@ -77,6 +77,7 @@ static enum stage_result start(struct prepare_work *work)
         return stage_fail_modules(work, BLAME_CLUSTER, err.text);
     struct job_spec spec = stage_job(work, JOB_SETUP, work->self.env);
     prepare_fill(&work->self, &spec);
+    spec.asked.is_mirror = work->req->options.is_mirror;
     spec.asked.variables = work->self.recipe.variables.items;
     spec.asked.variable_count = work->self.recipe.variables.count;
     if (spec.limits.wall_ms < work->host->module_ms)

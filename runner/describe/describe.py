@@ -53,8 +53,8 @@ from describe_better import find_better
 from describe_build import find_build
 from describe_date import find_date, is_locked
 from describe_home import describe_upload
-from describe_listed import describe_listed
 from describe_local import find_parts, has_module, source_roots, without
+from describe_mirror import describe_mirror
 from describe_project import Project
 from describe_questions import load_answers
 from describe_reader import LEAST, LEAST_OF_RECIPES, choose_python, read_lines
@@ -145,9 +145,9 @@ def describe(root, args=(), formats=None):
     names, packages, notes = formats.survey_project(root) if formats else ([], [], [])
     asked = read_asked(args)
     ini_files = load_files(root, asked.settings)
-    found = describe_upload(root, lambda project: describe_folder(project, asked, packages, ini_files), asked.given)
     if asked.is_mirror:
-        found.update(describe_listed(root))
+        return clean(describe_mirror(root, asked, ini_files))
+    found = describe_upload(root, lambda project: describe_folder(project, asked, packages, ini_files), asked.given)
     return clean(dict(found, notes=notes + found["notes"],
                       run=dict(found["run"] or {}, formats=names) if names else found["run"]))
 

@@ -29,6 +29,7 @@ class Asked(NamedTuple):
     answers: str         # the file of node/prepare/answers.h; "" if there are none
     has_recipes: bool    # doc_has_recipes(); without it, projects are read as in earlier releases
     is_mirror: bool      # the caller's environment decides, see describe_mirror.py
+    directory: str       # with `is_mirror`: where pytest starts, relative to the top
 
 
 def read_asked(args: Sequence[str]) -> Asked:
@@ -41,7 +42,8 @@ def read_asked(args: Sequence[str]) -> Asked:
                  "--given" in args, next(iter(values("class-python")), None), values("here"), values("service"),
                  "".join(values("tox")), values("path"), "--own-command" in args,
                  "".join(values("as-of")), values("dated-python"),
-                 "".join(values("settings")), "".join(values("answers")), "--recipes" in args, "--mirror" in args)
+                 "".join(values("settings")), "".join(values("answers")), "--recipes" in args, "--mirror" in args,
+                 "".join(values("directory")))
 
 
 def asked_python(asked: Asked, required: Optional[str]) -> str:

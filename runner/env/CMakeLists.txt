@@ -78,4 +78,7 @@ testmesh_embed(env plugins_py plugins.py)
 testmesh_embed(env pip_hook_py pip_hook.py)
 testmesh_embed(env sift_py sift.py)
 testmesh_embed(env dated_py dated.py)
+testmesh_embed(env mirror_py mirror.py)
+testmesh_embed(env compare_py compare.py)
+testmesh_embed(env record_py ${PROJECT_SOURCE_DIR}/python/testmesh/plugin/mirror/record.py) # one digest on both sides
 testmesh_embed(env venv_pkg_resources_py venv_pkg_resources.py)

@@ -172,8 +172,11 @@ static void fail_or_repeat(struct build *self, const struct diagnosis *blame)
 }
 
 /* Whether strangers' code may have run in this step, so that its length says nothing about us. */
-static bool runs_strangers(enum build_step step)
+static bool runs_strangers(const struct build *self)
 {
+    enum build_step step = self->step;
+    if (self->spec.mirror != NULL)
+        return false;
     return step == BUILD_RESOLVE || step == BUILD_BUILDS || step == BUILD_PIP || step == BUILD_SIFT;
 }
 
@@ -199,7 +202,7 @@ static void fail_by_words(struct build *self, const char *output)
         next(self, BUILD_RESOLVE);
         return;
     }
-    if (self->step == BUILD_WHEELS && blame.is_missing_wheel) {
+    if (self->step == BUILD_WHEELS && blame.is_missing_wheel && self->spec.mirror == NULL) {
         leave_lend(self);
         next(self, BUILD_BUILDS);
         return;
@@ -212,6 +215,22 @@ static void fail_by_words(struct build *self, const char *output)
     buf_append(&reach, buf_str(&words), words.len);
     env_settings_redact(self->spec.settings, buf_str(&reach), reach.len, &self->message);
     fail_or_repeat(self, &blame);
+}
+
+/* A package that the installer could not reach looks missing, too. */
+static void fail_by_comparison(struct build *self, const struct buf *compared, const char *output)
+{
+    owned_buf words = BUF_INIT;
+    struct diagnosis blame = blame_read(output, &words);
+    build_blame_reach(self, &blame, &words);
+    if (blame.is_cluster) {
+        fail_by_words(self, output);
+        return;
+    }
+    self->result.compared = buf_str(compared);
+    buf_puts(&self->message, "the node's index lacks some of the caller's wheels, or has other "
+                             "files under their names and versions");
+    fail(self, BLAME_PROJECT, "packages-differ");
 }
 
 bool build_is_ours(const struct build *self)
@@ -239,7 +258,7 @@ static const char *limit_reason(enum supervise_limit limit)
 static void fail_by_limit(struct build *self, const struct child_result *result, const char *output)
 {
     enum supervise_limit limit = result->verdict.limit;
-    bool is_theirs = runs_strangers(self->step) || limit == SUPERVISE_LIMIT_DISK;
+    bool is_theirs = runs_strangers(self) || limit == SUPERVISE_LIMIT_DISK;
     struct diagnosis blame = {!is_theirs, false, limit_reason(limit)};
     if (limit == SUPERVISE_LIMIT_WALL && build_installs(self) &&
         (self->index_errors > 0 || blame_has_retries(output))) {
@@ -259,7 +278,7 @@ static bool ended_well(const struct supervise_verdict *verdict)
 static bool needs_probe(const struct build *self, const struct supervise_verdict *verdict,
                         const char *output)
 {
-    return !self->was_probed && runs_strangers(self->step) && verdict->kind == SUPERVISE_EXITED &&
+    return !self->was_probed && runs_strangers(self) && verdict->kind == SUPERVISE_EXITED &&
            blame_suspects_index(output);
 }
 
@@ -285,6 +304,9 @@ static bool is_good(struct build *self, const struct child_result *result, const
         verdict->code == BUILD_EXIT_NO_DATES) {
         buf_puts(&self->message, output);
         fail(self, BLAME_CLUSTER, ENV_NO_DATES);
+    } else if (self->spec.mirror != NULL && verdict->kind == SUPERVISE_EXITED &&
+               verdict->code == BUILD_EXIT_DIFFERS) {
+        fail_by_comparison(self, &result->out, output);
     } else if (!build_is_ours(self) && verdict->kind == SUPERVISE_EXITED && verdict->code < 125) {
         fail_by_words(self, output);
     } else if (verdict->kind == SUPERVISE_LIMITED) {
@@ -457,7 +479,7 @@ static void take_seal(struct build *self, const struct buf *text)
     const char *pytest = json_in_str(sealed, "pytest", "");
     if (sealed == NULL) {
         fail_here(self, err.text);
-    } else if (*pytest == '\0') {
+    } else if (*pytest == '\0' && self->spec.mirror == NULL) {
         buf_puts(&self->message, "the new environment does not contain pytest");
         fail(self, BLAME_PROJECT, "package-install");
     } else if ((uint64_t)json_in_int(sealed, "bytes", 0) > self->spec.config->build_max_bytes) {
@@ -557,6 +579,8 @@ static enum build_step first_step(struct build *self)
     bool has_hashes = strstr(wanted, " --hash=") != NULL; /* which a resolver would lose */
     if (self->spec.uv == NULL)
         return BUILD_PIP;
+    if (self->spec.mirror != NULL)
+        return install_step(self);
     /* Peers know an environment by all its packages, and pins may lack some. */
     self->is_direct = !has_hashes && requirements_are_pins(wanted) && !has_peers(self);
     return self->is_direct || has_hashes ? install_step(self) : BUILD_RESOLVE;

@@ -39,7 +39,8 @@ struct build_spec {
     bool is_strict;      /* else what cannot be installed is left out */
     const char *leave_out; /* as in env_request; NULL: the build decides */
     const char *as_of;     /* as in env_request; only with uv */
-    const char *overrides; /* these two as in env_request */
+    const char *overrides; /* these three as in env_request */
+    const char *mirror;
     bool is_resolved;
     /* Called with the lines of all packages that there will be, once they are known; with NULL when
      * that is over, and others may be chosen. Updates `content`. True: an environment with just
@@ -58,6 +59,7 @@ struct build_result {
     const char *reason;
     const char *message; /* borrowed for the callback, as log is */
     const char *log;
+    const char *compared; /* likewise; as in env_failure */
 };
 
 typedef void build_done_fn(void *arg, const struct build_result *result);

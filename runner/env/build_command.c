@@ -19,9 +19,12 @@
 #define TEMP_JAIL  "/build"
 #define OUT_JAIL   "/out"
 
+extern const unsigned char compare_py[];
 extern const unsigned char dated_py[];
+extern const unsigned char mirror_py[];
 extern const unsigned char pip_hook_py[];
 extern const unsigned char plugins_py[];
+extern const unsigned char record_py[];
 extern const unsigned char sift_py[];
 extern const unsigned char venv_pkg_resources_py[];
 
@@ -183,6 +186,10 @@ static void take_lists(struct build_command *self, const struct build *build,
         arg(self, list_path(self, build, seen, "probe.txt"));
         args(self,
              (const char *const[]){"--no-deps", "--no-cache-dir", "--only-binary=:all:", NULL});
+    } else if (build->spec.mirror != NULL) { /* mirror.py writes the list, and adds its flags */
+        arg(self, keep(self, mem_printf("%s/requirements.txt", seen->temp)));
+        if (build->spec.uv == NULL)
+            arg(self, "--only-binary=:all:");
     } else if (build->pins.len > 0) {
         arg(self, list_path(self, build, seen, "pins.txt"));
         arg(self, "--no-deps");
@@ -210,6 +217,15 @@ static void take_date(struct build_command *self, const struct build *build,
     args(self, (const char *const[]){build->spec.python->executable, "-I", "-S", "-c",
                                      (const char *)dated_py, build->spec.as_of,
                                      list_path(self, build, seen, ""), seen->temp, NULL});
+}
+
+static void take_mirror(struct build_command *self, const struct build *build,
+                        const struct seen *seen)
+{
+    assert(build->step == BUILD_WHEELS || build->step == BUILD_PIP);
+    args(self, (const char *const[]){build->spec.python->executable, "-E", "-S",
+                                     list_path(self, build, seen, "mirror.py"), seen->temp,
+                                     seen->tree, NULL});
 }
 
 /* A silent index must show in the installer's output before the time of the build is over. */
@@ -366,7 +382,9 @@ int build_command_init(struct build_command *self, const struct build *build, st
     if (build->step == BUILD_COMPILE)
         return 0;
     bool chooses = build->pins.len == 0 && build->step != BUILD_PROBE;
-    if (build->spec.as_of != NULL && chooses)
+    if (build->spec.mirror != NULL)
+        take_mirror(self, build, &seen);
+    else if (build->spec.as_of != NULL && chooses)
         take_date(self, build, &seen);
     if (build->spec.uv == NULL)
         take_pip(self, build, &seen);
@@ -444,8 +462,28 @@ static int write_uv_config(const struct build *build, struct err *err)
     return file_write_all(fd, buf_str(&text), text.len, err);
 }
 
+static int write_mirror(const struct build *build, struct err *err)
+{
+    owned_buf errors = BUF_INIT;
+    blame_put_index_errors(&errors);
+    const struct {
+        const char *name, *text;
+    } files[] = {{"mirror.py", (const char *)mirror_py},
+                 {"compare.py", (const char *)compare_py},
+                 {"record.py", (const char *)record_py},
+                 {"mirror.json", build->spec.mirror},
+                 {"index-errors.txt", buf_str(&errors)}};
+    int rc = 0;
+    for (size_t i = 0; i < countof(files) && rc == 0; i++)
+        rc = write_list(build, files[i].name, files[i].text, "", err);
+    return rc;
+}
+
 int build_settings_write(const struct build *build, struct err *err)
 {
+    int rc = build->spec.mirror != NULL ? write_mirror(build, err) : 0;
+    if (rc != 0)
+        return rc;
     if (build->spec.uv == NULL)
         return write_list(build, "sitecustomize.py", (const char *)pip_hook_py, "", err);
     return has_uv_config(build) ? write_uv_config(build, err) : 0;
@@ -470,8 +508,8 @@ static int link_to(const char *target, const char *dir, const char *name, struct
     return symlink(target, path) == 0 ? 0 : err_set(err, ERR_IO, "link %s: %m", path);
 }
 
-/* The files of ours in site-packages; `minor` is 11 for Python 3.11. */
-static int write_site(const char *site, long minor, struct err *err)
+/* The files of ours in site-packages. */
+static int write_site(const char *site, bool has_setuptools, struct err *err)
 {
     /* Environments are shared, so each job keeps its project's .pth file elsewhere (payload.py). */
     owned_buf text = BUF_INIT;
@@ -480,7 +518,7 @@ static int write_site(const char *site, long minor, struct err *err)
     int rc = write_text(site, "testmesh.pth", &text, err);
     buf_clear(&text);
     buf_puts(&text, (const char *)venv_pkg_resources_py);
-    return rc == 0 && minor <= 11 ? write_text(site, "pkg_resources.py", &text, err) : rc;
+    return rc == 0 && has_setuptools ? write_text(site, "pkg_resources.py", &text, err) : rc;
 }
 
 /* What `python -m venv --without-pip` makes, in a fiftieth of its time. */
@@ -510,7 +548,7 @@ int build_tree_make(const struct build *build, const char *dir, struct err *err)
     if (rc == 0)
         rc = link_to("lib", dir, "lib64", err);
     if (rc == 0)
-        rc = write_site(site, strtol(dot + 1, NULL, 10), err);
+        rc = write_site(site, build->spec.mirror == NULL && strtol(dot + 1, NULL, 10) <= 11, err);
     owned_buf settings = BUF_INIT;
     buf_printf(&settings,
                "home = %s\ninclude-system-site-packages = false\nversion = %s\n"

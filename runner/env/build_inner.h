@@ -89,6 +89,7 @@ static inline bool build_is_resolved(const struct build *self)
 #define BUILD_INDEX_TRIES 3
 
 #define BUILD_EXIT_NO_DATES 99 /* UNABLE in dated.py */
+#define BUILD_EXIT_DIFFERS  98 /* DIFFERS in mirror.py */
 
 #define BUILD_ARGS_MAX  48
 #define BUILD_VARS_MAX  (ENV_SETTINGS_MAX + 20)

@@ -62,6 +62,17 @@ static struct describe_row take_row(const json_t *from)
     return row;
 }
 
+static char *take_json(const json_t *value, json_type type)
+{
+    owned_buf text = BUF_INIT;
+    struct json_out out;
+    if (value == NULL || json_typeof(value) != type)
+        return NULL;
+    json_out_init(&out, &text);
+    json_out_value(&out, value);
+    return buf_steal(&text);
+}
+
 static struct describe_list take_list(const json_t *from)
 {
     struct describe_list list = {
@@ -69,6 +80,7 @@ static struct describe_list take_list(const json_t *from)
         .constraints = mem_strdup(json_in_str(from, "constraints", "")),
         .overrides = mem_strdup(json_in_str(from, "overrides", "")),
         .is_resolved = json_in_bool(from, "is_resolved", false),
+        .mirror = take_json(json_object_get(from, "mirror"), JSON_OBJECT),
         .source = mem_strndup(json_in_str(from, "source", "none"), NOTE_MAX),
         .why = mem_strndup(json_in_str(from, "why", ""), NOTE_MAX),
     };
@@ -91,6 +103,7 @@ static void free_list(struct describe_list *self)
     free(self->requirements);
     free(self->constraints);
     free(self->overrides);
+    free(self->mirror);
     free(self->source);
     free(self->why);
 }
@@ -103,17 +116,6 @@ static struct describe_setup take_setup(const json_t *from)
     setup.commands =
         take_strings(json_object_get(from, "commands"), SIZE_MAX, SIZE_MAX, false, &setup.count);
     return setup;
-}
-
-static char *take_json(const json_t *value, json_type type)
-{
-    owned_buf text = BUF_INIT;
-    struct json_out out;
-    if (value == NULL || json_typeof(value) != type)
-        return NULL;
-    json_out_init(&out, &text);
-    json_out_value(&out, value);
-    return buf_steal(&text);
 }
 
 static struct describe_question take_question(const json_t *from)
@@ -192,6 +194,7 @@ int describe_decode(struct describe *self, const char *json, size_t len, struct 
     self->error_filter = dup_or_null(root, "error_filter");
     self->near = dup_or_null(root, "near");
     self->refusal = dup_or_null(root, "refusal");
+    self->is_unsuitable = json_in_bool(root, "is_unsuitable", false);
     self->notes =
         take_strings(json_object_get(root, "notes"), NOTES_MAX, NOTE_MAX, false, &self->note_count);
     return 0;

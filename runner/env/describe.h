@@ -43,6 +43,7 @@ struct describe_list {
     char *constraints;  /* the same form, empty mostly; narrows versions and adds nothing */
     char *overrides;    /* this and `is_resolved` are as in struct env_request */
     bool is_resolved;
+    char *mirror;       /* likewise; or NULL */
     char *source;       /* "requirements.txt", "pyproject.toml [dependency-groups] test", "none" */
     char *why;          /* one sentence for the report */
     struct describe_row *rows;
@@ -100,6 +101,7 @@ struct describe {
     char *error_filter; /* a module of tests whose import turns warnings into errors; or NULL */
     char *near;    /* if no tests are found: why, and files that nearly match; or NULL */
     char *refusal; /* why the request cannot be met, such as an unknown extra; or NULL */
+    bool is_unsuitable; /* `refusal` is about compiled code that this node cannot load */
     char **notes;  /* for the user */
     size_t note_count;
     struct describe_question question; /* the first open one; the rest is provisional until then */

@@ -86,6 +86,7 @@ static void on_built(void *arg, const struct build_result *result)
         entry->reason = result->reason;
         entry->message = mem_strdup(result->message);
         entry->log = mem_strdup(result->log);
+        entry->compared = result->compared != NULL ? mem_strdup(result->compared) : NULL;
         entry->until_ms = clock_mono_ms() + remembered_ms(self, result);
         log_info("env_failed", "key=%.12s reason=%s", entry->key, entry->reason);
         self->stats.failed[entry->blame]++;
@@ -121,6 +122,7 @@ static void start_build(struct env_store *self, struct entry *entry)
         .as_of = entry->wish.as_of,
         .overrides = entry->wish.overrides,
         .is_resolved = entry->wish.is_resolved,
+        .mirror = entry->wish.mirror,
         .chosen = env_same_chosen,
     };
     env_disk_expire_cache(self);
@@ -183,8 +185,12 @@ static void answer(struct env_store *self, struct env_ticket *ticket)
     } else {
         owned_mem char *message = mem_strdup(entry->message);
         owned_mem char *log = mem_strdup(entry->log);
-        const struct env_failure failure = {
-            .blame = entry->blame, .reason = entry->reason, .message = message, .log = log};
+        owned_mem char *compared = entry->compared != NULL ? mem_strdup(entry->compared) : NULL;
+        const struct env_failure failure = {.blame = entry->blame,
+                                            .reason = entry->reason,
+                                            .message = message,
+                                            .log = log,
+                                            .compared = compared};
         done(arg, NULL, &failure);
     }
 }
@@ -260,6 +266,8 @@ void env_identity(const struct env_store *self, const struct python *python,
     /* Such an environment may lack dependencies, so it must not serve a plain list of its pins. */
     if (wish->is_resolved || *wish->overrides != '\0')
         buf_printf(out, "resolved: %d\noverrides:\n%s", wish->is_resolved, wish->overrides);
+    if (wish->mirror != NULL)
+        buf_printf(out, "mirror: %s\n", wish->mirror);
 }
 
 static void make_key(const struct env_store *self, const struct wish *wanted,
@@ -300,13 +308,14 @@ static int read_request(const struct env_store *self, const struct env_request *
                   request->requirements != NULL ? request->requirements : "", &indexes, &lines);
     const char *wanted = buf_str(&lines);
     out->indexes = mem_strdup(buf_str(&indexes));
-    out->is_strict = request->is_strict;
+    out->is_strict = request->is_strict || request->mirror != NULL;
+    out->mirror = request->mirror != NULL ? mem_strdup(request->mirror) : NULL;
     out->leave_out = request->leave_out != NULL ? mem_strdup(request->leave_out) : NULL;
     out->as_of = request->as_of != NULL ? mem_strdup(request->as_of) : NULL;
     out->versions = request->versions != NULL ? mem_strdup(request->versions) : NULL;
     out->constraints = mem_strdup(request->constraints != NULL ? request->constraints : "");
-    out->requirements =
-        mem_printf("%s%s", wanted, requirements_have(wanted, "pytest") ? "" : "pytest\n");
+    bool adds_pytest = request->mirror == NULL && !requirements_have(wanted, "pytest");
+    out->requirements = mem_printf("%s%s", wanted, adds_pytest ? "pytest\n" : "");
     out->overrides = mem_strdup(request->overrides != NULL ? request->overrides : "");
     int rc = requirements_check(out->requirements, self->config.allow_urls, err);
     out->is_resolved = rc == 0 && request->is_resolved && requirements_are_pins(out->requirements);
@@ -377,6 +386,7 @@ static struct entry *entry_of(struct env_store *self, const struct wish *key_wis
         .overrides = mem_strdup(key_wish->overrides),
         .is_resolved = key_wish->is_resolved,
         .is_strict = key_wish->is_strict,
+        .mirror = key_wish->mirror != NULL ? mem_strdup(key_wish->mirror) : NULL,
         .as_of = key_wish->as_of != NULL ? mem_strdup(key_wish->as_of) : NULL,
         .leave_out = key_wish->leave_out != NULL ? mem_strdup(key_wish->leave_out) : NULL};
     return entry;

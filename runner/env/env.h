@@ -45,6 +45,10 @@
  *             without network and cache: a package's .pth file would run there, and does not
  *   seal      owner and modes, size, pytest's version; then the marker and the manifest
  *
+ * A mirror of a caller's environment has only `wheels`, or pip's step, and mirror.py runs the
+ * installer. The caller's digests are part of its key and of its parcel's name, so a folder from
+ * the cache or from another node has passed the same comparison.
+ *
  * What a build writes is measured while it installs, and again when it is sealed: too much is the
  * project's fault ("package-too-large").
  *
@@ -78,6 +82,7 @@
  * byte code carry this path. */
 #define ENV_ROOT   "/env"
 #define ENV_MARKER CACHE_ENV_MARKER
+#define ENV_COMPARED ".compared" /* in a mirror: the JSON of compare.py */
 
 #define ENV_BINDS_MAX 12
 /* Kept of a build's output, at its head and again at its tail. */
@@ -168,7 +173,7 @@ struct env {
     size_t bind_count; /* dir at ENV_ROOT first, then what the interpreter needs */
     const struct python *interpreter;
     const char *python_version; /* "3.11.7" */
-    const char *pytest_version; /* "8.4.2" */
+    const char *pytest_version; /* "8.4.2"; "" in a mirror without pytest */
     /* What could not be installed, or not in that version, and why, a line each; may be "" */
     const char *left_out;
     /* The same without reasons, equal on all nodes that lack the same: sorted lines as omitted.h
@@ -187,6 +192,7 @@ struct env_failure {
                             "requirement-…", "index-unreachable", "disk-full", "timeout", … */
     const char *message; /* one or a few lines for the user, with the installer's words */
     const char *log;     /* head and tail of the build's output, secrets blotted out; may be "" */
+    const char *compared; /* with the reason "packages-differ": the JSON of compare.py; else NULL */
 };
 
 struct env_request {
@@ -210,6 +216,9 @@ struct env_request {
     /* The requirements include all of their dependencies. If they are pins, pytest among them, they
      * are installed without a look at the dependencies that the packages declare. */
     bool is_resolved;
+    /* The tags and digests of a caller's wheels, as mirror.py reads them; or NULL. With them, pytest
+     * is not added, no pin is resolved or left out, and nothing is built. */
+    const char *mirror;
 };
 
 /* Called once per env_acquire(), from the loop and never from within it. Exactly one of the two is

@@ -51,6 +51,7 @@ void env_entry_free(struct env_store *self, struct entry *entry)
     free(entry->work);
     free(entry->message);
     free(entry->log);
+    free(entry->compared);
     free(entry);
 }
 
@@ -106,7 +107,7 @@ static bool read_marker(struct entry *entry)
         return false;
     owned_json *marker = json_in_parse(buf_str(&text), text.len, &err);
     const char *pytest = json_in_str(marker, "pytest", NULL);
-    if (pytest == NULL || *pytest == '\0')
+    if (pytest == NULL)
         return false;
     snprintf(entry->pytest, sizeof entry->pytest, "%s", pytest);
     entry->bytes = (uint64_t)json_in_int(marker, "bytes", 0);

@@ -30,6 +30,7 @@ struct wish {
     char *leave_out; /* as in env_request */
     char *as_of;     /* likewise */
     char *versions;  /* likewise, until they become constraints */
+    char *mirror;    /* as in env_request */
 };
 
 static inline void env_wish_fini(struct wish *self)
@@ -40,6 +41,7 @@ static inline void env_wish_fini(struct wish *self)
     free(self->overrides);
     free(self->as_of);
     free(self->versions);
+    free(self->mirror);
     free(self->leave_out);
 }
 
@@ -78,6 +80,7 @@ struct entry {
     const char *reason;
     char *message;
     char *log;
+    char *compared;    /* or NULL */
     uint64_t until_ms; /* monotonic */
     struct env_store *store;
 };

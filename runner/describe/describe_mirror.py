@@ -1,0 +1,145 @@
+"""The description of an upload that brings its caller's environment: a part of describe.py.
+
+It guesses nothing and asks no tool. The packages are those of ENVIRONMENT, which `pytest --mesh` writes:
+
+    {"wheels": [{"name": str, "version": str, "tags": [str], "digest": str|null}],
+     "added": [str],                                    requirements that only Linux has
+     "native": {"machine": str, "glibc": str}|null}     the needs of compiled code among the sent files
+
+The keys that only detection needs are absent from the description, and it has two more: "is_unsuitable", which says
+that the refusal is about "native", and "mirror" in its requirements, which runner/env/mirror.py reads.
+"""
+import json
+import os
+import platform
+import re
+from typing import Any, Dict, List, Optional, Tuple
+
+from packaging.requirements import Requirement
+from packaging.version import Version
+
+from describe_asked import Asked, asked_python
+from describe_listed import describe_listed
+from describe_project import JUNK, Project, normalise
+from describe_reader import INDEX_MARK, ITEMS_MAX, read_lines
+from describe_recipe import quote_settings
+from describe_requirements import find_requirements
+from describe_services import find_services
+from describe_settings import Settings, nearest_files, read_settings, unquote
+from describe_setup import find_setup
+from describe_simple import count_python
+from describe_sources import PUBLIC, declared
+from describe_tests import find_candidates, find_error_filter, pytest_settings
+from describe_variables import list_folder
+
+ENVIRONMENT = ".testmesh-mirror/environment.json"
+SITE = ".testmesh-mirror/site"
+IGNORED_KEYS = ("requirements", "dependencies", "constraints", "python", "install", "tox", "as_of")
+NAME = r"[A-Za-z0-9]([\w.-]{0,200}[A-Za-z0-9])?"
+
+
+def describe_mirror(top: str, asked: Asked, ini_files: List[Dict[str, Any]]) -> Dict[str, Any]:
+    whole, project = Project(top), Project(top, asked.directory)
+    project.notes.clear()  # They are about the files that detection reads.
+    project.ini_files, project.has_recipes = ini_files, True
+    try:
+        environment = json.loads(whole.read(ENVIRONMENT) or "")
+        requirements = read_packages(environment, list_folder(whole, SITE))
+        unsuitable = check_native(environment.get("native"), platform.machine(), platform.libc_ver()[1])
+    except JUNK as error:
+        return {"requirements": {}, "refusal": "%s is missing or not valid: %.200r" % (ENVIRONMENT, error)}
+    testmesh = read_settings(project)
+    note_keys(project, testmesh)
+    services = find_services(project, testmesh.services, asked, requirements["text"])
+    listed = describe_listed(top)
+    candidates = listed["candidates"] if "candidates" in listed else find_candidates(whole, pytest_settings(whole))[0]
+    note_other_settings(project, candidates)
+    return {
+        "candidates": candidates,
+        "python_bytes": count_python(whole),
+        "error_filter": find_error_filter(whole, candidates),
+        "requirements": dict(requirements, rows=offer_indexes(project) if "+" in requirements["text"] else []),
+        "run": {"env": {**services.env, **testmesh.env}},
+        "services": services.wanted or None,
+        "python": asked_python(asked, None) or None,
+        "divides": testmesh.divides,
+        "setup": find_setup(project, testmesh, False),
+        "settings": quote_settings(project, testmesh, False),
+        "refusal": unsuitable,
+        "is_unsuitable": bool(unsuitable),
+        "notes": project.notes,
+        **listed,
+    }
+
+
+def checked(pattern: str, text: str) -> str:
+    if not re.fullmatch(pattern, text, re.A):
+        raise ValueError(text)
+    return text
+
+
+def read_added(line: str) -> str:
+    found = Requirement(line)
+    if found.url or found.marker:
+        raise ValueError(found.name)
+    extras = "[%s]" % ",".join(sorted(map(normalise, found.extras))) if found.extras else ""
+    return normalise(found.name) + extras + checked(r"[\w.,*+!<=>~-]*", str(found.specifier))
+
+
+def read_packages(environment: Dict[str, Any], sent_files: List[str]) -> Dict[str, Any]:
+    """Equal sets give equal results, and so share an environment. Raises one of JUNK for invalid input."""
+    wheels: Dict[str, Tuple[List[str], Optional[str]]] = {}
+    lines = set(map(read_added, environment.get("added", [])))
+    sent = [normalise(name.partition("-")[0]) for name in sent_files if name.endswith("-info")] if lines else []
+    for wheel in environment["wheels"]:
+        name, digest = normalise(checked(NAME, wheel["name"])), wheel.get("digest")
+        if name in wheels:
+            raise ValueError("%s is listed twice" % name)
+        wheels[name] = (sorted({checked(r"[!-~]+", tag) for tag in wheel.get("tags", [])}),
+                        None if digest is None else checked(r"[0-9a-f]{64}", digest))
+        lines.add("%s==%s" % (name, Version(wheel["version"])))
+    if len(lines) > ITEMS_MAX:
+        raise ValueError("more than %d packages" % ITEMS_MAX)
+    return {"source": "the caller's environment", "why": "its wheels are installed in the same versions",
+            "text": "".join(line + "\n" for line in sorted(lines)),
+            "mirror": {"wheels": dict(sorted(wheels.items())), "sent": sent}}
+
+
+def check_native(needs: Optional[Dict[str, str]], machine: str, glibc: str) -> Optional[str]:
+    """Why a node cannot load the compiled code that was sent; None if it can. `glibc` is "" for another C library."""
+    if needs and needs["machine"] != machine:
+        return "the compiled code that was sent is for %.40s, and the node is %s" % (needs["machine"], machine)
+    if needs and Version(needs.get("glibc") or "0") > Version(glibc or "0"):
+        return "the compiled code that was sent needs glibc %.40s, and the node has %s" % (
+            needs["glibc"], glibc or "none")
+    return None
+
+
+def note_keys(project: Project, testmesh: Settings) -> None:
+    ignored = [key for key in IGNORED_KEYS if unquote(testmesh.texts.get(key, "")).lower() not in ("", "none")]
+    if ignored:
+        project.note("testmesh.ini: mirror mode takes Python and the packages from your environment, and ignores: " +
+                     ", ".join(ignored))
+    if testmesh.setup:
+        project.note("testmesh.ini: the key setup runs only on the mesh")
+
+
+def note_other_settings(project: Project, modules: List[str]) -> None:
+    """Detection may choose the testmesh.ini of a folder such as backend/, also for a run from the top."""
+    for file in [] if nearest_files(project) else project.ini_files:
+        folder = os.path.dirname(file["path"])
+        if any(path.startswith(folder + "/") for path in modules):
+            project.note("%s applies only if pytest starts in %s or below" % (file["path"], folder))
+
+
+def offer_indexes(project: Project) -> List[Dict[str, str]]:
+    """The rows for the indexes that the project names. Only those have a version such as 2.9.0+cpu, and the node uses
+    them if its operator allows that."""
+    urls = set()
+    for up in project.ups:
+        owner = Project(project.top, os.path.normpath("/%s/%s" % (project.folder, up)).strip("/"))
+        rows = read_lines((find_requirements(owner) or {})["text"], [])[1]
+        urls |= {row["value"].partition(" ")[0] for row in rows if row["kind"] in ("index", "offer")}
+        urls |= {index["url"] for _, index in declared(owner)}
+    rows = read_lines("".join(INDEX_MARK + url + "\n" for url in sorted(urls) if not PUBLIC.match(url)), [])[1]
+    return [dict(row, place="the project's settings") for row in rows if row["kind"] == "offer"]
