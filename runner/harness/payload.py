@@ -11,9 +11,12 @@ SITE = "/work/.site"  # the testmesh.pth of every environment reads this folder 
 TOP = "{testmesh:root}"  # as in runner/describe/describe_tox_run.py
 VAULT = ".testmesh-formats"  # as in runner/formats/__init__.py
 
+callers_path = None  # in mirror mode, the ImportPath of this process's job (import_path.py)
+
 
 def run(job, fds, root, parts):
     """Runs one job and ends the process. `fds`: (record socket, stdout, stderr)."""
+    global callers_path
     records = parts["records"]
     become_clean(job, fds, root)
     loaded = frozenset(sys.modules)
@@ -23,6 +26,8 @@ def run(job, fds, root, parts):
     status = 3
     try:
         trees = {} if stream.number else begin(job, root, stream, parts)
+        if job["kind"] in WITH_VARIABLES and job["asked"]["is_mirror"]:
+            callers_path = parts["import_path"]().ImportPath(root)
         is_mirror = job["kind"] in NEED_PYTEST and job["asked"]["is_mirror"]
         if is_mirror:
             parts["locales"]().adopt(job, root)
@@ -31,9 +36,8 @@ def run(job, fds, root, parts):
         if job["given"]:
             read_given(job, root, stream, trees, parts)
         if "plugin" not in parts and job["kind"] in NEED_PYTEST:
-            if not is_isolated(job):
-                put_on_path(root)  # as `python -m` has it when it looks for pytest
-            parts["import_pytest"]()
+            # The path is as `python -m` has it when it looks for pytest.
+            parts["import_pytest"](lambda: is_isolated(job) or put_on_path(root))
         if is_mirror:
             parts["libraries"]().watch(job, root)
         status = KINDS[job["kind"]](job, root, stream, parts)
@@ -128,14 +132,19 @@ def read_variables(job, record, root):
 
 def pose_as_pytest(root, arguments, directory=""):
     """sys as `python -m pytest ARGUMENTS` in `root`, or in a `directory` below it, has it."""
-    pose_as_main(arguments)
-    use_installed(os.path.join(root, ".testmesh"))
-    put_on_path(root)
-    use_run(root)
+    if callers_path:
+        put_on_path(root)  # pytest itself may have been sent
+        pose_as_main(arguments)
+    else:
+        pose_as_main(arguments)
+        use_installed(os.path.join(root, ".testmesh"))
+        put_on_path(root)
+        use_run(root)
     if directory:
         os.makedirs(os.path.join(root, directory), exist_ok=True)  # an empty folder is not sent
         os.chdir(os.path.join(root, directory))
-        sys.path.insert(0, os.getcwd())
+        if not callers_path:
+            sys.path.insert(0, os.getcwd())
 
 
 def pose_as_main(arguments):
@@ -159,6 +168,8 @@ def pose_as_main(arguments):
 
 def put_on_path(root):
     """The project's folder, and `src` as though it were installed. Twice is harmless."""
+    if callers_path:
+        return callers_path.use(os.environ.get("TESTMESH_SITE", SITE), start_children_with)
     src = os.path.join(root, "src")
     if sys.path[0] != root:
         sys.path.insert(0, root)
@@ -169,6 +180,8 @@ def put_on_path(root):
 
 def first_on_path(root):
     """Where an import looks before the standard library, from the start."""
+    if callers_path:
+        return callers_path.folders
     src = os.path.join(root, "src")
     parts = [os.path.join(root, folder) for folder in read_run(root).get("paths", ())]
     return [root] + [src] * has_src_layout(src) + parts

@@ -119,6 +119,7 @@ def load_parts():
     parts["hidden"] = lambda: load("hidden", source=parts["source"])
     parts["commands"] = lambda: load("commands", payload=parts["payload"], skip=parts["skip"])
     parts["locales"], parts["libraries"] = lambda: load("locales"), lambda: load("libraries")
+    parts["import_path"] = lambda: load("import_path")
     parts["describe"] = lambda: load_archive("describe")
     parts["ask"] = lambda: load_archive("ask")
     parts["survey"] = lambda: load_archive(SURVEY)
@@ -128,7 +129,7 @@ def load_parts():
         parts[name] = lambda name=name: load(name, services=parts["services"])
     parts["started"], parts["missed"] = STARTED, MISSED
     parts["codes"] = CODES
-    parts["import_pytest"] = lambda: import_pytest_anew(parts)
+    parts["import_pytest"] = lambda set_path: import_pytest_anew(parts, set_path)
     return parts
 
 
@@ -159,12 +160,13 @@ def pytests_modules():
         return []  # another pytest has other insides: then they are imported after the fork
 
 
-def import_pytest_anew(parts):
+def import_pytest_anew(parts, set_path):
     """With the project's folder on the path: what fails here would fail in pytest, where it is only
     printed. What we have imported is forgotten first, as the project may have modules of these names."""
     for name in set(sys.modules) - STARTED:
         if not name.startswith(FORMATS):
             del sys.modules[name]
+    set_path()
     importlib.import_module("pytest")
     for name in pytests_modules():
         importlib.import_module(name)

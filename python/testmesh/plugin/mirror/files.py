@@ -88,17 +88,17 @@ class Files:
         self.environ = dict(os.environ)
         self.loaded = Loaded()
 
-    def describe(self, remote: Remote, upload: Upload, modules: Iterable[str]) -> None:
-        """Follows the collection and every Layout.add_folder(). `modules` are those of the left-out packages."""
+    def describe(self, remote: Remote, upload: Upload, modules: Iterable[str], copies: list[str]) -> None:
+        """Follows loaded.stop() and every Layout.add_folder(). `modules` are those of the left-out packages, and
+        `copies` the withheld files of the sent ones."""
         layout = remote.layout
-        self.loaded.stop()
         add_import_path(layout)
         added = add_ignored(layout, self.loaded)
         self._list_additions(remote, set(map(layout.name, added)))
         upload.add_json("libraries.json", list_libraries(layout, self.loaded.files.union(map(str, added))))
         upload.add_json("withheld.json", {
             "variables": variables.withheld(self.environ, [*self._forward(remote, upload), *remote.secrets]),
-            "files": list_withheld(layout, withheld.list_outputs(self.config)), "modules": sorted(modules),
+            "files": list_withheld(layout, withheld.list_outputs(self.config)) + copies, "modules": sorted(modules),
             "git": any(os.path.exists(folder / ".git") for folder in (layout.top, *layout.top.parents))})
 
     def _list_additions(self, remote: Remote, added: set[str]) -> None:

@@ -2,11 +2,16 @@
 
 from __future__ import annotations
 
+import contextlib
+
 import pytest
 
 from testmesh.plugin import verdict
 from testmesh.plugin.mirror.files import Files, drop_unsafe
+from testmesh.plugin.mirror.import_path import read_start
+from testmesh.plugin.mirror.packages import NewPlan, Packages
 from testmesh.plugin.mirror.proof import Proof
+from testmesh.plugin.mirror.rejected import Rejected
 from testmesh.plugin.mirror.tests import Tests
 from testmesh.plugin.mirror.upload import Upload
 from testmesh.plugin.remote import Remote
@@ -18,6 +23,7 @@ class Mirror:
     def __init__(self, config: pytest.Config) -> None:
         self.config = config
         self.proof = Proof()
+        self.start = read_start(config)
         self.files = Files(config)
         self.tests = Tests(config)
 
@@ -25,23 +31,33 @@ class Mirror:
         """Takes the place of pytest's loop over `session.items`, which is not empty."""
         drop_unsafe(remote.layout)
         upload = Upload(self.config, remote.layout.files)
-        self._describe(session, remote, upload)
         try:
-            self._evaluate(remote, upload)
+            self._evaluate(session, remote, upload)
         except KeyboardInterrupt:
             self._report(session, remote)
             raise
         remote.finish()
         self._report(session, remote)
 
-    def _describe(self, session: pytest.Session, remote: Remote, upload: Upload) -> None:
+    def _describe(self, session: pytest.Session, remote: Remote, upload: Upload, packages: Packages) -> None:
         """Adds the packages, the files and the tests of this machine to the request."""
         remote.options["mirror"] = True
-        self.files.describe(remote, upload, [])
+        packages.describe(upload)
+        self.files.describe(remote, upload, packages.withheld_modules(), packages.withheld_files())
         upload.add_json("tests.json", self.tests.describe(session.items, remote.layout, lambda item: ""))
 
-    def _evaluate(self, remote: Remote, upload: Upload) -> None:
-        remote.evaluate()
+    def _evaluate(self, session: pytest.Session, remote: Remote, upload: Upload) -> None:
+        """Submits again as long as the mesh rejects further packages."""
+        self.files.loaded.stop()
+        packages = Packages(self.start, remote.layout, Rejected(self.config), self.files.loaded.files)
+        remote.check = packages.check
+        while True:
+            self._describe(session, remote, upload, packages)
+            with contextlib.suppress(NewPlan):
+                document = remote.evaluate().document
+                break
+        self.proof.equal = packages.count_equal(document)
+        remote.summary.notes += packages.notes(document)
 
     def _report(self, session: pytest.Session, remote: Remote) -> None:
         records = [record for _, record in self.tests.match(remote.results.tests) if record] + self.tests.others

@@ -1,0 +1,65 @@
+"""Evaluates the requirements of packages from macOS or Windows again for Linux. Pure."""
+
+from __future__ import annotations
+
+import functools
+import re
+from typing import Mapping, NamedTuple
+
+from packaging.markers import Marker
+
+from testmesh.plugin.mode import normalise
+
+LINUX = {"os_name": "posix", "sys_platform": "linux", "platform_system": "Linux", "platform_machine": "x86_64",
+         "platform_release": "6.0", "platform_version": ""}
+REQUIREMENT = re.compile(r"\s*([\w.-]+)\s*(?:\[(.*?)\])?([^;]*);?(.*)")  # packaging's parser is too slow for thousands
+
+
+class Need(NamedTuple):
+    by: str
+    name: str
+    line: str  # the requirement without its marker
+
+
+class Difference(NamedTuple):
+    added: list[str]  # requirements
+    dropped: list[str]  # names
+
+
+def find_needs(requires: Mapping[str, list[str]], system: dict[str, str]) -> set[Need]:
+    """The requirements that hold on a system, with those of each extra that a package asks for."""
+
+    @functools.lru_cache(maxsize=None)
+    def holds(marker: str, extra: str) -> bool:
+        try:
+            return not marker or Marker(marker).evaluate({**system, "extra": extra})
+        except ValueError:  # an invalid marker counts on neither system
+            return False
+
+    needs = set()
+    wanted = [(name, "") for name in requires]
+    for by, extra in wanted:  # the list grows by the extras
+        for found in filter(None, map(REQUIREMENT.match, requires.get(by, ()))):
+            name, extras = normalise(found[1]), re.findall(r"[\w.-]+", found[2] or "")
+            if holds(found[4].strip(), extra):
+                line = name + (f"[{','.join(extras)}]" if extras else "") + re.sub(r"[\s()]", "", found[3])
+                needs.add(Need(by, name, line))
+                wanted += [(name, each) for each in extras if (name, each) not in wanted]
+    return needs
+
+
+def compare_with_linux(requires: Mapping[str, list[str]], system: dict[str, str]) -> Difference:
+    """`requires` has the Requires-Dist lines of each installed package. `system` overrides the marker variables of this
+    machine. A package is dropped if only requirements for the caller's system lead to it."""
+    here, there = find_needs(requires, system), find_needs(requires, LINUX)
+    doubtful = reach({need.name for need in here - there}, here)
+    kept = reach(set(requires) - doubtful, there)
+    known = set(requires) | {need.name for need in here}  # a package that is missing here stays missing
+    added = {need.line for need in there if need.by in kept and need.name not in known and "@" not in need.line}
+    return Difference(sorted(added), sorted(set(requires) - kept))
+
+
+def reach(names: set[str], needs: set[Need]) -> set[str]:
+    """Returns these packages with all that they need, directly or not."""
+    more = {need.name for need in needs if need.by in names} - names
+    return reach(names | more, needs) if more else names

@@ -1,0 +1,77 @@
+"""Keeps detect mode from taking a stranger's package from the index in place of a local one with the same name.
+
+The check precedes the submission, so it also protects against the nodes of earlier releases.
+"""
+
+from __future__ import annotations
+
+import re
+import sys
+from pathlib import Path
+
+import pytest
+
+from testmesh.plugin.declared import ANY_LIST, read_text
+from testmesh.plugin.layout import BUILD_FILES, Layout, path_dependencies
+from testmesh.plugin.mirror import markers
+from testmesh.plugin.mirror.import_path import is_site
+from testmesh.plugin.mirror.installed import Origin, Package, find_packages
+from testmesh.plugin.mirror.rejected import DIFFERENT, Rejected
+from testmesh.plugin.mode import normalise
+
+NAME = r"(\w[\w.-]*)"
+STATED = re.compile(rf"""\bname\s*=\s*["']?{NAME}""")
+# This finds the requirements in every kind of list, and some other words too.
+REQUIRED = re.compile(rf"""(?:^[ \t-]*|["']|[=:][ \t]*){NAME}(?=[ \t]*(?:["'\[(<>=!~;#\r]|$))""", re.M)
+WITH_SOURCE = re.compile(rf"""\b{NAME}(?:\[.*?\])?["']?[ \t]*"""
+                         r"(?:@|=[\s\[]*\{.*\b(?:git|url|path|file|workspace|index|source)\s*=)")
+FOLDER_LINE = re.compile(r"^[ \t]*(?:(?:-e|--editable)[ =]*(?:file:)?|(?=\.\.?/))([^\s\[;#]+)", re.M)
+
+
+def find_names(pattern: re.Pattern[str], text: str) -> set[str]:
+    return set(map(normalise, pattern.findall(text)))
+
+
+def taken_from_index(lists: str, requires: dict[str, list[str]]) -> set[str]:
+    """The names that the text of a project's lists may lead to, without those whose source it states. Pure."""
+    required = find_names(REQUIRED, STATED.sub("", re.sub(r"(?m)(^|\s)#.*|#egg=\S*", "", lists)))
+    sourced = find_names(WITH_SOURCE, lists)
+    return markers.reach(required | sourced, markers.find_needs(requires, markers.LINUX)) - sourced
+
+
+def not_uploaded(packages: list[Package], layout: Layout, lists: str) -> list[Package]:
+    """The node imports the project and its path dependencies from the upload (runner/describe/describe_local.py)."""
+    folders = [(layout.top / path).resolve() for path in (".", *FOLDER_LINE.findall(lists))]
+    for folder in folders:  # the list grows by the dependencies of each
+        folders += {found.resolve() for found in path_dependencies(folder)}.difference(folders)
+    stated = {normalise(name) for folder in folders for file in BUILD_FILES
+              for name in STATED.findall(read_text(folder / file))[:1]}
+    return [package for package in packages if package.name not in stated
+            and not any(place and place.resolve() in folders for place in (package.source, package.site))]
+
+
+def is_local(package: Package, rejected: Rejected) -> bool:
+    if package.origin in (Origin.LOCAL, Origin.EDITABLE):
+        return bool(package.direct_url) or not is_site(package.site)  # the latter after `setup.py develop`
+    return rejected.reason_of(package) == DIFFERENT
+
+
+def check(config: pytest.Config, layout: Layout) -> list[str]:
+    """Raises UsageError if the node may install a namesake. Returns warnings about packages of unknown origin."""
+    rejected = Rejected(config)
+    installed = find_packages(Path(entry).absolute() for entry in sys.path if isinstance(entry, str))
+    doubtful = [package for package in installed.values() if is_local(package, rejected)
+                or (package.origin is Origin.INDEX and rejected.reason_of(package))]
+    if not doubtful:
+        return []
+    lists = "\n".join(read_text(Path(path)) for name, path in layout.files.items()
+                      if ANY_LIST.search(name) and not name.endswith(".lock"))
+    doubtful = not_uploaded(doubtful, layout, lists)
+    taken = taken_from_index(lists, {name: each.requires for name, each in installed.items()}) if doubtful else set()
+    names = [package.name for package in doubtful if package.name in taken]
+    local = [name for name in names if is_local(installed[name], rejected)]
+    if local:
+        raise pytest.UsageError(
+            f"--mesh: detect mode would take {', '.join(local)} from the mesh's index, but yours is from elsewhere; "
+            "state its source in the project's requirements, as in `-e ../lib` or [tool.uv.sources]")
+    return [f"{name} comes from the mesh's index, which lacks the wheel that is installed here" for name in names]
