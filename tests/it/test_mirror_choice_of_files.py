@@ -86,7 +86,8 @@ def test_no_link_brings_an_ignored_file_along(tmp_path):
 
 
 def test_a_store_of_secrets_is_sent_only_if_git_tracks_it(tmp_path):
-    make(tmp_path, ".env .env.test .env.example settings.py a/credentials.json")
+    make(tmp_path, ".env .env.test .env.example settings.py a/credentials.json __pycache__/prod.pyc .prod.py.swp "
+         "venv/pyvenv.cfg venv/direct_url.json")
     subprocess.run(["git", "-C", tmp_path, "add", ".env.test"], check=True)
     assert sent(lay_out(tmp_path)) == {".env.test", ".env.example", "settings.py"}
 

@@ -65,7 +65,7 @@ def list_files(root: str) -> list[str]:
         if os.path.isdir(whole) and not os.path.islink(whole):
             inner = path.rstrip("/")
             paths += [os.path.join(inner, below) for below in list_files(whole)]
-        elif is_sent(root, path):
+        elif is_sent(root, path) and "__pycache__" not in path.split("/"):  # it may have an ignored module's secrets
             paths.append(path)
     return paths
 

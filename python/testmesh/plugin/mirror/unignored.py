@@ -5,9 +5,11 @@ from __future__ import annotations
 import os
 import tempfile
 from pathlib import Path, PurePath
+from typing import Iterable
 
 from testmesh.plugin import sensitive, tree
 from testmesh.plugin.layout import BUILD_FILES
+from testmesh.plugin.mirror.withheld import LITTER
 from testmesh.plugin.paths import leaves
 
 
@@ -29,7 +31,13 @@ def is_safe(folder: Path, name: str, path: str) -> bool:
     is_followed = path != os.path.join(folder, name) and Path(path) != folder / name
     if is_followed and not is_fit_target(path):
         return False
-    return not sensitive.is_store(name) or is_tracked(path)
+    return not (sensitive.is_store(name) or LITTER.fullmatch(name.rpartition("/")[2])) or is_tracked(path)
+
+
+def list_environments(folder: Path, names: Iterable[str]) -> set[str]:
+    """Returns the virtual environments that git neither tracks nor ignores, each with a final slash."""
+    return {name.removesuffix(mark) + "/" for name in names for mark in ("/pyvenv.cfg", "/conda-meta/history")
+            if name.endswith(mark) and not is_tracked(os.path.join(folder, name))}
 
 
 def ignored_without_checkout(folder: Path) -> set[str]:
@@ -47,7 +55,7 @@ def ignored_without_checkout(folder: Path) -> set[str]:
 
 def keep_safe(folder: Path, files: dict[str, str]) -> dict[str, str]:
     """Takes the files that may hold secrets out of a result of tree.gather()."""
-    ignored = ignored_without_checkout(folder)
+    ignored = ignored_without_checkout(folder) | list_environments(folder, files)
     folders = tuple(name for name in ignored if name.endswith("/"))
     return {name: path for name, path in files.items()
             if name not in ignored and not name.startswith(folders) and is_safe(folder, name, path)}
