@@ -21,6 +21,7 @@ causes = None  # cause.py
 ending = None  # ending.py
 load_slices = None  # returns slices.py
 load_selection = None  # returns selection.py
+load_handback = None  # returns handback.py
 beginning = None  # begin.py's, where the server has made one
 
 _WHENS = {}
@@ -40,7 +41,7 @@ def setup(records, cause, ending_, load_slices_, load_selection_):
 def run(root, arguments, recorder):
     """What `python -m pytest ARGUMENTS` does; whatever keeps it from its end is told. Returns pytest's
     exit status."""
-    watcher = Watcher(recorder.stream, root, recorder.causes)
+    watcher = Watcher(recorder.stream, root, recorder.causes, recorder.hints)
     accept_any_file_name()
     rewrite_own_plugins(root)
     if beginning:
@@ -191,8 +192,9 @@ class Watcher:
     """What keeps pytest from starting, or ends it before its time: told once, by its cause. Registered
     beside one of those below, which have hooks of the same names."""
 
-    def __init__(self, stream, root, causes_):
+    def __init__(self, stream, root, causes_, hints):
         self.stream = stream
+        self.hints = hints  # warnings that have not been sent, and may name the cause
         self.causes = causes_
         self.outside = (os.path.join(root, OUTSIDE), os.path.join(root, MIRROR))
         self.told = False
@@ -204,11 +206,14 @@ class Watcher:
     def say(self, text):
         if not self.told:
             self.told = True
-            self.stream.send(r.INTERNAL, r.cut(text, r.LONGREPR_MAX))
+            self.stream.send(r.INTERNAL, r.cut("\n".join([text, *self.hints]), r.LONGREPR_MAX))
 
     def tell(self, error):
         if not self.told:
             self.say("%s\n\n%s" % self.causes.of(error))
+
+    def pytest_configure(self, config):
+        config.addinivalue_line("markers", "mesh_local: with --mesh, run this test on the caller's machine")
 
     def check_status(self, status, hint):
         """Tells an exit status that the reports do not explain."""
@@ -294,6 +299,10 @@ class Recorder:
             self.selection = load_selection().Selection(root, job, modules, self.slicer)
             self.ids.names = self.selection.names
             self.helpers += [self.selection, self.selection.census]
+            self.handback = load_handback().Handback(root, job, self)
+            self.helpers.append(self.handback)
+        self.hints = job.get("warnings", ())
+        self.withdrawn = None  # the nodeid of the running test, if it gets no result
         self.known = {}        # hash of an id -> [(index, is done)], of earlier processes
         for index, (key, done) in enumerate(struct.iter_unpack("<8s?", job["known"])):
             self.known.setdefault(key, []).append((index, done))
@@ -480,6 +489,9 @@ class Recorder:
         if report.outcome == "passed" or (self.slicer and collector and self.slicer.is_told_elsewhere(collector)):
             return
         message, text = _explain(report)
+        if self.selection and self.selection.rows.get(self.ids.of(report.nodeid, "")) != []:
+            self.handback.tell_uncollected(report.nodeid, message)  # unless the caller has skipped the module, too
+            return
         if report.outcome == "failed" and self.collecting:
             message = self.causes.of_collecting(self.collecting) or message
         outcome = r.SKIPPED if report.outcome == "skipped" else r.FAILED
@@ -501,9 +513,19 @@ class Recorder:
             self.stream.send_turn(index, 1)
         self.stream.flush()
         result = yield
+        self.withdrawn = None
         if index is not None and not result.excinfo:  # else it ends the whole run
             self.stream.send_turn(index, 0)
         return result
+
+    def withdraw(self, nodeid):
+        """Leaves the running test without a result. Returns False if it has one already, from an earlier attempt."""
+        index = self._index(nodeid, r.CALL)
+        if self.current[nodeid][1]:
+            return False
+        self.current[nodeid][1], self.withdrawn = True, nodeid
+        self.stream.send(r.REMOVED, index)
+        return True
 
     @pytest.hookimpl(hookwrapper=True, trylast=True)
     def pytest_pyfunc_call(self, pyfuncitem):
@@ -537,6 +559,8 @@ class Recorder:
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtest_logreport(self, report):
+        if report.nodeid == self.withdrawn:
+            return
         subtest = hasattr(report, "context") and type(report).__name__ in (
             "SubTestReport", "SubtestReport")
         when = r.SUBTEST if subtest else _WHENS.get(report.when, r.CALL)
@@ -625,7 +649,7 @@ class Discoverer:
     Its report says whether the suite must run in one process (`undivided`), and what is wrong that no module will
     tell (`fault`, and `goes_on` if pytest runs the other tests all the same)."""
 
-    helpers = ()
+    helpers = hints = ()
 
     def __init__(self, stream, root, job):
         self.stream = stream

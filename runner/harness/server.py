@@ -139,6 +139,8 @@ def load_plugin(parts, will_serve):
     parts["ending"] = load("ending")
     parts["plugin"].setup(parts["records"], parts["cause"], parts["ending"], lambda: load("slices", blake2b=blake2b),
                           lambda: load("selection", plugin=parts["plugin"], identity=load("identity")))
+    parts["plugin"].load_handback = lambda: load("handback", observer=load("observer", withheld=load("withheld")),
+                                                 excuse=load("excuse"), plugin=parts["plugin"], records=parts["records"])
     parts["together"] = load("together", **parts)
     parts["imports"] = lambda: load("imports", plugin=parts["plugin"], r=parts["records"])
     parts["seeds"] = load("seeds", plugin=parts["plugin"], blake2b=blake2b)

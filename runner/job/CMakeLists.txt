@@ -15,7 +15,9 @@ file(GLOB harness CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/runner/harness/*.py)
 foreach(module ask_backend_hooks describe_servers describe_skip)
     list(APPEND harness ${PROJECT_SOURCE_DIR}/runner/describe/${module}.py)
 endforeach()
-list(APPEND harness ${PROJECT_SOURCE_DIR}/python/testmesh/plugin/mirror/identity.py) # shared with the plugin
+foreach(module excuse identity) # shared with the plugin
+    list(APPEND harness ${PROJECT_SOURCE_DIR}/python/testmesh/plugin/mirror/${module}.py)
+endforeach()
 set(compiled ${harness})
 list(REMOVE_ITEM compiled ${PROJECT_SOURCE_DIR}/runner/harness/server.py) # it is run from its source
 set(codes ${CMAKE_CURRENT_BINARY_DIR}/codes)

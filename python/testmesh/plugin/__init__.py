@@ -27,6 +27,8 @@ def pytest_addoption(parser: pytest.Parser, pluginmanager: pytest.PytestPluginMa
     group.addoption("--mesh-mode", choices=("mirror", "detect"), default="detect",
                     help="mirror: use the packages and tests of this environment, or fail; "
                          "detect: let the mesh find them in the project's files")
+    group.addoption("--mesh-no-local", action="store_true",
+                    help="a test that the mesh cannot run is an error, unless it has the marker mesh_local")
     group.addoption("--mesh-lenient", action="store_true",
                     help="judge as for marks: a test that fails with others and passes alone has passed")
     group.addoption("--mesh-dist", choices=("loadfile", "load", "no"),
@@ -48,6 +50,10 @@ def pytest_addoption(parser: pytest.Parser, pluginmanager: pytest.PytestPluginMa
                     help="run here the process of this evaluation in which a test failed: same tests, order and seeds")
     settings.declare(parser)
     postpone_required_plugins(pluginmanager.get_plugin("pytestconfig"))
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    config.addinivalue_line("markers", "mesh_local: with --mesh, run this test on this machine")
 
 
 def postpone_required_plugins(config: Any) -> None:

@@ -15,9 +15,11 @@ class Proof:
     on_mesh: int = 0  # tests that were reported with a result of the mesh
     nodes: int = 0
     here: int = 0
+    refused: int = 0  # tests that could run only here, where that is forbidden
     equal: int = 0  # packages that were compared, or sent
 
     def __str__(self) -> str:
-        left = self.collected - self.on_mesh - self.here
+        left = self.collected - self.on_mesh - self.here - self.refused
         return (f"{self.collected} collected, {self.on_mesh} ran on {count(self.nodes, 'node')}, {self.here} here"
+                + (f", {self.refused} refused" if self.refused else "")
                 + (f", {left} not reported" if left else "") + f"; {count(self.equal, 'package')} equal")

@@ -9,6 +9,7 @@ import pytest
 from testmesh.plugin import verdict
 from testmesh.plugin.mirror.files import Files, drop_unsafe
 from testmesh.plugin.mirror.import_path import read_start
+from testmesh.plugin.mirror.local import Local, flags_of
 from testmesh.plugin.mirror.packages import NewPlan, Packages
 from testmesh.plugin.mirror.proof import Proof
 from testmesh.plugin.mirror.rejected import Rejected
@@ -31,20 +32,29 @@ class Mirror:
         """Takes the place of pytest's loop over `session.items`, which is not empty."""
         drop_unsafe(remote.layout)
         upload = Upload(self.config, remote.layout.files)
+        local = Local(remote, self.proof)
         try:
             self._evaluate(session, remote, upload)
         except KeyboardInterrupt:
             self._report(session, remote)
             raise
-        remote.finish()
-        self._report(session, remote)
+        local.take_warnings()
+        if remote.results.document:
+            remote.finish()
+        left = self._report(session, remote)
+        if left and not remote.is_cut_short:
+            local.run(session, left, self.tests.why_missing)
 
-    def _describe(self, session: pytest.Session, remote: Remote, upload: Upload, packages: Packages) -> None:
-        """Adds the packages, the files and the tests of this machine to the request."""
+    def _describe(self, session: pytest.Session, remote: Remote, upload: Upload, packages: Packages) -> bool:
+        """Adds the packages, the files and the tests of this machine to the request. Returns whether it has a test."""
         remote.options["mirror"] = True
         packages.describe(upload)
         self.files.describe(remote, upload, packages.withheld_modules(), packages.withheld_files())
-        upload.add_json("tests.json", self.tests.describe(session.items, remote.layout, lambda item: ""))
+        listed = self.tests.describe(session.items, remote.layout, flags_of)
+        upload.add_json("tests.json", listed)
+        # The mesh counts a module that skips itself as one test.
+        remote.options["collected"] = len(session.items) + sum(not rows for rows in listed["modules"].values())
+        return any(listed["modules"].values())
 
     def _evaluate(self, session: pytest.Session, remote: Remote, upload: Upload) -> None:
         """Submits again as long as the mesh rejects further packages."""
@@ -52,15 +62,17 @@ class Mirror:
         packages = Packages(self.start, remote.layout, Rejected(self.config), self.files.loaded.files)
         remote.check = packages.check
         while True:
-            self._describe(session, remote, upload, packages)
+            if not self._describe(session, remote, upload, packages):
+                return
             with contextlib.suppress(NewPlan):
                 document = remote.evaluate().document
                 break
         self.proof.equal = packages.count_equal(document)
         remote.summary.notes += packages.notes(document)
 
-    def _report(self, session: pytest.Session, remote: Remote) -> None:
-        records = [record for _, record in self.tests.match(remote.results.tests) if record] + self.tests.others
+    def _report(self, session: pytest.Session, remote: Remote) -> list[pytest.Item]:
+        """Reports the results of the mesh, and returns the tests without one."""
+        pairs = self.tests.match(remote.results.tests)
         remote.summary.notes += self.tests.notes(verdict.modules(remote.results.document))
-        self.proof.on_mesh = len(records)
-        remote.replay_all(session, records)
+        remote.replay_all(session, [record for _, record in pairs if record] + self.tests.others)
+        return [item for item, record in pairs if not record]

@@ -1,0 +1,26 @@
+"""Evaluates the marks that excuse a test. The plugin and the harness both run this file, and compare the results."""
+
+from __future__ import annotations
+
+import pytest
+from _pytest.skipping import evaluate_skip_marks, evaluate_xfail_marks
+
+SKIP, XFAIL, BROKEN = "s", "x", "b"
+
+
+def excuse_of(item: pytest.Item) -> str:
+    """Returns "" for an ordinary test, and BROKEN if a condition raises."""
+    try:
+        owners = (item.cls, item.obj) if isinstance(item, pytest.Function) else ()
+        if evaluate_skip_marks(item) or any(getattr(owner, "__unittest_skip__", False) for owner in owners):
+            return SKIP
+        return XFAIL if evaluate_xfail_marks(item) else ""
+    except (Exception, pytest.fail.Exception, pytest.skip.Exception):
+        return BROKEN
+
+
+def explain(local: str, on_mesh: str) -> str:
+    """Completes "it ..." for a test whose excuses differ."""
+    words = {BROKEN: "has a mark that cannot be evaluated", SKIP: "is skipped by a mark", XFAIL: "is expected to fail"}
+    first = next(excuse for excuse in words if excuse in (local, on_mesh))
+    return f"{words[first]} only {'here' if first == local else 'on the mesh'}"

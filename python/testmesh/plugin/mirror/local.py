@@ -1,0 +1,88 @@
+"""Runs the tests for which the mesh has no result, and says why (see runner/harness/handback.py)."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+from typing import Callable
+
+import pytest
+
+from testmesh.plugin.declared import read_settings
+from testmesh.plugin.ini import without_comment
+from testmesh.plugin.mirror.excuse import SKIP, excuse_of
+from testmesh.plugin.mirror.proof import Proof
+from testmesh.plugin.mirror.tests import list_some
+from testmesh.plugin.remote import Remote
+
+MARKER = "mesh_local"
+REASON, WARNING, NOTE = "testmesh.reason", "testmesh.warning", "testmesh.note"  # categories of the mesh's warnings
+
+
+def flags_of(item: pytest.Item) -> str | None:
+    """The flags of a test in tests.json, or None if the test stays here."""
+    return None if item.get_closest_marker(MARKER) else excuse_of(item)
+
+
+def find_objection(config: pytest.Config, top: Path) -> str | None:
+    """Says why only marked tests may run here. A test that expects a server of the mesh could damage a real one."""
+    if config.option.mesh_no_local:
+        return "--mesh-no-local is given"
+    named = re.findall(r"\w+", without_comment(read_settings(top, "testmesh").get("services", "")).lower())
+    if config.option.mesh_service or set(named) - {"none"}:
+        return "the run names a service of the mesh"
+    return None
+
+
+class Local:
+    def __init__(self, remote: Remote, proof: Proof) -> None:
+        self.remote, self.proof = remote, proof
+        self.reasons: dict[str, str] = {}  # by the id of a test or collector
+        self.refusal = ""                  # the error of the current test
+
+    def take_warnings(self) -> None:
+        """Separates the harness's messages from the warnings of the tests, before those are reported."""
+        warnings, summary = self.remote.results.warnings, self.remote.summary
+        for record in warnings:
+            if record["category"] == REASON:
+                self.reasons[record.get("test", "")] = record["message"]
+            elif record["category"] == WARNING:
+                summary.warn(record["message"])
+            elif record["category"] == NOTE:
+                summary.notes.append(record["message"])
+        warnings[:] = [record for record in warnings if record["category"] not in (REASON, WARNING, NOTE)]
+
+    def _find_reason(self, item: pytest.Item) -> str | None:
+        if item.get_closest_marker(MARKER):
+            return f"it has the marker {MARKER}"
+        return next(filter(None, (self.reasons.get(node.nodeid) for node in reversed(item.listchain()))), None)
+
+    def run(self, session: pytest.Session, items: list[pytest.Item], why_missing: Callable[[pytest.Item], str]) -> None:
+        """Runs the items as pytest's loop does. After a fault on the mesh, a missing result alone is no reason."""
+        items = [item for item in items if not self.remote.faults or self._find_reason(item)]
+        objection = find_objection(session.config, self.remote.layout.top)
+        ran: dict[str, list[str]] = {}  # ids, by reason
+        session.config.pluginmanager.register(self)
+        try:
+            for item, following in zip(items, [*items[1:], None]):
+                reason, self.refusal = self._find_reason(item) or why_missing(item), ""
+                if objection and flags_of(item) not in (None, SKIP):
+                    self.refusal = (f"The test cannot run on the mesh, because {reason}.\n"
+                                    f"It runs here only with the marker {MARKER}, because {objection}.")
+                    self.proof.refused += 1
+                else:
+                    ran.setdefault(reason, []).append(item.nodeid)
+                    self.proof.here += 1
+                item.config.hook.pytest_runtest_protocol(item=item, nextitem=following)
+                if session.shouldfail:
+                    raise session.Failed(session.shouldfail)
+                if session.shouldstop:
+                    raise session.Interrupted(session.shouldstop)
+        finally:
+            self.remote.summary.notes += [f"ran here, because {reason}: {list_some(ids)}" for reason, ids in ran.items()]
+
+    @pytest.hookimpl(tryfirst=True)
+    def pytest_runtest_setup(self) -> None:
+        """Comes before any fixture, and before pytest reads an xfail mark that would excuse the error."""
+        if self.refusal:
+            pytest.fail(self.refusal, pytrace=False)

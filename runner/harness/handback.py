@@ -1,0 +1,187 @@
+"""In mirror mode, hands the tests that cannot run faithfully back to the caller (plugin/mirror/local.py).
+
+Such a test gets no result. It is aborted at its first use of a withheld thing, so that it takes no path that it would
+not take on the caller's machine, and leaves no wrong value in a cache or a module. The next test that needs the value
+repeats the use. A use that belongs to no test, and the read of a variable, is only reported.
+
+Reasons, warnings and notes travel as warnings of special categories.
+"""
+from __future__ import annotations
+
+import json
+import os
+from _thread import get_ident
+from os import getpid  # bound now: a suite may replace the name in `os`
+from typing import TYPE_CHECKING, Any, Generator, Iterator
+
+import pytest
+
+if TYPE_CHECKING:  # server.py supplies these at run time
+    import observer
+    import plugin
+    import records
+    from testmesh.plugin.mirror import excuse
+
+Wrapper = Generator[None, Any, None]
+
+REASON, WARNING, NOTE = "testmesh.reason", "testmesh.warning", "testmesh.note"
+USES = {"file": "uses {0}, which is not sent (--mesh-include sends it)",
+        "package": "imports {0}, which is left out on the mesh",
+        "git": "uses the project's git history, which is not sent",
+        "variable": "reads the variable {0}, which is not sent (--mesh-env {0} sends it)"}
+
+
+def spell(name: str) -> str:
+    """Names a file outside of the project as the caller does."""
+    top, *parts = name.split("/")
+    return "/".join(".." if part == "_" else part for part in parts) if top == plugin.OUTSIDE else name
+
+
+class Handback:
+    """A plugin beside the recorder. It also delivers the sentences in job["warnings"] and job["notes"]."""
+
+    def __init__(self, root: str, job: dict[str, Any], recorder: Any) -> None:
+        self.recorder = recorder
+        self.texts = {WARNING: job.setdefault("warnings", []), NOTE: job.setdefault("notes", [])}
+        self.warned: set[str] = set()
+        self.main = getpid(), get_ident()
+        self.uses: list[str] = []            # of the current test or collector
+        self.is_owned = False                # a use belongs to that test or collector now
+        self.may_abort = False
+        self.ends_shared = False             # the current test tears down a shared fixture
+        self.tainted: dict[Any, str] = {}    # the use of each shared fixture that has one
+        self.differing: dict[Any, str] = {}  # for each item, the mark that holds on one side only
+        with open(os.path.join(root, plugin.MIRROR, "withheld.json"), encoding="utf-8") as file:
+            self.observer = observer.Observer(root, json.load(file), self._notice)
+
+    def _notice(self, kind: str, name: str) -> None:
+        """The observer calls this from any thread."""
+        use = USES[kind].format(spell(name))
+        if kind == "variable" or not self.is_owned:
+            self._warn("the suite " + use)
+            return
+        self.uses.append(use)
+        if self.may_abort and (getpid(), get_ident()) == self.main:
+            raise pytest.skip.Exception("it " + use, allow_module_level=True)
+
+    def _warn(self, text: str) -> None:
+        if text not in self.warned:
+            self.warned.add(text)
+            self.texts[WARNING].append(text)
+
+    def _send(self, category: str, text: str, nodeid: str = "") -> None:
+        name = records.cut(self.recorder.ids.of(nodeid, ""), records.ID_MAX)
+        self.recorder.stream.send(records.WARNED, name, category, records.cut(text, records.MESSAGE_MAX), "", 0)
+
+    def _deliver(self) -> None:
+        """The node takes warnings only during the turn of a module."""
+        for category, texts in self.texts.items():
+            while texts:
+                self._send(category, texts.pop(0))
+
+    def _own(self, may_abort: bool) -> Generator[None, Any, Any]:
+        """Wraps a hook in which the code of one test or collector runs."""
+        self.is_owned, self.may_abort = True, may_abort
+        outcome = yield
+        self.is_owned = self.may_abort = False
+        return outcome
+
+    def pytest_addhooks(self) -> None:
+        """pytest calls this before it loads the project's plugins."""
+        self.observer.install()
+
+    # Collection
+
+    @pytest.hookimpl(hookwrapper=True, trylast=True)
+    def pytest_make_collect_report(self, collector: pytest.Collector) -> Wrapper:
+        if plugin.is_folder(collector):  # its conftest.py counts for the whole suite
+            yield
+            return
+        self.uses = []
+        outcome = yield from self._own(may_abort=True)
+        if self.uses and not outcome.excinfo:
+            report = outcome.get_result()
+            if report.passed:  # the abort was caught, so a module that other tests import may be affected
+                self._warn("the suite " + self.uses[0])
+            report.outcome, report.result = "skipped", []
+            report.longrepr = (plugin.path_of(collector), 1, "it " + self.uses[0])
+
+    def tell_uncollected(self, nodeid: str, message: str) -> None:
+        """Replaces the result of a collector that was skipped, or that failed, only on the mesh."""
+        is_use = self.uses and message == "it " + self.uses[0]
+        self._send(REASON, message if is_use else "the mesh cannot collect it (%s)" % message.partition("\n")[0], nodeid)
+        self._deliver()
+
+    @pytest.hookimpl(hookwrapper=True)
+    def pytest_runtestloop(self, session: pytest.Session) -> Iterator[None]:
+        """The caller has evaluated the marks at the same point."""
+        for item in session.items:
+            theirs, ours = self.recorder.selection.flags_of(item), excuse.excuse_of(item)
+            if theirs != ours:
+                self.differing[item] = excuse.explain(theirs, ours)
+        yield
+
+    # Running
+
+    @pytest.hookimpl(hookwrapper=True, trylast=True)
+    def pytest_runtest_protocol(self, item: pytest.Item) -> Iterator[None]:
+        self.uses, self.ends_shared = [], False
+        if item in self.differing:
+            self.uses.append(self.differing[item])
+            item.add_marker(pytest.mark.skip(reason="it " + self.uses[0]))
+        unset = set(self.observer.unset)
+        yield
+        self.observer.unset = unset
+        self._deliver()
+
+    @pytest.hookimpl(hookwrapper=True, trylast=True)
+    def pytest_runtest_setup(self) -> Wrapper:
+        yield from self._own(may_abort=True)
+
+    @pytest.hookimpl(hookwrapper=True, trylast=True)
+    def pytest_runtest_call(self) -> Wrapper:
+        yield from self._own(may_abort=True)
+
+    @pytest.hookimpl(hookwrapper=True, trylast=True)
+    def pytest_runtest_teardown(self) -> Wrapper:
+        """Later tests need the cleanup, so it is never aborted."""
+        yield from self._own(may_abort=False)
+
+    @pytest.hookimpl(hookwrapper=True)
+    def pytest_fixture_setup(self, fixturedef: Any, request: Any) -> Iterator[None]:
+        before = len(self.uses)
+        outcome = yield
+        if fixturedef.scope == "function":
+            return
+        self.tainted.pop(fixturedef, None)
+        if self.uses[before:]:
+            self.tainted[fixturedef] = self.uses[before]
+        elif not outcome.excinfo:
+            request.addfinalizer(self._end_shared)  # it runs before the fixture's own teardown
+
+    def _end_shared(self) -> None:
+        """The other tests of the fixture have their results, so a use in its teardown can only be reported."""
+        self.ends_shared = True
+        if not self.may_abort:  # else a set-up replaces the fixture's parameter
+            self.is_owned = False
+
+    @pytest.hookimpl(hookwrapper=True, tryfirst=True)
+    def pytest_runtest_makereport(self, item: pytest.Item) -> Wrapper:
+        outcome = yield
+        if self.tainted and not self.uses:
+            requested = getattr(getattr(item, "_request", None), "_arg2fixturedefs", {})
+            self.uses += [use for fixture, use in self.tainted.items() if fixture in requested.get(fixture.argname, ())]
+        if self.uses and not outcome.excinfo:
+            self._hand_back(item, outcome.get_result())
+
+    def _hand_back(self, item: pytest.Item, report: Any) -> None:
+        reason = "it " + self.uses[0]
+        if self.recorder.withdrawn != item.nodeid:
+            if not self.recorder.withdraw(item.nodeid):
+                self._warn("the suite " + self.uses[0])
+                return
+            self._send(REASON, reason, item.nodeid)
+        if report.failed:
+            if self.ends_shared:  # the caller may not repeat this error
+                self._warn("the teardown of a shared fixture may have failed on the mesh: " + plugin._explain(report)[0])
+            report.outcome, report.longrepr = "skipped", (plugin.path_of(item), 1, reason)  # for --maxfail

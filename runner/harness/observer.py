@@ -1,0 +1,285 @@
+"""Notices when this process uses a file, a package, a variable or the git history that the caller withheld.
+
+Withheld things are absent, so most checks run only after a lookup has failed. The observer does not see compiled code,
+nor more of a child process than its command line.
+"""
+from __future__ import annotations
+
+import functools
+import os
+import sys
+from _thread import get_ident
+from os import access, fsdecode, getcwd, readlink  # bound now: a suite may replace these names in `os`
+from os.path import dirname, join, normpath
+from types import FrameType
+from typing import TYPE_CHECKING, Any, Callable, Iterator, Sequence
+
+if TYPE_CHECKING:  # server.py supplies it at run time
+    import withheld
+
+__tracebackhide__ = True
+
+LIBRARY = dirname(os.__file__) + os.sep
+# These packages look at the project's files for their own purposes.
+TOOLS = ("_pytest.", "testmesh_", "coverage.", "pytest_cov.", "pkg_resources.", "importlib_metadata.",
+         "importlib.metadata.", "linecache.", "inspect.", "site.", "glob.")
+# These functions of the standard library do not depend on what they find, or have an audit event of their own.
+INDIFFERENT = frozenset(("makedirs", "mkdir", "rmtree", "realpath", "resolve", "copyfile", "move", "_fill_cache",
+                         "glob", "rglob"))
+# These packages read variables for their caller, under names that need not be in the caller's source.
+READERS = frozenset(("environ", "environs", "decouple", "dotenv", "configurations", "dj_database_url", "starlette"))
+
+
+def exists(path: str) -> bool:
+    return access(path, os.F_OK)
+
+
+def list_callers() -> Iterator[FrameType]:
+    frame: FrameType | None = sys._getframe()
+    while frame:
+        if frame.f_globals is not globals():
+            yield frame
+        frame = frame.f_back
+
+
+def module_of(frame: FrameType) -> str:
+    return str(frame.f_globals.get("__name__"))
+
+
+def is_standard(frame: FrameType) -> bool:
+    path = frame.f_code.co_filename
+    return path.startswith((LIBRARY, "<frozen ")) and "-packages/" not in path
+
+
+def is_deliberate(is_read: bool) -> bool:
+    """Whether the code that touches a path now depends on the file. `is_read`: it opens the file or starts a search."""
+    for frame in list_callers():
+        module = module_of(frame) + "."
+        if module.startswith("_pytest._py.") or (is_read and module == "glob."):  # py.path acts for its caller
+            continue
+        if module.startswith(TOOLS):
+            return False
+        if not is_standard(frame):
+            break
+        if not is_read and frame.f_code.co_name in INDIFFERENT:
+            return False
+    return True
+
+
+class Probe:
+    """Wraps a function like os.stat(), which has no audit event. Like a built-in function, it never becomes a method."""
+
+    def __init__(self, function: Any, on_miss: Callable[[Any, Any], None]) -> None:
+        functools.update_wrapper(self, function)
+        self.__module__, self.function, self.on_miss = "os", function, on_miss
+
+    def __call__(self, path: Any, *more: Any, **options: Any) -> Any:
+        try:
+            result = self.function(path, *more, **options)
+        except FileNotFoundError:
+            self.on_miss(path, options.get("dir_fd"))
+            raise
+        if result is False:
+            self.on_miss(path, options.get("dir_fd"))
+        return result
+
+    def __reduce__(self) -> str:
+        return str(self.function.__name__)
+
+
+class Observer:
+    """Calls `tell` with the kind ("file", "package", "git", "variable") and the name of each use. An exception from
+    `tell` aborts the use."""
+
+    def __init__(self, root: str, listed: dict[str, Any], tell: Callable[[str, str], None]) -> None:
+        self.root, self.tell = root, tell
+        self.has_git = bool(listed.get("git"))
+        self.files = withheld.Files(root, [*listed.get("files", ()), *[withheld.GIT] * self.has_git])
+        self.modules = frozenset(listed.get("modules", ()))
+        self.variables = frozenset(map(os.fsencode, listed.get("variables", ())))
+        self.replaced: set[str] = set()  # paths that this process wrote or removed, so the caller's version is irrelevant
+        self.unset: set[bytes] = set()   # variables that the current test has removed
+        self.busy: set[int] = set()      # threads that are inside of the observer
+
+    def install(self) -> None:
+        """Observes until the process ends."""
+        sys.meta_path.append(self)
+        self._watch_variables()
+        if self.files.names:
+            self._watch_probes()
+            self._watch_events()
+
+    def is_projects(self, frame: FrameType) -> bool:
+        return frame.f_code.co_filename.startswith(self.root + "/")
+
+    def _check(self, find: Callable[..., str | None], *arguments: Any) -> None:
+        """Runs a function that returns the withheld file which an operation needs."""
+        thread = get_ident()
+        if thread in self.busy:
+            return
+        self.busy.add(thread)
+        try:
+            name = find(*arguments)
+        except Exception:  # the operation itself rejects bad arguments
+            name = None
+        finally:
+            self.busy.discard(thread)
+        if name == withheld.GIT:
+            if any(map(self.is_projects, list_callers())):  # plugins ask git for labels of their reports
+                self.tell("git", "")
+        elif name:
+            self.tell("file", name)
+
+    # Files
+
+    def _watch_probes(self) -> None:
+        accessor = getattr(sys.modules.get("pathlib"), "_NormalAccessor", None)  # before Python 3.11
+        for name in ("stat", "lstat", "access"):
+            probe = Probe(getattr(os, name), functools.partial(self._check, self._find_probed))
+            for able in (os.supports_fd, os.supports_dir_fd, os.supports_follow_symlinks, os.supports_effective_ids):
+                if probe.function in able:
+                    able.add(probe)
+            for owner in (os, accessor):
+                if hasattr(owner, name):
+                    setattr(owner, name, probe)
+
+    def _watch_events(self) -> None:
+        finders: dict[str, Callable[..., str | None]] = {
+            "open": self._find_opened,
+            "sqlite3.connect": self._find_read, "ctypes.dlopen": self._find_read, "os.chdir": self._find_read,
+            "os.remove": self._replace,
+            "shutil.rmtree": self._replace,
+            "os.rename": lambda source, target, _, fd: self._find_read(source) or self._replace(target, fd),
+            "os.listdir": self._find_listed, "os.scandir": self._find_listed,
+            "glob.glob/2" if sys.version_info >= (3, 10) else "glob.glob":
+                lambda pattern, _, folder=None, fd=None: self._find_matched(self._locate(folder, fd), pattern),
+            "pathlib.Path.glob": self._find_matched,
+            "pathlib.Path.rglob": lambda folder, pattern: self._find_matched(folder, join("**", pattern)),
+            "subprocess.Popen": lambda _, words, folder, env: self._find_run(words, folder, env),
+            "os.posix_spawn": lambda _, words, env: self._find_run(words, None, env),
+            "os.system": lambda text: self._find_run(["sh", "-c", text], None, None),
+        }
+
+        def hook(event: str, arguments: tuple[Any, ...]) -> None:
+            if event in finders:
+                self._check(finders[event], *arguments)
+
+        sys.addaudithook(hook)
+
+    @staticmethod
+    def _locate(path: Any, fd: int | None = None) -> str:
+        """Makes a path absolute. `fd` is the `dir_fd` of the operation."""
+        if isinstance(path, int):
+            path, fd = "", path
+        text = fsdecode(path or "")
+        if not text.startswith("/"):
+            text = join(getcwd() if fd is None or fd < 0 else readlink("/proc/self/fd/%d" % fd), text)
+        return normpath(text)
+
+    def _is_replaced(self, path: str) -> bool:
+        while path and path not in self.replaced:
+            path = path.rpartition("/")[0]
+        return bool(path)
+
+    def _is_missed(self, path: str) -> bool:
+        return not exists(path) and not self._is_replaced(path)
+
+    def _replace(self, path: Any, fd: int | None = None) -> None:
+        path = self._locate(path, fd)
+        if self.files.find(path):
+            self.replaced.add(path)
+
+    def _find_probed(self, path: Any, fd: int | None = None, is_read: bool = False) -> str | None:
+        path = self._locate(path, fd)
+        name = self.files.find(path) if path.startswith(self.root) else None
+        return name if name and self._is_missed(path) and is_deliberate(is_read) else None
+
+    def _find_read(self, path: Any) -> str | None:
+        return self._find_probed(path, is_read=True)
+
+    def _find_opened(self, path: Any, mode: str | None, flags: int) -> str | None:
+        if isinstance(path, int):
+            return None
+        if flags & os.O_CREAT and flags & (os.O_WRONLY | os.O_TRUNC | os.O_EXCL):
+            needed = self._find_read(dirname(self._locate(path)))  # the file is new, but its folder must exist
+            if not needed:
+                self._replace(path)
+            return needed
+        return self._find_probed(path, is_read=mode is not None)  # rmtree() uses os.open(), whose event lacks `dir_fd`
+
+    def _find_listed(self, folder: Any) -> str | None:
+        return self._find_matched(folder, "*", is_read=False) or self._find_probed(folder)
+
+    def _find_matched(self, folder: Any, pattern: Any, is_read: bool = True) -> str | None:
+        path = normpath(join(self._locate(folder), fsdecode(pattern)))
+        if not path.startswith(self.root + "/") or self._is_replaced(path):
+            return None
+        matches = self.files.match(self.root, path[len(self.root) + 1:].split("/"))
+        name = next((name for match, name in matches if self._is_missed(match)), None)
+        return name if name and is_deliberate(is_read) else None
+
+    # Child processes
+
+    def _find_run(self, arguments: Sequence[Any], start: Any, env: Any) -> str | None:
+        git_dir = dict(os.environ if env is None else env).get("GIT_DIR", "")
+        for words, folder in withheld.split_commands(list(map(fsdecode, arguments)), self._locate(start)):
+            if self.has_git and any(map(self._is_in_checkout, withheld.list_repositories(words, folder, git_dir))):
+                return withheld.GIT
+            for word in (".", *words):
+                name = ("/" in word or "." in word) and self._find_read(join(folder, word.rpartition("=")[2]))
+                if name:
+                    return name
+        return None
+
+    def _is_in_checkout(self, folder: str) -> bool:
+        """Whether git would find the caller's repository from this folder, and not one that a test has made."""
+        while (folder + "/").startswith(self.root + "/"):
+            if exists(folder + "/.git") or (exists(folder + "/HEAD") and exists(folder + "/objects")):
+                return False
+            if folder == self.root:
+                return True
+            folder = dirname(folder)
+        return False
+
+    # Imports
+
+    def find_spec(self, module: str, path: Sequence[str] | None = None, target: object = None) -> None:
+        """Python calls the last finder for modules that the others lack."""
+        if module in self.modules:
+            self.tell("package", module)
+        self._check(self._find_imported, module.rpartition(".")[2], sys.path if path is None else path)
+
+    def invalidate_caches(self) -> None:
+        """Some libraries expect this method of every finder."""
+
+    def _find_imported(self, module: str, folders: Sequence[str]) -> str | None:
+        return next(filter(None, (self.files.find_module(self._locate(folder), module) for folder in folders)), None)
+
+    # Variables
+
+    def _watch_variables(self) -> None:
+        """Only the lookup of an absent name reaches the observer, so a copy of the environment does not."""
+        observer = self
+
+        class Variables(dict):  # type: ignore[type-arg]
+            def __missing__(self, key: bytes) -> bytes:
+                # An environment without PATH has been cleared, as by mock.patch.dict(clear=True).
+                if key in observer.variables and key not in observer.unset and b"PATH" in self:
+                    observer._miss_variable(key)
+                raise KeyError(key)
+
+        os.environ._data = os.environb._data = Variables(os.environ._data)  # type: ignore[attr-defined]
+
+    def _miss_variable(self, key: bytes) -> None:
+        """The project reads a variable if it does so itself, through one of READERS, or passes its name to a library."""
+        name, is_direct = fsdecode(key), True
+        for frame in list_callers():
+            module, function = module_of(frame), frame.f_code.co_name
+            if module == "_pytest.monkeypatch" or (function == "pop" and is_standard(frame)):
+                self.unset.add(key)
+                return
+            if self.is_projects(frame):
+                if is_direct or name in frame.f_code.co_consts:
+                    self.tell("variable", name)
+                return
+            is_direct &= module.partition(".")[0] in READERS or module in ("os", "collections.abc", "posixpath")

@@ -1,0 +1,100 @@
+"""Decides whether a path, a pattern or a command needs something that the caller has and did not send. Pure.
+
+All paths are absolute and normalised. A function returns the name from withheld.json that is needed, or None.
+"""
+from __future__ import annotations
+
+import re
+import shlex
+from fnmatch import fnmatchcase
+from os.path import basename, dirname, join, normpath
+from typing import Iterable, Iterator, Sequence
+
+GIT = ".git/"
+SHELLS = ("sh", "bash", "dash", "zsh")
+# Subcommands and options with which git does not read the repository of its working folder.
+WITHOUT_CHECKOUT = frozenset(("init", "version", "help", "check-ref-format", "merge-file"))
+DETACHED = frozenset(("--global", "--system", "--no-index"))
+
+
+class Files:
+    """The withheld files. A name that ends with a slash stands for every absent file below that folder."""
+
+    def __init__(self, root: str, names: Iterable[str]) -> None:
+        self.names = {normpath(join(root, name)): name for name in names}
+        self.children: dict[str, dict[str, str]] = {}  # folder -> entry -> a withheld name at or below that entry
+        for path, name in self.names.items():
+            entry = path
+            while len(entry) > len(root):
+                self.children.setdefault(dirname(entry), {}).setdefault(basename(entry), name)
+                entry = dirname(entry)
+
+    def find_above(self, path: str) -> str | None:
+        """Finds the withheld folder that is or contains the path."""
+        while path and not self.names.get(path, "").endswith("/"):
+            path = path.rpartition("/")[0]
+        return self.names.get(path)
+
+    def find(self, path: str) -> str | None:
+        """The path is absent on the mesh. It may be a folder that has only withheld files."""
+        name = self.children.get(dirname(path), {}).get(basename(path)) or self.find_above(path)
+        return None if "/__pycache__" in path else name
+
+    def find_module(self, folder: str, module: str) -> str | None:
+        for entry, name in self.children.get(folder, {}).items():
+            if entry == module or (entry.startswith(module + ".") and entry.endswith((".py", ".so", ".pyd"))):
+                return name
+        return self.find_above(folder)
+
+    def match(self, folder: str, pattern: Sequence[str]) -> Iterator[tuple[str, str]]:
+        """Yields (path, name) for the parts of a glob pattern; the path is "" in a folder of unknown content. Like a
+        shell, it matches a hidden entry only by a leading dot: code that lists a project does not mean its .venv."""
+        above = self.find_above(folder)
+        if above:
+            yield "", above
+            return
+        first, rest = pattern[0], pattern[1:]
+        if first == "**":
+            yield from self.match(folder, rest or ["*"])
+            rest = pattern
+        for entry, name in self.children.get(folder, {}).items():
+            if fnmatchcase(entry, first) and entry.startswith(".") == first.startswith("."):
+                yield from self.match(join(folder, entry), rest) if rest else [(join(folder, entry), name)]
+
+
+def split_commands(words: list[str], folder: str) -> Iterator[tuple[list[str], str]]:
+    """Yields the simple commands of an argument list, each with its working folder. It reads the text of `sh -c`."""
+    while words and (basename(words[0]) == "env" or re.match(r"\w+=", words[0])):
+        words = words[1:]
+    if len(words) < 3 or basename(words[0]) not in SHELLS or not re.fullmatch(r"-\w*c", words[1]):
+        yield from [(words, folder)] if words else []
+        return
+    for text in re.split(r"[;&|()`\n]", words[2]):
+        try:
+            command = shlex.split(text)
+        except ValueError:  # a quotation contains a separator
+            command = text.split()
+        if command[:1] == ["cd"]:
+            folder = normpath(join(folder, command[-1]))
+        else:
+            yield from split_commands(command, folder)
+
+
+def list_repositories(words: list[str], folder: str, git_dir: str) -> list[str]:
+    """Returns the folders from which a simple command, if it is git, looks for a repository. `git_dir` is $GIT_DIR."""
+    if basename(words[0]) != "git":
+        return []
+    rest = iter(words[1:])
+    for word in rest:
+        if word == "-C":
+            folder = normpath(join(folder, next(rest, "")))
+        elif word.startswith("--git-dir"):
+            git_dir = word.partition("=")[2] or next(rest, "")
+        elif word in ("-c", "--work-tree", "--namespace"):
+            next(rest, "")
+        elif word in ("clone", "ls-remote"):
+            paths = [re.sub("^file://", "", other) for other in rest if "/" in other or other in (".", "..")]
+            return [normpath(join(folder, path)) for path in paths[:1] if ":" not in path]
+        elif not word.startswith("-"):
+            return [] if word in WITHOUT_CHECKOUT or DETACHED.intersection(rest) else [normpath(join(folder, git_dir))]
+    return []
