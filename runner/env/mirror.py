@@ -26,6 +26,8 @@ DIFFERS = 98  # BUILD_EXIT_DIFFERS
 INPUTS = Path(__file__).parent
 # These are the words of uv and pip if the index has answered, and has no fitting wheel.
 NO_WHEEL = re.compile("No solution found|No matching distribution|ResolutionImpossible|requires a different Python")
+# The log names requests that succeeded on a retry, which blame.c would take for an outage.
+UV_LOG = re.compile(r"(?m)^DEBUG .*\n(  Caused by: .*\n)*")
 
 
 def name_of(line: str) -> str:
@@ -65,7 +67,7 @@ class Installer:
         if not is_answer or any(phrase in done.stdout for phrase in read_lines("index-errors.txt")):
             sys.exit(done.stdout)
         if done.returncode != 0 and len(lines) == 1:
-            sys.stderr.write(done.stdout)
+            sys.stderr.write(UV_LOG.sub("", done.stdout))
         return done.stdout if done.returncode == 0 else None
 
     def find_missing(self, lines: list[str], *flags: str) -> list[str]:

@@ -107,6 +107,8 @@ class Index:
                 self.send_header("Content-Type", "text/html" if self.path.endswith("/")
                                  else "application/octet-stream")
                 self.send_header("Content-Length", str(len(body)))
+                if self.close_connection:  # The node's proxy asks for that, and uv would use the connection again.
+                    self.send_header("Connection", "close")
                 self.end_headers()
                 if self.command != "HEAD":
                     self.wfile.write(body)
