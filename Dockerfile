@@ -35,7 +35,7 @@ COPY runner /src/runner
 COPY cli /src/cli
 COPY node /src/node
 COPY docs/openapi.json /src/docs/
-COPY python/testmesh/plugin/mirror/record.py /src/python/testmesh/plugin/mirror/
+COPY python/testmesh/plugin/mirror/ /src/python/testmesh/plugin/mirror/
 COPY examples /src/examples
 COPY web /src/web
 ARG JOBS=

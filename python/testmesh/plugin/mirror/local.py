@@ -14,6 +14,7 @@ from testmesh.plugin.mirror.excuse import SKIP, excuse_of
 from testmesh.plugin.mirror.proof import Proof
 from testmesh.plugin.mirror.tests import list_some
 from testmesh.plugin.remote import Remote
+from testmesh.plugin.verdict import Record
 
 MARKER = "mesh_local"
 REASON, WARNING, NOTE = "testmesh.reason", "testmesh.warning", "testmesh.note"  # categories of the mesh's warnings
@@ -32,6 +33,12 @@ def find_objection(config: pytest.Config, top: Path) -> str | None:
     if config.option.mesh_service or set(named) - {"none"}:
         return "the run names a service of the mesh"
     return None
+
+
+def note_skips(pairs: list[tuple[pytest.Item, Record | None]]) -> list[str]:
+    """A test may skip itself for lack of a program or a network that this machine has."""
+    ids = [item.nodeid for item, record in pairs if record and record["outcome"] == "skipped" and excuse_of(item) != SKIP]
+    return [f"these tests skipped themselves on the mesh, and were not tried here: {list_some(ids)}"] if ids else []
 
 
 class Local:

@@ -9,7 +9,7 @@ import pytest
 from testmesh.plugin import verdict
 from testmesh.plugin.mirror.files import Files, drop_unsafe
 from testmesh.plugin.mirror.import_path import read_start
-from testmesh.plugin.mirror.local import Local, flags_of
+from testmesh.plugin.mirror.local import Local, flags_of, note_skips
 from testmesh.plugin.mirror.packages import NewPlan, Packages
 from testmesh.plugin.mirror.proof import Proof
 from testmesh.plugin.mirror.rejected import Rejected
@@ -73,6 +73,6 @@ class Mirror:
     def _report(self, session: pytest.Session, remote: Remote) -> list[pytest.Item]:
         """Reports the results of the mesh, and returns the tests without one."""
         pairs = self.tests.match(remote.results.tests)
-        remote.summary.notes += self.tests.notes(verdict.modules(remote.results.document))
+        remote.summary.notes += self.tests.notes(verdict.modules(remote.results.document)) + note_skips(pairs)
         remote.replay_all(session, [record for _, record in pairs if record] + self.tests.others)
         return [item for item, record in pairs if not record]
