@@ -38,6 +38,6 @@ def adopt_zone(sent: str) -> None:
 def select(locale: str) -> bool:
     try:
         _locale.setlocale(_locale.LC_CTYPE, locale)
-    except (_locale.Error, ValueError):
+    except (_locale.Error, ValueError):  # type: ignore[attr-defined]
         return False
     return True

@@ -21,6 +21,14 @@ from testmesh.plugin.mirror import files, variables, withheld  # noqa: E402
 pytestmark = pytest.mark.harmless
 
 
+@pytest.fixture(autouse=True)
+def plain_git(tmp_path, monkeypatch):
+    """Hides the user's settings of git, and any checkout around the temporary folder."""
+    monkeypatch.setenv("GIT_CEILING_DIRECTORIES", str(tmp_path.parent))
+    monkeypatch.setenv("GIT_CONFIG_GLOBAL", os.devnull)
+    monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path))
+
+
 def make(folder: Path, names: str, ignored: str = "", is_checkout: bool = True) -> Path:
     """Creates empty files, and links for names like `link>target`. git tracks none of them."""
     for name, _, target in (word.partition(">") for word in f"{names} {ignored}".split()):

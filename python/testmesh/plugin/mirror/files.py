@@ -87,24 +87,34 @@ class Files:
         self.config = config
         self.environ = dict(os.environ)
         self.loaded = Loaded()
+        self.added: set[Path] = set()  # the ignored files that are sent unasked
 
     def describe(self, remote: Remote, upload: Upload, modules: Iterable[str], copies: list[str]) -> None:
         """Follows loaded.stop() and every Layout.add_folder(). `modules` are those of the left-out packages, and
         `copies` the withheld files of the sent ones."""
         layout = remote.layout
         add_import_path(layout)
-        added = add_ignored(layout, self.loaded)
-        self._list_additions(remote, set(map(layout.name, added)))
-        upload.add_json("libraries.json", list_libraries(layout, self.loaded.files.union(map(str, added))))
+        self.added |= add_ignored(layout, self.loaded)
+        self._list_additions(remote)
+        self._warn_of_settings(remote)
+        upload.add_json("libraries.json", list_libraries(layout, self.loaded.files.union(map(str, self.added))))
         upload.add_json("withheld.json", {
             "variables": variables.withheld(self.environ, [*self._forward(remote, upload), *remote.secrets]),
             "files": list_withheld(layout, withheld.list_outputs(self.config)) + copies, "modules": sorted(modules),
             "git": any(os.path.exists(folder / ".git") for folder in (layout.top, *layout.top.parents))})
 
-    def _list_additions(self, remote: Remote, added: set[str]) -> None:
+    def _warn_of_settings(self, remote: Remote) -> None:
+        """The observer on the mesh disregards the files that pytest itself looks for."""
+        layout = remote.layout
+        paths = [path for path in self.loaded.files if os.path.basename(path) == "conftest.py" and os.path.exists(path)]
+        names = Folder(layout.top).names([*paths, str(self.config.inipath or "")])
+        for name in sorted(names.difference(layout.files)):
+            remote.summary.warn(f"pytest reads {name}, which is not sent; --mesh-include {name} sends it")
+
+    def _list_additions(self, remote: Remote) -> None:
         cache = getattr(self.config, "cache", None)
         known = cache.get(KEY, []) if cache else []
-        new = sorted(added.difference(known))
+        new = sorted(set(map(remote.layout.name, self.added)).difference(known))
         if not new:
             return
         shown = new[:LISTED_MAX] if cache else new
@@ -118,7 +128,7 @@ class Files:
         public = {**remote.options.get("variables", request.public_variables()),
                   **variables.forwarded(self.environ, remote.secrets)}
         remote.options["variables"] = public
-        zone = variables.read_zone(public.get("TZ", ""))
+        zone = variables.read_zone({**public, **remote.secrets}["TZ"])
         if zone:
             upload.add_bytes("localtime", zone)
         elif "TZ" not in self.environ and time.daylight:
