@@ -99,6 +99,10 @@ static int find_module(const struct repro *self, bool *is_given, struct err *err
     void *found = json_object_iter(json_object_get(document, "projects"));
     bool is_found = json_in_str(json_object_iter_value(found), "display_name", NULL) != NULL;
     warn_of_services(json_object_iter_value(found));
+    if (json_object_get(json_object_iter_value(found), "mirror") != NULL)
+        fputs("testmesh: note: this was a mirrored run, and run.sh lacks the caller's sent "
+              "packages, import path and selection of tests; see pytest's option --mesh-replay\n",
+              stderr);
     const json_t *modules = json_object_get(json_object_get(document, "module_results"),
                                             is_found ? json_object_iter_key(found) : self->project);
     const json_t *module = json_object_get(modules, self->module);

@@ -85,6 +85,8 @@ static void put_other_options(struct doc_options options, struct buf *out)
     options.python = options.prefer_python = options.tox = options.setup = options.as_of = NULL;
     options.variables.count = options.services = 0;
     options.priority = 0;
+    options.is_mirror = false;
+    options.collected = 0;
     options.dist = DOC_DIST_AS_SET;
     if (!doc_options_find_newer(&options, 0))
         return;
@@ -186,6 +188,9 @@ void recipe_put_ini(const struct recipe_text *self, struct buf *out)
     assert(self->plan->python && self->versions);
     put_comment("To repeat the run, save this in the project as",
                 json_in_str(own, "path", "testmesh.ini"), out);
+    if (self->req->options.is_mirror)
+        buf_puts(out, "# This was a mirrored run. The file only limits the versions in detect\n"
+                      "# mode, which lacks the caller's sent packages and undeclared packages.\n");
     put_other_options(self->req->options, out);
     put_comment("Packages from", name_source(self), out);
     put_comment("Not installed as listed", self->plan->left_out, out);

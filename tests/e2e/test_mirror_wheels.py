@@ -9,6 +9,7 @@ import json
 import os
 import runpy
 import shutil
+import subprocess
 import sys
 from collections.abc import Iterator
 from pathlib import Path
@@ -125,6 +126,15 @@ def test_a_failing_index_is_no_missing_package(node: Node, index: Index) -> None
     assert "the package index failed" in project["message"]
 
 
+def test_the_recipe_and_repro_say_what_they_lack(node: Node, tmp_path: Path) -> None:
+    id = node.submit(zips.of_files(upload([])), fields=options())
+    (name,) = node.wait_done(id)["projects"]
+    for words in (["show", "--recipe", id], ["repro", id, name, "test_it.py"]):
+        done = subprocess.run([node.program, *words, "--node", node.address], cwd=tmp_path, text=True,
+                              capture_output=True, check=False)
+        assert "lacks the caller's sent packages" in done.stdout + done.stderr
+
+
 def test_a_node_that_does_not_suit_says_so(node: Node) -> None:
     project = prepare(node, upload([], native={"machine": "vax", "glibc": "2.17"}))
     assert project["mirror"] == {"reason": "native-code"} and "is for vax" in project["message"]
@@ -142,11 +152,12 @@ def test_a_peer_gives_only_an_environment_with_the_same_digests(tmp_path: Path, 
             member.env = {"PATH": PATHS["uv"], "PIP_INDEX_URL": index.url}
         mesh.start()
         assert prepare(mesh[0], upload([wheel], files))["mirror"]["equal"] == ["given"]
-        other.asked.clear()
+        other.faults["/simple/given/"] = itertools.repeat(403)
         many = {f"p{number}/{path}": text for number in range(30) for path, text in upload([wheel], files).items()}
         held = mesh[0].submit(zips.of_files(many), fields=options(layout="class", setup="sleep 600"))
-        mesh.wait(lambda: all(modules_beside(member, "given") for member in mesh.nodes), "both have it", 200)
-        assert other.asked == []
+        mesh.wait(lambda: all("env_built" in Path(member.log).read_text() for member in mesh.nodes),
+                  "both have it", 200)
+        other.faults.clear()
         mesh[0].request("DELETE", f"/evaluation/{held}")
         assert all(list(Path(member.data).glob("envs/*/.compared")) for member in mesh.nodes)
         assert prepare(mesh[1], upload([dict(wheel, digest=OTHER)], files))["mirror"]["different"] == ["given"]
