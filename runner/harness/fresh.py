@@ -36,7 +36,7 @@ def begin_anew(job: Dict[str, Any], fds: Tuple[int, ...], root: str, folders: Li
 def has_hidden(root: str, first: List[str], parts: Dict[str, Any]) -> bool:
     """Whether the server has imported, or tried to import, a name that an import would find in the tree. Any folder may
     come onto the path, but what is in a package is not imported by its bare name."""
-    folders: List[str] = [root]
+    folders = [root, *(folder for folder in first if "." in folder[len(root):])]  # the walk skips names with a dot
     while folders:
         folder = folders.pop()
         taken, missed = (parts["started"], parts["missed"]) if folder in first else (parts["of_pytest"], ())

@@ -11,7 +11,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from testmesh.plugin import namesakes, request, returned, verdict
+from testmesh.plugin import request, returned, verdict
 from testmesh.plugin.choice import Choice
 from testmesh.plugin.early import is_failure
 from testmesh.plugin.remote import Remote
@@ -30,8 +30,6 @@ class Detect:
         session.items = []
         if choice.is_nothing:
             return
-        for doubt in namesakes.check(self.config, remote.layout):
-            remote.summary.warn(doubt)
         if request.coverage_form(self.config, remote.command) == "data":
             returned.stop_measuring(self.config)
         if self.config.getoption("newfirst", False):

@@ -31,7 +31,7 @@ class Remote:
         self.stops_itself = request.is_as_pytest(config) and not choice.failed  # the mesh's pytest applies --maxfail
         self.options: dict[str, Any] = {}  # override those of request.make_options()
         self.secrets = request.read_secrets(config.option.mesh_env)
-        self.translator = Translator(PROJECT, str(self.layout.top))
+        self.translator = Translator(PROJECT, str(self.layout.top), self.layout.files)
         self.evaluation = Evaluation(config, node, self.layout.files, self.secrets)
         self.early = Early(config, self.layout, choice, self.translator, self.evaluation.progress.alert)
         self.check: Callable[[Record], None] = verdict.check  # raises if a document has no results
@@ -129,7 +129,7 @@ class Remote:
         files.write_files(options.get("fetch", []), options.get("coverage") == "report")
         if options.get("coverage") == "data":
             plugin: Any = self.config.pluginmanager.getplugin("_cov")
-            files.leave_coverage(plugin.cov_controller.cov.config.data_file)
+            files.leave_coverage(plugin.cov_controller.cov.config)
         self.coverage_report = files.coverage_report()
         self.summary.notes += files.notes + request.unmeasured(options)
         self.summary.faults += map(Fault, files.faults)

@@ -73,12 +73,17 @@ def headline(nodeid: str) -> str:
 
 
 class Translator:
-    """Turns the records of one project into reports. `remote` is its folder on the mesh, `local` the one here."""
+    """Turns the records of one project into reports. `remote` is its folder on the mesh, `local` the one here.
+    `files` has the local paths of the sent files, by their names."""
 
-    def __init__(self, remote: str, local: str) -> None:
+    def __init__(self, remote: str, local: str, files: dict[str, str]) -> None:
+        self.files = files
+        self.from_outside = re.compile(rf"(?:{re.escape(remote)}/|(?:\.\./)*)(\.testmesh-[^\s:\"']+)")
         self.remote, self.local = remote.rstrip("/") + "/", local.rstrip(os.sep) + os.sep
 
     def localise(self, text: str) -> str:
+        if ".testmesh-" in text:
+            text = self.from_outside.sub(lambda found: self.files.get(found[1], found[0]), text)
         return text.replace(self.remote, self.local)
 
     def _longrepr(self, outcome: str, record: dict[str, Any], has_place: bool = True) -> Any:

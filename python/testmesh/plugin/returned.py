@@ -56,6 +56,17 @@ def unpack(zips: Iterable[bytes], faults: list[str]) -> dict[str, set[bytes]]:
     return versions
 
 
+def is_measured(path: Path, settings: Any) -> bool:
+    """Whether coverage.py would measure this file here. On the mesh, every sent package is below the project's top."""
+    is_installed = any(part.endswith("-packages") for part in path.parts)
+    sources = [*(settings.source or ()), *getattr(settings, "source_pkgs", ())]
+    folders = [source for source in settings.source or () if os.path.isdir(source)]
+    if not sources:
+        return path.suffix == ".py" and (bool(settings.run_include) or not is_installed)
+    return any(path.is_relative_to(os.path.abspath(source)) and not is_installed if source in folders
+               else f"/{source.replace('.', '/')}/" in path.with_suffix("").as_posix() + "/" for source in sources)
+
+
 class Returned:
     """Tests decide what is in the zips, so no name in them is trusted."""
 
@@ -135,28 +146,33 @@ class Returned:
     def coverage_report(self) -> str:
         return "".join(text.decode(errors="replace") for text in self.versions.get("coverage.txt", ()))
 
-    def leave_coverage(self, data_file: str) -> None:
-        """Puts the data of each process beside `data_file`, where coverage.py finds what it combines."""
+    def leave_coverage(self, settings: Any) -> None:
+        """Puts the data of each process beside the data file, where coverage.py finds what it combines."""
         foreign: set[str] = set()
-        folder, name = os.path.split(os.path.abspath(data_file))
+        folder, name = os.path.split(os.path.abspath(settings.data_file))
         os.makedirs(folder, exist_ok=True)
         for data in self.versions.get("coverage", ()):
             handle, path = tempfile.mkstemp(prefix=name + ".mesh.", dir=folder)
             with os.fdopen(handle, "wb") as file:
                 file.write(data)
             with contextlib.closing(sqlite3.connect(path)) as database, database:
-                foreign.update(self._localise(database))
+                foreign.update(self._localise(database, settings))
         packages = sorted({path.partition("-packages/")[2].partition("/")[0] for path in foreign} - {""})
         if packages:
             self.notes.append("the coverage leaves out packages that are installed on the mesh: " + ", ".join(packages))
 
-    def _localise(self, database: sqlite3.Connection) -> list[str]:
+    def _localise(self, database: sqlite3.Connection, settings: Any) -> list[str]:
         """Returns the files that do not exist here, and takes them out."""
         foreign = []
         for number, path in database.execute("select id, path from file").fetchall():
             name = path[len(PROJECT) + 1:] if path.startswith(PROJECT + "/") else None
-            if name is not None and (name in self.layout.files or not name.startswith(RESERVED)):
-                local = self.layout.files[name] if name.startswith(RESERVED) else self.layout.top / name
+            if (name or path).startswith(RESERVED):
+                sent = self.layout.files.get(name or path)
+                if sent and is_measured(Path(sent), settings):
+                    database.execute("update file set path = ? where id = ?", (os.path.realpath(sent), number))
+                    continue
+            elif name is not None:
+                local = self.layout.top / name
                 if os.path.exists(local):
                     database.execute("update file set path = ? where id = ?", (os.path.realpath(local), number))
                     continue

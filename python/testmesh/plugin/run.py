@@ -8,7 +8,7 @@ from typing import Any, Generator, Iterator
 
 import pytest
 
-from testmesh.plugin import environ, mode, verdict, write_line
+from testmesh.plugin import environ, mode, namesakes, verdict, write_line
 from testmesh.plugin.attempt import Attempt, withdraw_collection
 from testmesh.plugin.choice import Choice
 from testmesh.plugin.client import Node, NoNode, Refused
@@ -117,6 +117,9 @@ class MeshRun:
             raise pytest.UsageError(f"--mesh-mode=mirror is not possible, because {self.reason}")
         self.summary.mode = f"detect mode, because {self.reason}"
         self.remote = Remote(self.config, self.node, self.command, Choice(self.config), self.summary)
+        is_chosen = bool(mode.by_options(self.config.known_args_namespace, PYTHON))
+        for warning in namesakes.check(self.config, self.remote.layout, is_chosen):
+            self.summary.warn(warning)
         self.detect = Detect(self.remote)
         with blaming():
             self.detect.collect(session)

@@ -124,16 +124,19 @@ class Contents:
             raise Obstacle("it is too large to be sent")
 
     def _rewrite(self) -> None:
-        for name in [name for name in self.site if "/" not in name]:
+        info = self.package.info.name
+        for name in [name for name in self.site if name.rpartition("/")[0] in ("", info)]:
             path = Path(str(self.site[name]))
-            if name.endswith(".pth"):
+            if name.startswith(info):
+                self.site[name] = relocate.without_passwords(path.read_bytes())
+            elif name.endswith(".pth"):
                 self.site[name] = relocate.relocate_pth(path.read_bytes())
             elif name.endswith(".py") and "editable" in name and self.package.origin is Origin.EDITABLE:
                 self.site[name] = relocate.relocate_finder(path.read_bytes(), self._from_site)
-        if self.package.info.suffix == ".dist-info":  # pytest rewrites the assertions of a plugin's recorded files
+        if info.endswith(".dist-info"):  # pytest rewrites the assertions of a plugin's recorded files
             text = io.StringIO()
             csv.writer(text).writerows((name, "", "") for name in self.site)
-            self.site[self.package.info.name + "/RECORD"] = text.getvalue().encode("utf-8", "replace")
+            self.site[info + "/RECORD"] = text.getvalue().encode("utf-8", "replace")
 
     def _from_site(self, text: str) -> str | None:
         path = as_in(Path(text), self.layout.top)

@@ -136,12 +136,16 @@ class Package:
         """The outermost modules and regular packages, such as yaml and google.protobuf."""
         if self.origin is Origin.EDITABLE:
             return set(self.stated_tops())
-        names = set()
+        names: set[str] = set()
         for parts in (path.split("/") for path in self.paths if path.endswith(MODULE_ENDS) or "/" not in path):
             depth = next((at for at in range(1, len(parts)) if "/".join([*parts[:at], "__init__.py"]) in self.paths),
                          len(parts))
             names.update(".".join([*parts[:depth - 1], last]) for last in module_names([parts[depth - 1]]))
         return {name for name in names if not name.startswith(".")}
+
+    @cached_property
+    def has_hashes(self) -> bool:
+        return all(row.hash or not record.is_compared(row.path) for row in self.rows)
 
     @cached_property
     def digest(self) -> str:

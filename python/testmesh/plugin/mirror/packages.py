@@ -11,7 +11,7 @@ from typing import Any
 
 from testmesh.plugin import verdict
 from testmesh.plugin.layout import Layout
-from testmesh.plugin.mirror import import_path, markers
+from testmesh.plugin.mirror import import_path, markers, relocate
 from testmesh.plugin.mirror.import_path import Start, as_in
 from testmesh.plugin.mirror.installed import Origin, Package, find_packages, list_folder, module_names
 from testmesh.plugin.mirror.plan import Plan
@@ -57,7 +57,7 @@ class Packages:
                         upload.add_bytes(folder + name, content)
                     else:
                         upload.add_file(folder + name, content)
-        upload.add_json("environment.json", {**self.plan.environment(), "path": self._add_import_path()})
+        upload.add_json("environment.json", {**self.plan.environment(), "path": self._add_import_path(upload)})
         if sys.platform != "linux":
             self._refuse_extensions()
 
@@ -67,7 +67,7 @@ class Packages:
         return any(sys.modules.get(name) is not None for name in package.modules) or bool(
             source and any(Path(file).is_relative_to(source) for file in self.loaded))
 
-    def _add_import_path(self) -> dict[str, list[str]]:
+    def _add_import_path(self, upload: Upload) -> dict[str, list[str]]:
         """Returns it in the form for runner/harness/import_path.py."""
         layout, path = self.layout, self.path
         parts = {"first": path.first, "last": path.last,
@@ -75,8 +75,8 @@ class Packages:
         parts = {key: [as_in(folder, layout.top) for folder in folders] for key, folders in parts.items()}
         for folder in itertools.chain(*(contents.folders for contents in self.plan.sent.values()), *parts.values()):
             layout.add_folder(folder)
-        layout.files.update({layout.place(file): str(file)
-                             for file in import_path.list_egg_infos(parts["first"] + parts["last"])})
+        for file in import_path.list_egg_infos(parts["first"] + parts["last"]):
+            layout.files.setdefault(layout.place(file), upload.store(relocate.without_passwords(file.read_bytes())))
         return {key: list(map(layout.place, folders)) for key, folders in parts.items()}
 
     def _refuse_extensions(self) -> None:

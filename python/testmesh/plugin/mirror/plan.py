@@ -21,7 +21,8 @@ class Plan:
         self.edited = find_edited(packages)
         self.sent: dict[Package, Contents] = {}
         self.left_out: dict[Package, str] = {}  # with the obstacle
-        self.wheels = [package for package in packages if package.origin in (Origin.INDEX, Origin.SYSTEM)
+        self.wheels = [package for package in packages
+                       if (package.origin is Origin.SYSTEM or (package.origin is Origin.INDEX and package.has_hashes))
                        and package.name not in self.edited and not rejected.reason_of(package)]
         others = [package for package in packages if package not in self.wheels]
         for package in others:  # the list grows by the wheels that must be in the same folder
@@ -41,11 +42,12 @@ class Plan:
     def environment(self) -> dict[str, Any]:
         """The fields of environment.json that the node reads (runner/describe/describe_mirror.py)."""
         glibc = [contents.glibc for contents in self.sent.values() if contents.glibc is not None]
+        newest = f"2.{max(glibc)}" if any(glibc) else ""
         wheels = [{"name": wheel.name, "version": wheel.version, "tags": wheel.tags if is_compared else [],
                    "digest": wheel.digest if is_compared else None}
                   for wheel in self.wheels for is_compared in [wheel.origin is Origin.INDEX]]
         return {"wheels": wheels, "added": self.added,
-                "native": {"machine": platform.machine(), "glibc": f"2.{max(glibc)}"} if glibc else None}
+                "native": {"machine": platform.machine(), "glibc": newest} if glibc else None}
 
     def count_sent_whole(self) -> int:
         return sum(not contents.withheld and not contents.elsewhere for contents in self.sent.values())

@@ -1,4 +1,4 @@
-"""Rewrites the installed files that contain paths of this machine. Pure."""
+"""Rewrites the installed files that contain paths or passwords of this machine. Pure."""
 
 from __future__ import annotations
 
@@ -39,6 +39,11 @@ def relocate_finder(source: bytes, place: Callable[[str], str | None]) -> bytes:
     paths = Paths()
     module = paths.visit(ast.parse(source))
     return ast.unparse(module).encode() if paths.is_changed else source
+
+
+def without_passwords(metadata: bytes) -> bytes:
+    """A requirement may have a URL with a token."""
+    return re.sub(rb"://[^\s/]+@", b"://", metadata)
 
 
 def relocate_script(content: bytes) -> bytes:

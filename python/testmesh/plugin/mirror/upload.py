@@ -24,11 +24,15 @@ class Upload:
         self.files[f"{FOLDER}/{name}"] = path
 
     def add_bytes(self, name: str, content: bytes) -> None:
+        self.add_file(name, self.store(content))
+
+    def store(self, content: bytes) -> str:
+        """Returns the path of a new temporary file."""
         handle, path = tempfile.mkstemp(dir=self.scratch.name)
         with os.fdopen(handle, "wb") as file:
             file.write(content)
         os.chmod(path, 0o644)
-        self.add_file(name, path)
+        return path
 
     def add_json(self, name: str, value: Any) -> None:
         self.add_bytes(name, json.dumps(value, separators=(",", ":")).encode())
