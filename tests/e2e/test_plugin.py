@@ -12,6 +12,7 @@ import subprocess
 import sys
 
 import pytest
+from callers import Caller
 from node import ROOT, Node
 from plugin_runs import command, compare, counts, run, said, write
 
@@ -116,6 +117,12 @@ def test_a_run_looks_as_without_a_mesh(node, tmp_path, words, code):
 ], ids=["doctests", "warnings", "not collected", "not collected, go on"])
 def test_files_that_are_collected_otherwise(node, tmp_path, files, words, code):
     compare(node, write(tmp_path, files), words, code)
+
+
+@pytest.mark.parametrize("files, words", [
+    (MIXED, ["-rA"]), (DOCUMENTED, ["-v"]), (WARNING, []), (BROKEN, ["--continue-on-collection-errors"])])
+def test_a_mirrored_run_looks_the_same(node, tmp_path, files, words):
+    compare(node, write(tmp_path / "project", files), words, 1, Caller(tmp_path / "venv").run)
 
 
 @pytest.mark.parametrize("words", [["-v"], ["-v", "code/test_code.py::test_one"]], ids=["all", "one"])

@@ -11,6 +11,7 @@ import threading
 import plugin_runs
 import pytest
 from authority import Authority
+from callers import Caller
 from node import ROOT, Node, environment
 
 pytestmark = pytest.mark.ci
@@ -34,8 +35,9 @@ def pip(*words: object, **variables: str) -> None:
                    env={**environment(), "PIP_COMPILE": "0", "PIP_CONSTRAINT": PINS, **variables}, check=True)
 
 
-def python(site: pathlib.Path, folder: pathlib.Path, *words: str) -> subprocess.CompletedProcess[str]:
-    return subprocess.run([sys.executable, *words], cwd=folder, env={**environment(), "PYTHONPATH": str(site)},
+def python(site: pathlib.Path, folder: pathlib.Path, *words: str,
+           program: str = sys.executable) -> subprocess.CompletedProcess[str]:
+    return subprocess.run([program, *words], cwd=folder, env={**environment(), "PYTHONPATH": str(site)},
                           capture_output=True, text=True, timeout=300, check=False)
 
 
@@ -66,8 +68,9 @@ def test_it_installs_for_macos_and_says_what_it_can_do(wheel: pathlib.Path, tmp_
 
 def test_it_runs_tests_on_a_mesh(site: pathlib.Path, node: Node, tmp_path: pathlib.Path) -> None:
     assert not (site / "testmesh/bin").exists()
-    done = python(site, plugin_runs.write(tmp_path, FINE), "-c", WITHOUT_POSIX, "--mesh", str(node.address))
-    assert done.returncode == 0 and "1 passed" in done.stdout and "mesh: evaluation" in done.stdout, done
+    done = python(site, plugin_runs.write(tmp_path / "project", FINE), "-c", WITHOUT_POSIX, "--mesh", str(node.address),
+                  program=Caller(tmp_path / "venv").python)
+    assert done.returncode == 0 and "1 passed" in done.stdout and "1 ran on 1 node" in done.stdout, done
 
 
 @pytest.mark.soak

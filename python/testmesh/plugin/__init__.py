@@ -24,7 +24,7 @@ def pytest_addoption(parser: pytest.Parser, pluginmanager: pytest.PytestPluginMa
                     help="run the tests on the mesh of this node; without a URL on that of $TESTMESH_NODE")
     group.addoption("--mesh-or-local", action="store_true",
                     help="like --mesh, but run the tests here if no node answers")
-    group.addoption("--mesh-mode", choices=("mirror", "detect"), default="detect",
+    group.addoption("--mesh-mode", choices=("mirror", "detect"),
                     help="mirror: use the packages and tests of this environment, or fail; "
                          "detect: let the mesh find them in the project's files")
     group.addoption("--mesh-no-local", action="store_true",

@@ -1,0 +1,114 @@
+"""`pytest --mesh` mirrors the caller where it can, and says why it does not."""
+
+from __future__ import annotations
+
+import re
+import subprocess
+from pathlib import Path
+
+import pytest
+import released
+from callers import Caller
+from mesh import Mesh
+from node import Node
+from plugin_runs import counts, said, write
+
+pytestmark = pytest.mark.ci
+
+FINE = "def test_fine():\n    pass\n"
+SKIPPED = {"test_0.py": "import pytest\n\npytest.importorskip('not_there')\n"}
+SHELF = {"requirements.txt": "-e ./lib\n", "lib/pyproject.toml": "[project]\nname = 'shelf'\nversion = '1'\n",
+         "lib/shelf/__init__.py": ""}
+READS_KEY = "import os\n\nos.environ['KEY']\n"
+
+
+@pytest.fixture(scope="module")
+def caller(tmp_path_factory: pytest.TempPathFactory) -> Caller:
+    return Caller(tmp_path_factory.mktemp("caller"))
+
+
+def mode_of(done: subprocess.CompletedProcess[str]) -> str:
+    lines = re.findall(r"^mesh: (\w+ mode, .*)", done.stdout, re.M)
+    assert len(lines) == 1, done.stdout + done.stderr
+    return lines[0]
+
+
+def check_fallback(caller: Caller, node: Node, folder: Path, reason: str, **variables: str) -> None:
+    """The project has FINE and SKIPPED, and each is reported once."""
+    words = ["-q", f"--mesh={node.address}", "--junitxml=report.xml"]
+    done = caller.run(folder, *words, **variables)
+    assert mode_of(done) == f"detect mode, because {reason}"
+    assert done.returncode == 0 and "\n1 passed, 1 skipped in " in done.stdout, done.stdout + done.stderr
+    totals, cases = counts(folder / "report.xml")
+    assert (totals["tests"], totals["errors"], len(cases)) == ("2", "0", 2)
+    forced = caller.run(folder, *words, "--mesh-mode=mirror", **variables)
+    assert forced.returncode == 4 and reason in forced.stderr, forced
+
+
+@pytest.mark.quick
+def test_settings_and_variables_apply_on_both_sides_and_the_proof_is_last(caller, node, tmp_path):
+    folder = write(tmp_path, {
+        "pytest.ini": "[pytest]\naddopts = --strict-config\nmesh_env = B=set C=set\nmesh_mode = detect\n",
+        "testmesh.ini": "[env]\nA = 'a #1'\nB = replaced\n", "requirements.txt": "pytest\nsix\n", "test_a.py": FINE,
+        "conftest.py": "import os\n\nassert [os.environ[name] for name in 'ABC'] == ['a #1', 'set', 'typed']\n\n\n"
+                       "def pytest_unconfigure():\n    print('goodbye')\n"})
+    done = caller.run(folder, "-qq", f"--mesh={node.address}", "--mesh-env=C=typed", "--mesh-mode=mirror")
+    assert done.returncode == 0 and mode_of(done).startswith("mirror mode"), done.stdout + done.stderr
+    assert "installed neither here nor on the mesh: six\n" in done.stdout
+    packages = len(list(caller.site.glob("*.dist-info")))
+    assert done.stdout.endswith(f"mesh: 1 collected, 1 ran on 1 node, 0 here; {packages} packages equal\n")
+
+
+def test_settings_need_no_mesh(caller, tmp_path):
+    folder = write(tmp_path, {"pytest.ini": "[pytest]\nmesh_dist = no\n", "test_a.py": FINE})
+    done = caller.run(folder, "-q", "--strict-config")
+    assert done.returncode == 0 and "mesh" not in done.stdout
+    done = caller.run(folder, "-o", "mesh_or_local=true", TESTMESH_NODE="127.0.0.1:1")
+    assert done.returncode == 0 and "the tests run here" in done.stdout
+    done = caller.run(folder, "-o", "mesh_dist=all", "--mesh=127.0.0.1:1")
+    assert done.returncode == 4 and "invalid choice" in done.stderr
+
+
+@pytest.mark.parametrize("files, reason", [
+    ({**SHELF, "unit/test_a.py": "import shelf\n" + FINE}, "shelf cannot be imported here"),
+    ({**SHELF, "conftest.py": "pytest_plugins = ['shelf']\n"}, "shelf cannot be imported here"),
+    ({".env.example": "KEY=1\n", "unit/conftest.py": READS_KEY}, "KEY is not set here"),
+], ids=["module", "first conftest", "later conftest"])
+def test_a_lack_that_detection_fills(caller, node, tmp_path, files, reason):
+    check_fallback(caller, node, write(tmp_path, {**SKIPPED, "unit/test_a.py": FINE, **files}), reason)
+
+
+@pytest.mark.parametrize("files, code", [
+    ({"test_b.py": "import not_there\n"}, 2),
+    ({"test_b.py": "from os import nothing\n", "requirements.txt": "six\n"}, 2),
+    ({"conftest.py": READS_KEY, ".env.example": "OTHER=1\n"}, 4)])
+def test_a_real_collection_error_ends_as_without_a_mesh(caller, node, tmp_path, files, code):
+    folder = write(tmp_path, {"test_a.py": FINE, **files})
+    plain, meshed = caller.run(folder), caller.run(folder, f"--mesh={node.address}")
+    assert (meshed.returncode, said(meshed)) == (code, said(plain))
+    assert "mesh: evaluation" not in meshed.stdout
+
+
+def test_a_bare_runner_whose_tests_import_late(caller, node, tmp_path):
+    folder = write(tmp_path, {**SKIPPED, "requirements.txt": "six\n", "test_a.py": FINE + "    import six\n"})
+    check_fallback(caller, node, folder, "this CI runner has only pytest, and lacks six", CI="true")
+
+
+def test_no_node_has_the_python(caller, node, tmp_path):
+    pose = "import sys\n\nif 'testmesh.plugin.run' in sys.modules:\n" \
+           "    sys.modules['testmesh.plugin.run'].PYTHON = '3.30'\n"
+    folder = write(tmp_path, {**SKIPPED, "test_a.py": FINE, "conftest.py": pose})
+    check_fallback(caller, node, folder, "no node has Python 3.30")
+
+
+def test_a_node_of_the_last_release_and_its_peer(caller, tmp_path):
+    try:
+        program = released.program(released.LATEST)
+    except released.NoHistory as why:
+        pytest.skip(str(why))
+    folder = write(tmp_path / "project", {**SKIPPED, "test_a.py": FINE})
+    with Mesh(tmp_path, 2, ["--slots", "1"], start=False) as mesh:
+        mesh[0].program = program
+        mesh.start()
+        for member in mesh.nodes:
+            check_fallback(caller, member, folder, "a node runs an older release")
