@@ -37,6 +37,14 @@ def spell(name: str) -> str:
     return "/".join(".." if part == "_" else part for part in parts) if top == plugin.OUTSIDE else name
 
 
+def list_fixtures(item: pytest.Item) -> Iterator[Any]:
+    """Yields the fixtures that a test has got so far, and those that it declares, whose set-up may have failed."""
+    request = getattr(item, "_request", None)
+    yield from getattr(request, "_fixture_defs", {}).values()
+    for declared in getattr(request, "_arg2fixturedefs", {}).values():
+        yield from declared
+
+
 class Handback:
     """A plugin beside the recorder. It also delivers the sentences in job["warnings"] and job["notes"]."""
 
@@ -108,8 +116,9 @@ class Handback:
 
     def tell_uncollected(self, nodeid: str, message: str) -> None:
         """Replaces the result of a collector that was skipped, or that failed, only on the mesh."""
-        is_use = self.uses and message == "it " + self.uses[0]
-        self._send(REASON, message if is_use else "the mesh cannot collect it (%s)" % message.partition("\n")[0], nodeid)
+        if not self.uses or message != "it " + self.uses[0]:
+            message = "the mesh cannot collect it (%s)" % message.partition("\n")[0]
+        self._send(REASON, message, nodeid)
         self._deliver()
 
     @pytest.hookimpl(hookwrapper=True)
@@ -148,7 +157,7 @@ class Handback:
         yield from self._own(may_abort=False)
 
     @pytest.hookimpl(hookwrapper=True)
-    def pytest_fixture_setup(self, fixturedef: Any, request: Any) -> Iterator[None]:
+    def pytest_fixture_setup(self, fixturedef: Any, request: Any) -> Wrapper:
         before = len(self.uses)
         outcome = yield
         if fixturedef.scope == "function":
@@ -169,8 +178,7 @@ class Handback:
     def pytest_runtest_makereport(self, item: pytest.Item) -> Wrapper:
         outcome = yield
         if self.tainted and not self.uses:
-            requested = getattr(getattr(item, "_request", None), "_arg2fixturedefs", {})
-            self.uses += [use for fixture, use in self.tainted.items() if fixture in requested.get(fixture.argname, ())]
+            self.uses += [self.tainted[fixture] for fixture in list_fixtures(item) if fixture in self.tainted]
         if self.uses and not outcome.excinfo:
             self._hand_back(item, outcome.get_result())
 
@@ -183,5 +191,5 @@ class Handback:
             self._send(REASON, reason, item.nodeid)
         if report.failed:
             if self.ends_shared:  # the caller may not repeat this error
-                self._warn("the teardown of a shared fixture may have failed on the mesh: " + plugin._explain(report)[0])
+                self._warn("a shared fixture's teardown may have failed on the mesh: " + plugin._explain(report)[0])
             report.outcome, report.longrepr = "skipped", (plugin.path_of(item), 1, reason)  # for --maxfail

@@ -67,7 +67,7 @@ def is_deliberate(is_read: bool) -> bool:
 
 
 class Probe:
-    """Wraps a function like os.stat(), which has no audit event. Like a built-in function, it never becomes a method."""
+    """Wraps a function such as os.stat(), which has no audit event. Like a built-in, it never becomes a method."""
 
     def __init__(self, function: Any, on_miss: Callable[[Any, Any], None]) -> None:
         functools.update_wrapper(self, function)
@@ -97,7 +97,7 @@ class Observer:
         self.files = withheld.Files(root, [*listed.get("files", ()), *[withheld.GIT] * self.has_git])
         self.modules = frozenset(listed.get("modules", ()))
         self.variables = frozenset(map(os.fsencode, listed.get("variables", ())))
-        self.replaced: set[str] = set()  # paths that this process wrote or removed, so the caller's version is irrelevant
+        self.replaced: set[str] = set()  # withheld paths that this process wrote or removed
         self.unset: set[bytes] = set()   # variables that the current test has removed
         self.busy: set[int] = set()      # threads that are inside of the observer
 
@@ -149,7 +149,7 @@ class Observer:
             "sqlite3.connect": self._find_read, "ctypes.dlopen": self._find_read, "os.chdir": self._find_read,
             "os.remove": self._replace,
             "shutil.rmtree": self._replace,
-            "os.rename": lambda source, target, _, fd: self._find_read(source) or self._replace(target, fd),
+            "os.rename": self._find_moved,
             "os.listdir": self._find_listed, "os.scandir": self._find_listed,
             "glob.glob/2" if sys.version_info >= (3, 10) else "glob.glob":
                 lambda pattern, _, folder=None, fd=None: self._find_matched(self._locate(folder, fd), pattern),
@@ -206,6 +206,10 @@ class Observer:
                 self._replace(path)
             return needed
         return self._find_probed(path, is_read=mode is not None)  # rmtree() uses os.open(), whose event lacks `dir_fd`
+
+    def _find_moved(self, source: Any, target: Any, source_fd: int, target_fd: int) -> str | None:
+        self._replace(target, target_fd)
+        return self._find_probed(source, source_fd, is_read=True)
 
     def _find_listed(self, folder: Any) -> str | None:
         return self._find_matched(folder, "*", is_read=False) or self._find_probed(folder)
@@ -271,7 +275,7 @@ class Observer:
         os.environ._data = os.environb._data = Variables(os.environ._data)  # type: ignore[attr-defined]
 
     def _miss_variable(self, key: bytes) -> None:
-        """The project reads a variable if it does so itself, through one of READERS, or passes its name to a library."""
+        """The project reads a variable if it does so itself, through READERS, or passes its name to a library."""
         name, is_direct = fsdecode(key), True
         for frame in list_callers():
             module, function = module_of(frame), frame.f_code.co_name

@@ -206,7 +206,8 @@ class Watcher:
     def say(self, text):
         if not self.told:
             self.told = True
-            self.stream.send(r.INTERNAL, r.cut("\n".join([text, *self.hints]), r.LONGREPR_MAX))
+            message, newline, detail = text.partition("\n")
+            self.stream.send(r.INTERNAL, r.cut("; ".join([message, *self.hints]) + newline + detail, r.LONGREPR_MAX))
 
     def tell(self, error):
         if not self.told:

@@ -57,6 +57,7 @@ CASES = {
     "shutil.copy('.env', other)": ".env",
     "sqlite3.connect('a.db')": "a.db",
     "pkgutil.get_data('pkg', 'local.py')": "pkg/local.py",
+    "os.rename('.env', 'saved')": ".env",
     "open('absent')": "",
     "os.chdir(other); open('.env')": "",
     "Path('out/x').resolve()": "",

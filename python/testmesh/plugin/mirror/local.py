@@ -37,7 +37,8 @@ def find_objection(config: pytest.Config, top: Path) -> str | None:
 
 def note_skips(pairs: list[tuple[pytest.Item, Record | None]]) -> list[str]:
     """A test may skip itself for lack of a program or a network that this machine has."""
-    ids = [item.nodeid for item, record in pairs if record and record["outcome"] == "skipped" and excuse_of(item) != SKIP]
+    ids = [item.nodeid for item, record in pairs
+           if record and record["outcome"] == "skipped" and excuse_of(item) != SKIP]
     return [f"these tests skipped themselves on the mesh, and were not tried here: {list_some(ids)}"] if ids else []
 
 
@@ -86,7 +87,8 @@ class Local:
                 if session.shouldstop:
                     raise session.Interrupted(session.shouldstop)
         finally:
-            self.remote.summary.notes += [f"ran here, because {reason}: {list_some(ids)}" for reason, ids in ran.items()]
+            self.remote.summary.notes += [f"ran here, because {reason}: {list_some(ids)}"
+                                          for reason, ids in ran.items()]
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtest_setup(self) -> None:
