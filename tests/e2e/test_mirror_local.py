@@ -136,6 +136,7 @@ def test_the_outcome_on_the_mesh_counts_nowhere(node: Node, caller: Caller, tmp_
                       "--mesh-mode=mirror")
     assert done.returncode == 0 and "FAILED" not in done.stdout and " 3 passed in " in done.stdout, done.stdout
     assert "ran here, because it has the marker mesh_local: test_a.py::test_marked\n" in done.stdout
+    assert "caller's machine" not in done.stdout
     assert stored(node, done.stdout) == {"passed": 1, "elsewhere": 2}
 
 

@@ -18,6 +18,7 @@ from testmesh.plugin.verdict import Record
 
 MARKER = "mesh_local"
 REASON, WARNING, NOTE = "testmesh.reason", "testmesh.warning", "testmesh.note"  # categories of the mesh's warnings
+COUNT_NOTE = "tests left to the caller's machine"  # of node/report/document.c; here the last line has that count
 
 
 def flags_of(item: pytest.Item) -> str | None:
@@ -59,6 +60,8 @@ class Local:
             elif record["category"] == NOTE:
                 summary.notes.append(record["message"])
         warnings[:] = [record for record in warnings if record["category"] not in (REASON, WARNING, NOTE)]
+        for project in self.remote.results.document.get("projects", {}).values():
+            project["notes"] = [note for note in project["notes"] if not note.startswith(COUNT_NOTE)]
 
     def _find_reason(self, item: pytest.Item) -> str | None:
         if item.get_closest_marker(MARKER):
