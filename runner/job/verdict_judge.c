@@ -292,6 +292,8 @@ static void write_case(struct case_writer *writer, const struct verdict_case *te
 
 #define BARE_MAX 256 /* of a line without its texts and its id */
 
+#define TEXTS_MIN (1u << 20) /* bytes for tracebacks, even if very many tests follow them */
+
 /* Room for the lines without texts of the tests behind `from`. */
 static size_t room_for_rest(const struct verdict *self, size_t from)
 {
@@ -315,7 +317,7 @@ static void conclude_cases(struct verdict *self, const struct job_end *end,
 {
     size_t reserve = room_for_rest(self, 0);
     size_t all = writer->left;
-    writer->left = all > reserve ? all - reserve : 0;
+    writer->left = all > reserve + TEXTS_MIN ? all - reserve : TEXTS_MIN;
     for (size_t i = 0; i < self->case_count; i++) {
         struct verdict_case *test = &self->cases[i];
         writer->left += strlen(test->id) + BARE_MAX;

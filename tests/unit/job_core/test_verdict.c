@@ -596,6 +596,22 @@ static void discovery_keeps_modules_in_order(void **unused)
     came_to("passed");
 }
 
+static void failed_with(size_t index, const char *longrepr)
+{
+    begin_record(RECORD_PHASE, 9);
+    put_uint(index);
+    put_uint(RECORD_CALL);
+    put_uint(RECORD_FAILED);
+    put_uint(0);
+    put_text("why");
+    put_text(longrepr);
+    put_text("");
+    put_text("");
+    put_uint(0);
+    sent();
+    phase(index, RECORD_TEARDOWN, RECORD_PASSED);
+}
+
 static void texts_are_dropped_before_tests_are(void **unused)
 {
     (void)unused;
@@ -605,20 +621,8 @@ static void texts_are_dropped_before_tests_are(void **unused)
     size_t count = VERDICT_CASES_BYTES / sizeof(longrepr) + 200;
     collected(count / 2);
     collected(count - count / 2);
-    for (size_t i = 0; i < count; i++) {
-        begin_record(RECORD_PHASE, 9);
-        put_uint(i);
-        put_uint(RECORD_CALL);
-        put_uint(RECORD_FAILED);
-        put_uint(0);
-        put_text("why");
-        put_text(longrepr);
-        put_text("");
-        put_text("");
-        put_uint(0);
-        sent();
-        phase(i, RECORD_TEARDOWN, RECORD_PASSED);
-    }
+    for (size_t i = 0; i < count; i++)
+        failed_with(i, longrepr);
     ended(1);
     judged();
     came_to("failed");
@@ -628,6 +632,20 @@ static void texts_are_dropped_before_tests_are(void **unused)
     for (const char *at = cases.data; (at = strchr(at, '\n')); at++)
         lines++;
     assert_int_equal(lines, count);
+}
+
+static void the_first_of_very_many_tests_keeps_its_traceback(void **unused)
+{
+    (void)unused;
+    static char longrepr[1000];
+    memset(longrepr, 'x', sizeof(longrepr) - 1);
+    given_a_job(JOB_RUN);
+    while (verdict.case_count < 65000)
+        collected(1000);
+    failed_with(0, longrepr);
+    ended(1);
+    judged();
+    assert_non_null(strstr(cases.data, longrepr));
 }
 
 static void a_test_without_its_teardown_has_not_passed(void **unused)
@@ -798,6 +816,7 @@ int main(void)
         cmocka_unit_test(a_record_of_another_process_is_tampering),
         cmocka_unit_test(discovery_keeps_modules_in_order),
         cmocka_unit_test(texts_are_dropped_before_tests_are),
+        cmocka_unit_test(the_first_of_very_many_tests_keeps_its_traceback),
         cmocka_unit_test(a_test_without_its_teardown_has_not_passed),
         cmocka_unit_test(an_abort_at_exit_is_a_fault_and_changes_no_count),
         cmocka_unit_test(a_process_that_ends_in_a_hook_has_a_fault_even_with_code_0),
