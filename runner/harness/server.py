@@ -51,6 +51,9 @@ FOR_SCRIPTS = ("bisect collections copy csv dataclasses datetime decimal enum fr
                "json math operator pathlib pprint random re shutil statistics string subprocess tempfile textwrap "
                "threading time traceback typing").split()
 
+# Every job in mirror mode loads these files of ours. A server without their byte code compiles them once.
+FOR_MIRRORS = "excuse handback identity import_path journal libraries locales observer selection withheld".split()
+
 FORMATS = "testmesh_formats"
 SURVEY = FORMATS + "._survey"
 MISSED = set()  # modules that pytest's imports looked for in vain, such as msvcrt: a project may have them
@@ -326,6 +329,8 @@ class Server:
             read_archive("describe")
         if job["kind"] == "describe" and SURVEY not in READ and self.parts["payload"].reads_given(job):
             read_archive(SURVEY)
+        for name in FOR_MIRRORS if job["asked"]["is_mirror"] and not BUILT else ():
+            read_code(name, os.path.join(RUNTIME, name + ".py"))
         if self.confine:
             self.confine.before_fork()
         try:
