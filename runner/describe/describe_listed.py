@@ -1,4 +1,4 @@
-"""In mirror mode the caller has collected the tests, so pytest need not be asked for the modules: a part of describe.py.
+"""In mirror mode the caller lists the modules, so pytest need not be asked for them: a part of describe.py.
 
 python/testmesh/plugin/mirror/identity.py describes the list.
 """
@@ -7,6 +7,7 @@ import os
 from typing import Any, Dict
 
 LIST = ".testmesh-mirror/tests.json"
+FIELDS = {"modules": dict, "read": list, "seeds": dict}
 ROW = [int, str, str, str, int, int]
 
 
@@ -16,7 +17,7 @@ def is_module(root: str, path: Any) -> bool:
 
 
 def is_well_formed(listed: Any) -> bool:
-    if not isinstance(listed, dict) or [type(listed.get(key)) for key in ("modules", "read", "seeds")] != [dict, list, dict]:
+    if not isinstance(listed, dict) or not all(isinstance(listed.get(key), kind) for key, kind in FIELDS.items()):
         return False
     return all(isinstance(path, str) for path in listed["read"]) and all(
         isinstance(rows, list) and all(isinstance(row, list) and list(map(type, row)) == ROW for row in rows)

@@ -1,5 +1,6 @@
 """Generated suites have the same outcomes and exit code under pytest and under `pytest --mesh --mesh-dist=no`.
-Suites whose tests are independent have them under `--mesh-dist=load`, too.
+Suites whose tests are independent have them under `--mesh-dist=load`, too. In mirror mode they also have them if they
+depend on the installed versions, on files that git ignores, and on hooks that select among all tests.
 
 TESTMESH_SUITES=FIRST:END chooses other seeds.
 """
@@ -13,8 +14,10 @@ import pathlib
 import random
 import re
 import subprocess
+from typing import Callable
 
 import pytest
+from callers import Caller
 from node import FULL, Node
 from plugin_runs import run, write
 
@@ -24,6 +27,7 @@ RARE = (54, 55, 137, 154, 471)  # --maxfail, ends in a teardown, a broken folder
 CHOSEN = os.environ.get("TESTMESH_SUITES")
 SEEDS = range(*map(int, CHOSEN.split(":"))) if CHOSEN else (*range(30), *RARE)
 DIVIDED_SEEDS = SEEDS if CHOSEN else range(60 if FULL else 2)
+MIRRORED_SEEDS = SEEDS if CHOSEN else range(60 if FULL else 1)
 SCOPES = ("function", "class", "module", "package", "session")
 FOLDERS = ("", "unit/", "unit/deep/", "api/")
 FAILS = ("assert 1 == 2", "raise OSError('no')", "pytest.fail('no')", "raise SystemExit(0)")
@@ -46,6 +50,16 @@ HOOKS = (
 OPTIONS = (["-x"], ["--maxfail=2"], ["-k", "not _0"], ["-m", "not slow"], ["-m", ""], ["-W", "error"], ["--runxfail"],
            ["--ignore=api"], ["--deselect", "test_m0.py::test_0"], ["--continue-on-collection-errors"],
            ["-o", "xfail_strict=true"], ["--import-mode=importlib"], ["."])
+VERSIONS = ("8.14.0", "10.1.0", None)  # of more-itertools; the first has no batched()
+NEEDS = ("pytest.importorskip('more_itertools').batched", "import more_itertools",
+         "import gauge; assert gauge.VERSION == 1", "assert state.built", "assert not state.built",
+         "assert open('table.csv').read() == '1'", "assert not os.path.exists('table.csv')")
+SELECTIONS = ("items[::2]", "items[len(items) // 2:]", "items[:0:-1]",
+              "random.Random(1).sample(items, len(items) // 2)", "sorted(items, key=lambda item: item.name)[:-2]")
+SELECTORS = ("def pytest_collection_modifyitems(items):\n",
+             "@pytest.hookimpl(hookwrapper=True, tryfirst=True)\n"
+             "def pytest_collection_modifyitems(items):\n    yield\n",
+             "def pytest_collection_finish(session):\n    items = session.items\n")
 TOPS = ("", "pytest.importorskip('not_there')\n", "1 / 0\n", "state.seen.append(0)\n")
 IMPORTS = "import os, warnings\nimport pytest\nimport state\n\n"
 # Writes down each report, here; on the mesh its file is thrown away with the sandbox.
@@ -63,6 +77,7 @@ def pytest_collectreport(report):
         note(report, "collect")
 """
 
+Done = subprocess.CompletedProcess[str]
 Report = tuple[str, str, str, bool]
 
 
@@ -133,7 +148,27 @@ class IndependentSuite(Suite):
         return f"{super()._module(fixtures)}{more}    {self._action(8)}\n"
 
 
-def observe(folder: pathlib.Path, *words: str) -> tuple[subprocess.CompletedProcess[str], list[Report]]:
+class PersonalSuite(IndependentSuite):
+    """Its outcomes depend on the caller's machine, and cannot be told from the files in git."""
+
+    def __init__(self, seed: int) -> None:
+        super().__init__(seed)
+        dice = self.dice
+        ignored = {"built.py": "", "table.csv": dice.choice("12"), "test_made.py": self._module([])}
+        self.files.update(dice.sample(sorted(ignored.items()), dice.randint(1, 3)))
+        hook = f"{dice.choice(SELECTORS)}    items[:] = {dice.choice(SELECTIONS)}"
+        self.files.update({
+            ".gitignore": "\n".join([*ignored, ""]), "requirements.txt": dice.choice(("", "more-itertools\n")),
+            "state.py": "seen = []\ntry:\n    import built\nexcept ImportError:\n    built = None\n",
+            "selector.py": f"import random, pytest\n{hook}\n"})
+        self.words += ["-p", "selector"]
+
+    def _module(self, fixtures: list[str]) -> str:
+        return super()._module(fixtures) + "".join(
+            f"def test_needs_{number}():\n    {action}\n" for number, action in enumerate(self.dice.sample(NEEDS, 4)))
+
+
+def observe(folder: pathlib.Path, *words: str, run: Callable[..., Done] = run) -> tuple[Done, list[Report]]:
     file = folder / "reports.jsonl"
     file.write_text("")
     done = run(folder, "-p", "witness", "-p", "no:cacheprovider", *words, PYTHONDONTWRITEBYTECODE="1")
@@ -152,12 +187,15 @@ def passed(reports: list[Report]) -> set[str]:
     return having("call") & having("teardown")
 
 
-@pytest.mark.parametrize("seed", [*(pytest.param(seed, marks=pytest.mark.quick) for seed in SEEDS[:5]), *SEEDS[5:]])
-def test_a_suite_is_judged_as_pytest_judges_it(node, tmp_path, seed):
+@pytest.mark.parametrize("mode, seed", [*(pytest.param("detect", seed, marks=pytest.mark.quick) for seed in SEEDS[:5]),
+                                        *(("detect", seed) for seed in SEEDS[5:]),
+                                        *(("mirror", seed) for seed in (SEEDS if FULL or CHOSEN else RARE[:2]))])
+def test_a_suite_is_judged_as_pytest_judges_it(node, tmp_path, mode, seed):
     suite = Suite(seed)
-    folder = write(tmp_path, suite.files)
+    folder = write(tmp_path / "suite", suite.files)
     plain, expected = observe(folder, *suite.words)
-    meshed, found = observe(folder, *suite.words, f"--mesh={node.address}", "--mesh-dist=no")
+    meshed, found = observe(folder, *suite.words, f"--mesh={node.address}", "--mesh-dist=no", f"--mesh-mode={mode}",
+                            run=Caller(tmp_path / "venv").run if mode == "mirror" else run)
     told = f"{suite.words}\n{plain.stdout}{plain.stderr}\n{meshed.stdout}{meshed.stderr}"
     has_totals = re.search(r" in [0-9.]+s", plain.stdout)
     if plain.returncode < 0 or (plain.returncode in (0, 3) and not has_totals):  # a crash, or a bare exit
@@ -186,6 +224,26 @@ def test_divided_files_are_judged_as_pytest_judges_them(tmp_path, seed):
     is_aborted = plain.returncode in (2, 4) and "mesh: ERROR" in meshed.stdout  # for no file's fault
     assert is_aborted or outcomes(found) == outcomes(expected), told
     assert all(found.count(report) == 1 for report in outcomes(found)), told
+
+
+@pytest.mark.parametrize("seed", MIRRORED_SEEDS)
+def test_a_mirror_has_the_callers_packages_files_and_selection(node, tmp_path, seed):
+    suite, caller = PersonalSuite(seed), Caller(tmp_path / "venv")
+    version, own = VERSIONS[seed % len(VERSIONS)], suite.dice.choice("12")
+    if version:
+        caller.install("more-itertools==" + version)
+    caller.add("gauge", {"gauge.py": f"VERSION = {own}\n"}, version=own)
+    folder = write(tmp_path / "suite", suite.files)
+    subprocess.run(["git", "init", "-q"], cwd=folder, check=True)
+    words = [*suite.words, f"--mesh={node.address}", "--mesh-mode=mirror",
+             "--mesh-dist=" + suite.dice.choice(("no", "loadfile", "load"))]
+    plain, expected = observe(folder, *suite.words, run=caller.run)
+    meshed, found = observe(folder, *words, run=caller.run)
+    told = f"{words}\n{plain.stdout}{plain.stderr}\n{meshed.stdout}{meshed.stderr}"
+    assert (meshed.returncode, outcomes(found)) == (plain.returncode, outcomes(expected)), told
+    assert all(found.count(report) == 1 for report in outcomes(found)), told
+    readers = sum(text.count("'table.csv'") for text in suite.files.values())
+    assert all(int(here) <= readers for here in re.findall(r", (\d+) here", meshed.stdout)), told
 
 
 @pytest.mark.parametrize("seed", SEEDS)

@@ -13,8 +13,8 @@ The rank is the index of a test in the caller's order. The last four fields are 
 from __future__ import annotations
 
 import collections
-import hashlib
 import re
+from _blake2 import blake2b  # a project may have a hashlib.py
 from operator import attrgetter
 from typing import Any, Generator, Iterable, NamedTuple, Sequence
 
@@ -34,7 +34,7 @@ class Identity(NamedTuple):
 
 
 def digest(text: str) -> str:
-    return hashlib.sha256(text.encode("utf-8", "backslashreplace")).hexdigest()[:16]
+    return blake2b(text.encode("utf-8", "backslashreplace"), digest_size=8).hexdigest()
 
 
 def split(nodeid: str) -> tuple[str, str]:

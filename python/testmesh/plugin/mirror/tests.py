@@ -118,5 +118,5 @@ class Tests:
         only_here = [self.layout.local_id(name) for name in self._name_sent(self.skipped)
                      if modules.get(name, {}).get("outcome") == "no_tests"]
         lists = {"these modules are skipped only on this machine, so they did not run on the mesh either": only_here,
-                 "cases of these tests were matched by position, and may have had other values on the mesh": self.changed}
+                 "these tests were matched by position, and may have had other values on the mesh": self.changed}
         return [f"{text}: {list_some(names)}" for text, names in lists.items() if names]
