@@ -8,6 +8,7 @@
 #include "proto/base/clock.h"
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
+#include "proto/base/opt.h"
 #include "runner/intake/layout.h"
 
 #include <inttypes.h>
@@ -69,47 +70,46 @@ static const char *blame_or_null(enum blame blame)
     return blame == BLAME_NONE ? NULL : blame_name(blame);
 }
 
-/* The hash of each different zip that the processes of a module returned. */
-static void put_files(struct json_out *out, const struct summary_module *module)
+static void add_once(struct opt_list *list, const char *text)
 {
-    size_t count, told = 0;
-    const struct doc_rec *const *recs = summary_records(module, &count);
-    for (size_t i = 0; i < count; i++) {
-        char hex[HASH_HEX];
-        bool is_new = doc_hash_is_set(&recs[i]->files);
-        for (size_t k = 0; k < i && is_new; k++)
-            is_new = memcmp(&recs[k]->files, &recs[i]->files, sizeof recs[i]->files) != 0;
-        if (!is_new)
-            continue;
-        if (told < 2)
-            json_out_key(out, told == 0 ? "files" : "more_files");
-        if (++told == 2)
-            json_out_open_array(out);
-        json_out_str(out, hash_hex(&recs[i]->files, hex));
-    }
-    if (told > 1)
-        json_out_close_array(out);
+    for (size_t i = 0; i < list->count; i++)
+        if (strcmp(list->items[i], text) == 0)
+            return;
+    opt_list_add(list, text);
 }
 
-/* Lists the nodes besides `module->addr` that ran a part of the module. */
-static void put_more_nodes(struct json_out *out, const struct summary_module *module)
+/* Writes the items after the first, if there are any. */
+static void put_more(struct json_out *out, const char *key, const struct opt_list *list)
 {
-    size_t count, told = 0;
+    if (list->count < 2)
+        return;
+    json_out_key(out, key);
+    json_out_open_array(out);
+    for (size_t i = 1; i < list->count; i++)
+        json_out_str(out, list->items[i]);
+    json_out_close_array(out);
+}
+
+/* Each part of a module may have its own zip and its own node. */
+static void put_files_and_nodes(struct json_out *out, const struct summary_module *module)
+{
+    size_t count;
     const struct doc_rec *const *recs = summary_records(module, &count);
-    for (size_t i = 0; i < count && module->addr; i++) {
-        bool is_new = recs[i]->addr && strcmp(recs[i]->addr, module->addr) != 0;
-        for (size_t k = 0; k < i && is_new; k++)
-            is_new = !recs[k]->addr || strcmp(recs[k]->addr, recs[i]->addr) != 0;
-        if (!is_new)
-            continue;
-        if (told++ == 0) {
-            json_out_key(out, "more_nodes");
-            json_out_open_array(out);
-        }
-        json_out_str(out, recs[i]->addr);
+    struct opt_list files = {0}, nodes = {0};
+    opt_list_add(&nodes, module->addr ? module->addr : "");
+    for (size_t i = 0; i < count; i++) {
+        char hex[HASH_HEX];
+        if (doc_hash_is_set(&recs[i]->files))
+            add_once(&files, hash_hex(&recs[i]->files, hex));
+        if (recs[i]->addr)
+            add_once(&nodes, recs[i]->addr);
     }
-    if (told > 0)
-        json_out_close_array(out);
+    if (files.count > 0)
+        json_out_key_str(out, "files", files.items[0]);
+    put_more(out, "more_files", &files);
+    put_more(out, "more_nodes", &nodes);
+    opt_list_fini(&files);
+    opt_list_fini(&nodes);
 }
 
 static void put_module(struct json_out *out, const struct summary_module *module)
@@ -140,8 +140,7 @@ static void put_module(struct json_out *out, const struct summary_module *module
         json_out_key_str(out, "tier", tier[0] ? tier : NULL);
         json_out_key_int(out, "exit_code", module->rec->exit_code);
         doc_limit_encode(&module->rec->limit, out);
-        put_files(out, module);
-        put_more_nodes(out, module);
+        put_files_and_nodes(out, module);
         if (module->rec->python)
             json_out_key_str(out, "python", module->rec->python);
         if (module->rec->repeated)

@@ -49,14 +49,24 @@ def check_fallback(caller: Caller, node: Node, folder: Path, reason: str, **vari
 def test_settings_and_variables_apply_on_both_sides_and_the_proof_is_last(caller, node, tmp_path):
     folder = write(tmp_path, {
         "pytest.ini": "[pytest]\naddopts = --strict-config\nmesh_env = B=set C=set\nmesh_mode = detect\n",
-        "testmesh.ini": "[env]\nA = 'a #1'\nB = replaced\n", "requirements.txt": "pytest\nsix\n", "test_a.py": FINE,
+        "testmesh.ini": "[env]\nA = farther\n", "api/testmesh.ini": "[env]\nA = 'a #1'\nB = replaced\n",
+        "requirements.txt": "pytest\nsix\n", "api/test_a.py": FINE,
         "conftest.py": "import os\n\nassert [os.environ[name] for name in 'ABC'] == ['a #1', 'set', 'typed']\n\n\n"
                        "def pytest_unconfigure():\n    print('goodbye')\n"})
-    done = caller.run(folder, "-qq", f"--mesh={node.address}", "--mesh-env=C=typed", "--mesh-mode=mirror")
+    done = caller.run(folder / "api", "-qq", f"--mesh={node.address}", "--mesh-env=C=typed", "--mesh-mode=mirror")
     assert done.returncode == 0 and mode_of(done).startswith("mirror mode"), done.stdout + done.stderr
     assert "installed neither here nor on the mesh: six\n" in done.stdout
     packages = len(list(caller.site.glob("*.dist-info")))
     assert done.stdout.endswith(f"mesh: 1 collected, 1 ran on 1 node, 0 here; {packages} packages equal\n")
+
+
+def test_a_hook_that_fails_only_the_local_session(caller, node, tmp_path):
+    hook = f"def pytest_sessionfinish(session):\n    session.exitstatus = 7 * __file__.startswith({str(tmp_path)!r})\n"
+    done = caller.run(write(tmp_path, {"conftest.py": hook, "test_a.py": FINE}), f"--mesh={node.address}")
+    assert done.returncode == 0 and "warning: a hook asked for exit code 7" in done.stdout, done
+    write(tmp_path, {"test_b.py": "import pytest\n\n\n@pytest.mark.mesh_local\n" + FINE})
+    done = caller.run(tmp_path, f"--mesh={node.address}")
+    assert done.returncode == 7 and "mesh: 2 collected, 1 ran on 1 node, 1 here;" in done.stdout, done
 
 
 def test_settings_need_no_mesh(caller, tmp_path):

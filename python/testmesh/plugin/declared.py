@@ -14,10 +14,11 @@ import re
 from pathlib import Path
 from typing import Any, Iterator
 
+import pytest
 from packaging.requirements import Requirement  # pytest needs it, too
 
 from testmesh.plugin import ini, tree
-from testmesh.plugin.layout import read_toml, table
+from testmesh.plugin.layout import find_top, read_toml, table
 from testmesh.plugin.mode import Offer, normalise
 
 GROUPS = ("test", "tests", "testing", "dev")
@@ -38,6 +39,14 @@ def read_text(path: Path) -> str:
         return ini.decode(path.read_bytes())
     except (OSError, ValueError):
         return ""
+
+
+def find_home(config: pytest.Config) -> Path:
+    """The folder whose testmesh.ini the node takes in mirror mode: the nearest from pytest's start up to the top."""
+    here = config.invocation_params.dir
+    top = find_top(config.rootpath, here)
+    start = here if here.is_relative_to(top) else config.rootpath
+    return next(folder for folder in (start, *start.parents) if folder == top or (folder / "testmesh.ini").is_file())
 
 
 def read_settings(top: Path, section: str) -> dict[str, str]:

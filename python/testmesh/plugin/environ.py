@@ -10,7 +10,7 @@ from typing import Mapping
 
 import pytest
 
-from testmesh.plugin.declared import read_settings
+from testmesh.plugin.declared import find_home, read_settings
 from testmesh.plugin.layout import PROJECT, find_top
 
 # Their values describe the sandbox. Here they could break git, or change which files it ignores.
@@ -30,7 +30,8 @@ def update(values: Mapping[str, str | None]) -> None:
 def apply(config: pytest.Config) -> None:
     """Called before pytest loads a conftest.py. The variables stay until pytest ends."""
     top = find_top(config.rootpath, config.invocation_params.dir)
-    values = {name: value.replace(PROJECT, str(top)) for name, value in read_settings(top, "env").items()}
+    stated = read_settings(find_home(config), "env")
+    values = {name: value.replace(PROJECT, str(top)) for name, value in stated.items()}
     for word in config.known_args_namespace.mesh_env:
         name, has_value, value = word.partition("=")
         values[name] = value

@@ -8,9 +8,9 @@ import time
 from typing import Iterable
 
 from testmesh.plugin.layout import Layout
+from testmesh.plugin.mode import listed
 from testmesh.plugin.verdict import Record
 
-NAMED_MAX = 5  # files in the note
 DROPPED = {"category": "Warning", "message": "the mesh keeps only the first warnings of a module",
            "path": "", "line": 0}
 
@@ -42,8 +42,7 @@ class Journals:
     def name_written(self) -> list[str]:
         """Called last of all, to leave out the files that this pytest has written too, such as its reports."""
         names = [name for name in sorted(self.written) if not self._is_written_here(name)]
-        listed = ", ".join(names[:NAMED_MAX]) + (" and more" if names[NAMED_MAX:] else "")
-        return [f"the tests wrote {listed} on the mesh; --mesh-fetch downloads such files"] if names else []
+        return [f"the tests wrote {listed(names)} on the mesh; --mesh-fetch downloads such files"] if names else []
 
     def _is_written_here(self, name: str) -> bool:
         with contextlib.suppress(OSError):

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from typing import Any, NamedTuple, Sequence
+from typing import Any, Iterable, NamedTuple, Sequence
 
 NAMES_MAX = 10  # in one line
 # The packages of an environment in which only pytest and this plugin were installed.
@@ -40,8 +40,9 @@ def normalise(name: str) -> str:
     return re.sub(r"[-_.]+", "-", name).lower()
 
 
-def listed(names: Sequence[str]) -> str:
-    return ", ".join(names[:NAMES_MAX]) + (f" and {len(names) - NAMES_MAX} more" if len(names) > NAMES_MAX else "")
+def listed(names: Iterable[str]) -> str:
+    ordered = sorted(names)
+    return ", ".join(ordered[:NAMES_MAX]) + (f" and {len(ordered) - NAMES_MAX} more" if ordered[NAMES_MAX:] else "")
 
 
 def by_options(option: Any, python: str) -> str | None:

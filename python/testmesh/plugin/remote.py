@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import time
+from collections import Counter
 from typing import Any, Callable
 
 import pytest
@@ -37,7 +38,7 @@ class Remote:
         self.check: Callable[[Record], None] = verdict.check  # raises if a document has no results
         self.results = Results({}, [], [])  # of the last evaluation, also those that the report does not come to
         self.reported: set[str] = set()  # the failures among them that it has
-        self.replayed = 0  # tests
+        self.replayed: Counter[str] = Counter()  # by test
         self.warned: dict[str, list[Record]] = {}  # by test
         self.journals = Journals(self.layout)
         self.faults: list[Fault] = []
@@ -85,8 +86,8 @@ class Remote:
         that were cancelled."""
         evaluation, layout = self.evaluation, self.layout
         document, tests, warned = evaluation.fetch()
+        evaluation.memory.keep(evaluation.id if document.get("projects") and not document.get("ignored") else None)
         self.check(document)
-        evaluation.memory.keep(None if document.get("ignored") else evaluation.id)
         modules = verdict.modules(document)
         ran = {path for path, module in modules.items() if module.get("outcome") != "cancelled"}
         tests = [record for record in tests if record["module"] in ran and record.get("phase") != "session"]
@@ -149,7 +150,7 @@ class Remote:
     def replay(self, record: Record) -> None:
         """Reports one test as if it had just run here."""
         hook = self.config.hook
-        self.replayed += 1
+        self.replayed[record["test"]] += 1
         reports = list(self.translator.tests(record))
         location = reports[0].location
         hook.pytest_runtest_logstart(nodeid=record["test"], location=location)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import sys
+from collections import Counter
 from typing import Any, Generator, Iterator
 
 import pytest
@@ -126,7 +127,8 @@ class MeshRun:
 
     def _run_mirror(self, session: pytest.Session) -> None:
         assert self.mirror and self.remote
-        self.mirror.proof.collected = len(session.items)
+        proof = self.mirror.proof
+        proof.collected = len(session.items)
         stop_at_collection_errors(session)
         try:
             if session.items:
@@ -137,6 +139,8 @@ class MeshRun:
             self._fall_back(mode.by_refusal(error.code, str(error)))
             if not self.reason:
                 raise
+        finally:
+            proof.on_mesh = sum((self.remote.replayed & Counter(item.nodeid for item in session.items)).values())
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtestloop(self, session: pytest.Session) -> bool:
@@ -158,7 +162,7 @@ class MeshRun:
 
     @pytest.hookimpl(hookwrapper=True, tryfirst=True)
     def pytest_sessionfinish(self, session: pytest.Session, exitstatus: int) -> Generator[None, Any, None]:
-        """Hooks had their say on the mesh. Here, where no test ran, they may only excuse a run without tests."""
+        """Hooks had their say on the mesh. Here they may excuse a run without tests, and fail a mirrored one."""
         faults = self.summary.faults
         if has_too_many_warnings(self.config):  # pytest reports it here, so no process needs to
             faults[:] = [fault for fault in faults if fault.code != MAX_WARNINGS_ERROR]
@@ -168,7 +172,16 @@ class MeshRun:
         if faults:
             session.exitstatus = max(fault.code for fault in faults)
         elif exitstatus != pytest.ExitCode.NO_TESTS_COLLECTED and self.remote and self.remote.evaluation.id:
-            session.exitstatus = exitstatus
+            session.exitstatus = exitstatus or (self._judge_hooks(session.exitstatus) if self.mirror else exitstatus)
+
+    def _judge_hooks(self, code: int) -> int:
+        """A local hook has seen all reports, but none of the state that tests left on the mesh."""
+        assert self.mirror
+        if not code or self.mirror.proof.here:
+            return code
+        self.summary.warn(f"a hook asked for exit code {int(code)} here, where no test ran, but not on the mesh; "
+                          "with --mesh-dist=no it sees the whole suite there")
+        return code if self.is_forced else pytest.ExitCode.OK
 
     @pytest.hookimpl(hookwrapper=True, tryfirst=True)
     def pytest_terminal_summary(self, terminalreporter: Any) -> Generator[None, Any, None]:
@@ -194,7 +207,7 @@ class MeshRun:
         summary.mode = "mirror mode, " + ("because --mesh-mode=mirror is given" if self.is_forced else "the default")
         if absent:
             summary.notes.append(f"declared, but installed neither here nor on the mesh: {mode.listed(absent)}")
-        mirror.proof.on_mesh, mirror.proof.nodes = remote.replayed, len(verdict.nodes(remote.results.document))
+        mirror.proof.nodes = len(verdict.nodes(remote.results.document))
         summary.proof = str(mirror.proof)
 
     def _localise(self, text: str) -> str:
