@@ -164,9 +164,10 @@ class Remote:
         hook.pytest_runtest_logfinish(nodeid=record["test"], location=location)
 
     def replay_all(self, session: pytest.Session, records: list[Record]) -> None:
+        shows_all = self.stops_itself and not self.options.get("mirror")  # detect mode does not know their real order
         for record in records:
             self.replay(record)
-            if session.shouldfail and (record is records[-1] or not self.stops_itself):
+            if session.shouldfail and (record is records[-1] or not shows_all):
                 raise session.Failed(session.shouldfail)
             if session.shouldstop:
                 raise session.Interrupted(session.shouldstop)
