@@ -30,7 +30,8 @@ def begin_anew(job: Dict[str, Any], fds: Tuple[int, ...], root: str, folders: Li
     for fd in fds:
         os.set_inheritable(fd, True)
     server = os.path.join(os.path.dirname(__file__), "server.py")
-    os.execv(sys.executable, [sys.executable, server, str(file), "--anew"])
+    variables = {"PYTHONHASHSEED": parts["hash_seed"], **os.environ}  # the job removes the server's seed again
+    os.execve(sys.executable, [sys.executable, server, str(file), "--anew"], variables)
 
 
 def has_hidden(root: str, first: List[str], parts: Dict[str, Any]) -> bool:

@@ -15,13 +15,15 @@ import json
 import os
 import re
 import time
-from typing import TYPE_CHECKING, Any, Callable, Container, Iterator
+from typing import TYPE_CHECKING, Any, Container, Iterator
 
 import pytest
 
 if TYPE_CHECKING:  # server.py supplies these at run time
     import plugin
     from testmesh.plugin.mirror import identity
+
+    hash_seed = ""  # PYTHONHASHSEED at the start of this interpreter
 
 WRITTEN_MAX = 100
 OF_TOOLS = re.compile(r"__pycache__|node_modules|\.(testmesh.*|coverage(\..*)?|hypothesis|\w+_cache)")
@@ -52,12 +54,12 @@ def limits_warnings(config: pytest.Config) -> bool:
 
 
 class Journal:
-    """A plugin beside the recorder and `census`. `name_of` turns a node id into the test's name in the results."""
+    """A plugin beside the recorder, as is its `census`. The recorder's `ids` name the tests in the results."""
 
-    def __init__(self, root: str, job: dict[str, Any], census: identity.Census, name_of: Callable[[str], str]) -> None:
-        self.root, self.census, self.name_of = root, census, name_of
+    def __init__(self, root: str, job: dict[str, Any], ids: Any) -> None:
+        self.root, self.ids = root, ids
+        self.census = identity.Census()
         self.begin_ns = time.time_ns()
-        self.hash_seed = job["hash_seed"]
         self.secrets = sorted({form for secret in job["secrets"].values() for piece in (secret, *ESCAPED.split(secret))
                                if len(os.fsencode(piece)) >= identity.SECRET_MIN for form in identity.spellings(piece)},
                               key=len, reverse=True)
@@ -87,13 +89,13 @@ class Journal:
         if report.outcome == "failed":
             self.failed.add(report.nodeid)
         if report.when == "teardown" and report.user_properties:
-            self.properties[self._mask(self.name_of(report.nodeid))] = [
+            self.properties[self._mask(self.ids.of(report.nodeid, ""))] = [
                 [self._mask(plugin._text_of(part)) for part in pair]
                 for pair in report.user_properties if isinstance(pair, (tuple, list)) and len(pair) == 2]
 
     def pytest_warning_recorded(self, when: str, nodeid: str) -> None:
         if self.counts_warnings and when == "runtest":
-            name = self._mask(self.name_of(nodeid))
+            name = self._mask(self.ids.of(nodeid, ""))
             self.warnings[name] = self.warnings.get(name, 0) + 1
 
     def close(self, returned: Container[str]) -> dict[str, bytes]:
@@ -111,7 +113,7 @@ class Journal:
         identities = self.census.identify(self.items, self.root, self.secrets)
         return {"failed": list(dict.fromkeys(failed)), "modules": list(dict.fromkeys(self.modules)),
                 "tests": [[self._module_of(item), *test] for item, test in zip(self.items, identities)],
-                "seeds": self.seeds, "hash_seed": None if self.hash_seed in self.secrets else self.hash_seed}
+                "seeds": self.seeds, "hash_seed": None if hash_seed in self.secrets else hash_seed}
 
     def _module_of(self, node: Any) -> str:
         return str(plugin.path_of(node)[len(self.root) + 1:])

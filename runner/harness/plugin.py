@@ -22,6 +22,7 @@ ending = None  # ending.py
 load_slices = None  # returns slices.py
 load_selection = None  # returns selection.py
 load_handback = None  # returns handback.py
+load_journal = None  # returns journal.py
 beginning = None  # begin.py's, where the server has made one
 
 _WHENS = {}
@@ -302,6 +303,9 @@ class Recorder:
             self.helpers += [self.selection, self.selection.census]
             self.handback = load_handback().Handback(root, job, self)
             self.helpers.append(self.handback)
+        if self.is_own and job["asked"]["is_strict"]:
+            self.ending.journal = load_journal().Journal(root, job, self.ids)
+            self.helpers += [self.ending.journal, self.ending.journal.census]
         self.hints = job.get("warnings", ())
         self.withdrawn = None  # the nodeid of the running test, if it gets no result
         self.known = {}        # hash of an id -> [(index, is done)], of earlier processes

@@ -132,6 +132,7 @@ def load_parts():
         parts[name] = lambda name=name: load(name, services=parts["services"])
     parts["started"], parts["missed"] = STARTED, MISSED
     parts["codes"] = CODES
+    parts["hash_seed"] = os.environ.get("PYTHONHASHSEED", "random")
     parts["import_pytest"] = lambda set_path: import_pytest_anew(parts, set_path)
     return parts
 
@@ -144,6 +145,8 @@ def load_plugin(parts, will_serve):
                           lambda: load("selection", plugin=parts["plugin"], identity=load("identity")))
     parts["plugin"].load_handback = lambda: load("handback", observer=load("observer", withheld=load("withheld")),
                                                  excuse=load("excuse"), plugin=parts["plugin"], records=parts["records"])
+    parts["plugin"].load_journal = lambda: load("journal", plugin=parts["plugin"], identity=load("identity"),
+                                                hash_seed=parts["hash_seed"])
     parts["together"] = load("together", **parts)
     parts["imports"] = lambda: load("imports", plugin=parts["plugin"], r=parts["records"])
     parts["seeds"] = load("seeds", plugin=parts["plugin"], blake2b=blake2b)
