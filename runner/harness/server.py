@@ -259,7 +259,8 @@ class Server:
         # First, so that what we import does not count as pytest's.
         self.pytest, of_pytest = (None, frozenset()) if bare else import_pytest(not once)
         self.confine = confine = Confine(library) if library else None
-        self.parts = dict(load_parts(), of_pytest=of_pytest)
+        self.parts = load_parts()
+        self.parts["of_pytest"] = of_pytest
         self.pack = self.parts["records"].pack
         if bare and not once:
             import_early(FOR_SCRIPTS)
