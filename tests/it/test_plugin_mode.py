@@ -71,6 +71,13 @@ def test_declared_packages_that_are_absent(tmp_path: Path, files: dict[str, str]
     assert declared.absent_packages(write(tmp_path, files)) == ["not-here"]
 
 
+def test_the_offer_has_path_dependencies_and_django_settings(tmp_path: Path) -> None:
+    write(tmp_path, {"app/requirements.txt": "-e ../lib\n", "lib/src/shelf/__init__.py": "",
+                     "app/manage.py": "os.environ.setdefault('DJANGO_SETTINGS_MODULE', 'site.settings')\n"})
+    offer = declared.find_offer(tmp_path / "app", names_service=False)
+    assert "shelf" in offer.modules and offer.variables == {"DJANGO_SETTINGS_MODULE"}
+
+
 def test_variables_are_read_as_the_node_reads_them(tmp_path: Path) -> None:
     dice = random.Random(1)
     starts = ("A", "b = ", "C: ", "export D=", '"E" =', "  ", "\t", "", "#", "[ ENV ] ", "[other]", "[env")

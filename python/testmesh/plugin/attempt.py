@@ -62,6 +62,17 @@ class Attempt:
         self.config, self.fall_back = config, fall_back
         self.top = find_top(config.rootpath, config.invocation_params.dir)
         self.absent = declared.absent_packages(self.top)
+        config._validate_config_options = self._check_settings  # type: ignore[method-assign]
+
+    def _check_settings(self) -> None:
+        """pytest 7 raises these errors where no hook wrapper sees them."""
+        try:
+            pytest.Config._validate_config_options(self.config)
+        except (pytest.UsageError, pytest.PytestConfigWarning) as error:
+            reason = self.explain(error)
+            if not reason:
+                raise
+            self.fall_back(reason)
 
     @functools.cached_property
     def offer(self) -> Offer:

@@ -18,8 +18,9 @@ import pytest
 from packaging.requirements import Requirement  # pytest needs it, too
 
 from testmesh.plugin import ini, tree
-from testmesh.plugin.layout import find_top, read_toml, table
+from testmesh.plugin.layout import find_top, path_dependencies, read_toml, table
 from testmesh.plugin.mode import Offer, normalise
+from testmesh.plugin.paths import relative
 
 GROUPS = ("test", "tests", "testing", "dev")
 BASE_LISTS = ("requirements.txt", "requirements/base.txt")
@@ -121,7 +122,8 @@ def is_built_only_on_mesh(top: Path) -> bool:
 
 
 def find_offer(top: Path, names_service: bool) -> Offer:
-    files = [name.replace(os.sep, "/") for name in tree.list_files(str(top))]
+    folders = [top, *(path for path in path_dependencies(top) if path.is_dir() and not path.is_relative_to(top))]
+    files = [relative(folder / name, top) for folder in folders for name in tree.list_files(str(folder))]
 
     def text_of(pattern: re.Pattern[str]) -> str:
         return "\n".join(read_text(top / name) for name in files if pattern.search(name))

@@ -3,16 +3,15 @@
 from __future__ import annotations
 
 import re
-from pathlib import Path
 from typing import Callable
 
 import pytest
 
-from testmesh.plugin.declared import read_settings
+from testmesh.plugin.declared import find_home, read_settings
 from testmesh.plugin.ini import without_comment
 from testmesh.plugin.mirror.excuse import SKIP, excuse_of
 from testmesh.plugin.mirror.proof import Proof
-from testmesh.plugin.mirror.tests import list_some
+from testmesh.plugin.mode import listed
 from testmesh.plugin.remote import Remote
 from testmesh.plugin.verdict import Record
 
@@ -26,11 +25,12 @@ def flags_of(item: pytest.Item) -> str | None:
     return None if item.get_closest_marker(MARKER) else excuse_of(item)
 
 
-def find_objection(config: pytest.Config, top: Path) -> str | None:
+def find_objection(config: pytest.Config) -> str | None:
     """Says why only marked tests may run here. A test that expects a server of the mesh could damage a real one."""
     if config.option.mesh_no_local:
         return "--mesh-no-local is given"
-    named = re.findall(r"\w+", without_comment(read_settings(top, "testmesh").get("services", "")).lower())
+    services = read_settings(find_home(config), "testmesh").get("services", "")
+    named = re.findall(r"\w+", without_comment(services).lower())
     if config.option.mesh_service or set(named) - {"none"}:
         return "the run names a service of the mesh"
     return None
@@ -40,7 +40,7 @@ def note_skips(pairs: list[tuple[pytest.Item, Record | None]]) -> list[str]:
     """A test may skip itself for lack of a program or a network that this machine has."""
     ids = [item.nodeid for item, record in pairs
            if record and record["outcome"] == "skipped" and excuse_of(item) != SKIP]
-    return [f"these tests skipped themselves on the mesh, and were not tried here: {list_some(ids)}"] if ids else []
+    return [f"these tests skipped themselves on the mesh, and were not tried here: {listed(ids)}"] if ids else []
 
 
 class Local:
@@ -71,7 +71,7 @@ class Local:
     def run(self, session: pytest.Session, items: list[pytest.Item], why_missing: Callable[[pytest.Item], str]) -> None:
         """Runs the items as pytest's loop does. After a fault on the mesh, a missing result alone is no reason."""
         items = [item for item in items if not self.remote.faults or self._find_reason(item)]
-        objection = find_objection(session.config, self.remote.layout.top)
+        objection = find_objection(session.config)
         ran: dict[str, list[str]] = {}  # ids, by reason
         session.config.pluginmanager.register(self)
         try:
@@ -90,7 +90,7 @@ class Local:
                 if session.shouldstop:
                     raise session.Interrupted(session.shouldstop)
         finally:
-            self.remote.summary.notes += [f"ran here, because {reason}: {list_some(ids)}"
+            self.remote.summary.notes += [f"ran here, because {reason}: {listed(ids)}"
                                           for reason, ids in ran.items()]
 
     @pytest.hookimpl(tryfirst=True)

@@ -13,10 +13,10 @@ import pytest
 from testmesh.plugin.early import is_failure
 from testmesh.plugin.layout import Layout
 from testmesh.plugin.mirror.identity import BY_POSITION, RANKED, Census, plain_name, split
+from testmesh.plugin.mode import listed
 from testmesh.plugin.reports import is_collector
 from testmesh.plugin.verdict import Record
 
-NAMED_MAX = 10  # in one note
 UNCHOSEN = "default:"  # begins the default values of pytest-random-order
 
 
@@ -27,11 +27,6 @@ def read_seeds(option: Any) -> dict[str, Any]:
             not getattr(option, "random_order_bucket", UNCHOSEN).startswith(UNCHOSEN):
         seeds["random_order_seed"] = option.random_order_seed.removeprefix(UNCHOSEN)
     return seeds
-
-
-def list_some(names: Iterable[str]) -> str:
-    ordered = sorted(names)
-    return ", ".join(ordered[:NAMED_MAX]) + (f" and {len(ordered) - NAMED_MAX} more" if ordered[NAMED_MAX:] else "")
 
 
 class Tests:
@@ -119,4 +114,4 @@ class Tests:
                      if modules.get(name, {}).get("outcome") == "no_tests"]
         lists = {"these modules are skipped only on this machine, so they did not run on the mesh either": only_here,
                  "these tests were matched by position, and may have had other values on the mesh": self.changed}
-        return [f"{text}: {list_some(names)}" for text, names in lists.items() if names]
+        return [f"{text}: {listed(names)}" for text, names in lists.items() if names]
