@@ -149,12 +149,13 @@ def test_differences_in_collection_are_named(node: Node, caller: Caller, tmp_pat
     top = "import os, pytest\nthere = os.getcwd() == '/work/project'\n"
     skips = "pytest.skip('no', allow_module_level=True)\n"
     write(tmp_path, {"test_broken.py": f"{top}assert not there\n{THREE}", "test_both.py": top + skips + THREE,
-                     "test_here.py": f"{top}there or {skips}{THREE}",
+                     "test_here.py": f"{top}there or {skips}{THREE}", ".hypothesis/examples/1/2": "",
                      "test_more.py": f"{top}@pytest.mark.parametrize('n', [1, 5, 6] if there else [1, 2])\n"
                                      "def test_n(n):\n    assert n == 1\n"})
     done = caller.run(tmp_path, "-x", *mirror(node))
     assert "1 failed, 4 passed, 2 skipped in" in done.stdout and count_on_mesh(done) == 1, done.stdout + done.stderr
     assert "did not run on the mesh either: test_here.py\n" in done.stdout
+    assert "Hypothesis did not repeat its saved examples" in done.stdout
 
 
 @pytest.mark.ci

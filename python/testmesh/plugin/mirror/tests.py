@@ -17,6 +17,7 @@ from testmesh.plugin.mode import listed
 from testmesh.plugin.reports import is_collector
 from testmesh.plugin.verdict import Record
 
+EXAMPLES = ".hypothesis/examples"  # inputs that have failed; a new search may miss them
 UNCHOSEN = "default:"  # begins the default values of pytest-random-order
 
 
@@ -112,6 +113,9 @@ class Tests:
         """`modules` are the results of the evaluation, by their paths on the mesh."""
         only_here = [self.layout.local_id(name) for name in self._name_sent(self.skipped)
                      if modules.get(name, {}).get("outcome") == "no_tests"]
-        lists = {"these modules are skipped only on this machine, so they did not run on the mesh either": only_here,
+        saved = list(self.layout.here.glob(EXAMPLES + "/*/*"))
+        unsent = [EXAMPLES] if saved and not self._name_sent(saved) else []
+        lists = {"Hypothesis did not repeat its saved examples, which only --mesh-include sends": unsent,
+                 "these modules are skipped only on this machine, so they did not run on the mesh either": only_here,
                  "these tests were matched by position, and may have had other values on the mesh": self.changed}
         return [f"{text}: {listed(names)}" for text, names in lists.items() if names]
