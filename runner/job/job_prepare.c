@@ -212,6 +212,8 @@ static void share_process(struct job *self, const struct job_together *modules)
     for (size_t i = 0; i < sizeof random; i++)
         snprintf(word + 2 * i, 3, "%02x", random[i]);
     together_init(&self->together, modules->modules, modules->module_count, self->spec.given);
+    for (size_t i = 0; i < modules->module_count; i++)
+        self->together.modules[i].verdict.is_mirror = self->verdict.is_mirror;
     outputs_init(&self->outputs, modules->module_count, word);
     self->verdict.together = &self->together;
 }
@@ -229,6 +231,7 @@ int job_take_spec(struct job *self, const struct job_spec *spec, struct err *err
     capture_init(&self->capture, half, half);
     capture_init(&self->error_capture, half, half);
     verdict_init(&self->verdict, spec->kind, self->spec.module);
+    self->verdict.is_mirror = spec->asked.is_mirror && !spec->given;
     if (spec->together)
         share_process(self, spec->together);
     else

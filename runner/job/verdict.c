@@ -89,8 +89,7 @@ static bool take_removed(struct verdict *self, const struct record *record)
     if (record->removed.index >= self->case_count)
         return tampered(self, "an unknown test is deselected");
     struct verdict_case *test = &self->cases[record->removed.index];
-    /* In mirror mode, a test may be handed back to the caller as late as in its teardown. */
-    if (test->finished || (test->called && self->given))
+    if (test->finished || (test->called && !self->is_mirror))
         return tampered(self, "a test is deselected after it ran");
     test->removed = true;
     return false;

@@ -172,6 +172,10 @@ struct verdict {
 
     struct disturbance disturbance; /* of an import or of the module, if that ran out of time */
 
+    /* A test may be handed back to the caller as late as in its teardown (harness/handback.py).
+     * Set behind verdict_init(). */
+    bool is_mirror;
+
     /* NULL but for a module of the instructor's; set behind verdict_init(), borrowed. */
     const struct job_given *given;
     char broken[RECORD_BROKEN_MAX + 1];  /* as in struct job_result */

@@ -312,10 +312,10 @@ static void a_test_that_is_deselected_while_it_runs_counts(void **unused)
     assert_int_equal(result.counts.failed, 1);
 }
 
-static void a_test_that_is_handed_back_in_its_teardown_is_none(void **unused)
+static void handed_back_in_its_teardown(bool is_mirror)
 {
-    (void)unused;
     given_a_job(JOB_RUN);
+    verdict.is_mirror = is_mirror;
     collected(2);
     ran(0, RECORD_PASSED);
     phase(1, RECORD_SETUP, RECORD_PASSED);
@@ -325,8 +325,16 @@ static void a_test_that_is_handed_back_in_its_teardown_is_none(void **unused)
     sent();
     ended(1);
     judged();
+}
+
+static void only_mirror_mode_hands_back_a_test_that_was_called(void **unused)
+{
+    (void)unused;
+    handed_back_in_its_teardown(true);
     came_to("passed");
     assert_int_equal(result.counts.failed, 0);
+    handed_back_in_its_teardown(false);
+    assert_true(result.tampered);
 }
 
 static void warned(const char *category, size_t count)
@@ -809,7 +817,7 @@ int main(void)
         cmocka_unit_test(a_limit_may_be_what_it_died_of),
         cmocka_unit_test(a_test_says_that_the_disk_is_full),
         cmocka_unit_test(our_own_failure_costs_no_mark),
-        cmocka_unit_test(a_test_that_is_handed_back_in_its_teardown_is_none),
+        cmocka_unit_test(only_mirror_mode_hands_back_a_test_that_was_called),
         cmocka_unit_test(a_flood_of_warnings_hides_none_of_mirror_mode),
         cmocka_unit_test(cancelling_wins),
         cmocka_unit_test(records_that_do_not_fit_are_tampered_with),
