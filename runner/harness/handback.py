@@ -20,7 +20,7 @@ if TYPE_CHECKING:  # server.py supplies these at run time
     import observer
     import plugin
     import records
-    from testmesh.plugin.mirror import excuse
+    from testmesh.plugin.mirror import excuse  # type: ignore[import-not-found, unused-ignore]
 
 Wrapper = Generator[None, Any, None]
 
@@ -42,7 +42,7 @@ def list_fixtures(item: pytest.Item) -> Iterator[Any]:
     request = getattr(item, "_request", None)
     yield from getattr(request, "_fixture_defs", {}).values()
     for declared in getattr(request, "_arg2fixturedefs", {}).values():
-        yield from declared
+        yield from declared or ()  # pytest 7 has None for `request`
 
 
 class Handback:
@@ -57,7 +57,7 @@ class Handback:
         self.is_owned = False                # a use belongs to that test or collector now
         self.may_abort = False
         self.ends_shared = False             # the current test tears down a shared fixture
-        self.tainted: dict[int, str] = {}    # the use of each shared fixture that has one, by its id()
+        self.tainted: dict[Any, str] = {}    # the use of each shared fixture that has one
         self.differing: dict[Any, str] = {}  # for each item, the mark that holds on one side only
         with open(os.path.join(root, plugin.MIRROR, "withheld.json"), encoding="utf-8") as file:
             self.observer = observer.Observer(root, json.load(file), self._notice)
@@ -162,9 +162,9 @@ class Handback:
         outcome = yield
         if fixturedef.scope == "function":
             return
-        self.tainted.pop(id(fixturedef), None)
+        self.tainted.pop(fixturedef, None)
         if self.uses[before:]:
-            self.tainted[id(fixturedef)] = self.uses[before]
+            self.tainted[fixturedef] = self.uses[before]
         elif not outcome.excinfo:
             request.addfinalizer(self._end_shared)  # it runs before the fixture's own teardown
 
@@ -178,7 +178,7 @@ class Handback:
     def pytest_runtest_makereport(self, item: pytest.Item) -> Wrapper:
         outcome = yield
         if self.tainted and not self.uses:
-            self.uses += [self.tainted[key] for key in map(id, list_fixtures(item)) if key in self.tainted]
+            self.uses += [self.tainted[fixture] for fixture in list_fixtures(item) if fixture in self.tainted]
         if self.uses and not outcome.excinfo:
             self._hand_back(item, outcome.get_result())
 
