@@ -199,6 +199,8 @@ def test_coverage_has_the_lines_of_a_local_run(node: Node, tmp_path: Path) -> No
     folder = checkout(tmp_path / "project", {
         "calc.py": "import os\ndef one():\n    return 1\ndef key():\n    if os.path.exists('.env'):\n        return 1\n"
                    "    return 2\n",
-        "test_calc.py": "import calc\ndef test_one(): calc.one()\ndef test_key(): calc.key()\n"})
-    done = caller.run(folder, f"--mesh={node.address}", "--cov=calc", "--cov-report=term-missing")
+        "late.py": "x = 1\n",
+        "test_calc.py": "import calc\ndef test_one(): import late; calc.one()\ndef test_key(): calc.key()\n"})
+    done = caller.run(folder, f"--mesh={node.address}", "--cov=calc", "--cov=late", "--cov-report=term-missing")
+    assert "never imported" not in done.stdout + done.stderr
     assert re.search(r"calc.py +7 +1 +86% +7\n", done.stdout) and "1 ran on 1 node, 1 here;" in done.stdout, done.stdout

@@ -130,7 +130,9 @@ class Remote:
         files.write_files(options.get("fetch", []), options.get("coverage") == "report")
         if options.get("coverage") == "data":
             plugin: Any = self.config.pluginmanager.getplugin("_cov")
-            files.leave_coverage(plugin.cov_controller.cov.config)
+            cov = plugin.cov_controller.cov
+            cov._warn_unimported_source = cov._warn_no_data = False  # this process runs few tests, or none
+            files.leave_coverage(cov.config)
         self.coverage_report = files.coverage_report()
         self.summary.notes += files.notes + request.unmeasured(options)
         self.summary.faults += map(Fault, files.faults)
