@@ -11,6 +11,7 @@ from typing import Iterable
 import pytest
 
 from testmesh.plugin import request
+from testmesh.plugin.declared import find_home, read_settings
 from testmesh.plugin.layout import OUTSIDE, Layout
 from testmesh.plugin.mirror import unignored, variables, withheld
 from testmesh.plugin.mirror.ignored import Folder
@@ -98,8 +99,10 @@ class Files:
         self._list_additions(remote)
         self._warn_of_settings(remote)
         upload.add_json("libraries.json", list_libraries(layout, self.loaded.files.union(map(str, self.added))))
+        names = variables.withheld(self.environ, [*self._forward(remote, upload), *remote.secrets])
+        self._warn_of_models(remote, names)
         upload.add_json("withheld.json", {
-            "variables": variables.withheld(self.environ, [*self._forward(remote, upload), *remote.secrets]),
+            "variables": names,
             "files": list_withheld(layout, withheld.list_outputs(self.config)) + copies, "modules": sorted(modules),
             "git": any(os.path.exists(folder / ".git") for folder in (layout.top, *layout.top.parents))})
 
@@ -110,6 +113,14 @@ class Files:
         names = Folder(layout.top).names([*paths, str(self.config.inipath or "")])
         for name in sorted(names.difference(layout.files)):
             remote.summary.warn(f"pytest reads {name}, which is not sent; --mesh-include {name} sends it")
+
+    def _warn_of_models(self, remote: Remote, names: list[str]) -> None:
+        base = getattr(sys.modules.get("pydantic_settings"), "BaseSettings", None)
+        if not isinstance(base, type):
+            return
+        stated = read_settings(find_home(self.config), "env")
+        for name in variables.read_by_models(base, [name for name in names if name not in stated]):
+            remote.summary.warn(f"the suite reads the variable {name}, which is not sent (--mesh-env {name} sends it)")
 
     def _list_additions(self, remote: Remote) -> None:
         cache = getattr(self.config, "cache", None)

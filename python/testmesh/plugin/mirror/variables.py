@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import time
 import zoneinfo
-from typing import Iterable, Mapping
+from typing import Any, Iterable, Iterator, Mapping
 
 CATEGORIES = ("ALL", "COLLATE", "CTYPE", "MESSAGES", "MONETARY", "NUMERIC", "TIME", "ADDRESS", "IDENTIFICATION",
               "MEASUREMENT", "NAME", "PAPER", "TELEPHONE")  # other LC_* variables carry arbitrary data through ssh
@@ -25,6 +25,19 @@ def forwarded(environ: Mapping[str, str], secrets: Iterable[str]) -> dict[str, s
 
 def withheld(environ: Mapping[str, str], sent: Iterable[str]) -> list[str]:
     return sorted(set(environ).difference(sent, SET_THERE))
+
+
+def read_by_models(base: Any, names: list[str]) -> Iterator[str]:
+    """Yields the names that a subclass of pydantic-settings' BaseSettings reads. Such a class looks them up in a copy
+    of the environment, which the mesh cannot observe."""
+    for model in base.__subclasses__():
+        prefix, nesting = (model.model_config.get(key) or "" for key in ("env_prefix", "env_nested_delimiter"))
+        for field_name, field in model.model_fields.items():
+            alias = field.validation_alias or prefix + field_name
+            for key in (str(choice).lower() for choice in getattr(alias, "choices", [alias])):
+                yield from (name for name in names
+                            if name.lower() == key or (nesting and name.lower().startswith(key + nesting)))
+        yield from read_by_models(model, names)
 
 
 def name_system_zone() -> str:
