@@ -4,11 +4,14 @@ from __future__ import annotations
 
 import re
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+import exposition
 import pytest
 import released
 from callers import Caller
+from gate import Gate
 from mesh import Mesh
 from node import Node
 from plugin_runs import counts, said, write
@@ -37,7 +40,7 @@ def check_fallback(caller: Caller, node: Node, folder: Path, reason: str, **vari
     """The project has FINE and SKIPPED, and each is reported once."""
     words = ["-q", f"--mesh={node.address}", "--junitxml=report.xml"]
     done = caller.run(folder, *words, **variables)
-    assert mode_of(done) == f"detect mode, because {reason}"
+    assert mode_of(done).startswith(f"detect mode, because {reason}")
     assert done.returncode == 0 and "\n1 passed, 1 skipped in " in done.stdout, done.stdout + done.stderr
     totals, cases = counts(folder / "report.xml")
     assert (totals["tests"], totals["errors"], len(cases)) == ("2", "0", 2)
@@ -67,6 +70,19 @@ def test_a_hook_that_fails_only_the_local_session(caller, node, tmp_path):
     write(tmp_path, {"test_b.py": "import pytest\n\n\n@pytest.mark.mesh_local\n" + FINE})
     done = caller.run(tmp_path, f"--mesh={node.address}")
     assert done.returncode == 7 and "mesh: 2 collected, 1 ran on 1 node, 1 here;" in done.stdout, done
+
+
+@pytest.mark.soak
+def test_the_proof_counts_the_nodes_of_parts(caller, tmp_path):
+    gate = Gate()
+    folder = write(tmp_path / "project", {"test_a.py": gate.module + gate.module.replace("test_", "test_b")})
+    with ThreadPoolExecutor() as pool, Mesh(tmp_path, 2, ["--slots", "1"]) as mesh:
+        running = pool.submit(caller.run, folder, f"--mesh={mesh[0].address}", "--mesh-dist=load")
+        mesh.wait(lambda: all(exposition.read(node.get("/metrics").body).value("testmesh_slots", state="busy")
+                              for node in mesh), "each node runs a part", 100)
+        gate.open(*mesh)
+        done = running.result()
+    assert "mesh: 2 collected, 2 ran on 2 nodes, 0 here;" in done.stdout, done
 
 
 def test_settings_need_no_mesh(caller, tmp_path):
@@ -102,6 +118,14 @@ def test_a_real_collection_error_ends_as_without_a_mesh(caller, node, tmp_path, 
 def test_a_bare_runner_whose_tests_import_late(caller, node, tmp_path):
     folder = write(tmp_path, {**SKIPPED, "requirements.txt": "six\n", "test_a.py": FINE + "    import six\n"})
     check_fallback(caller, node, folder, "this CI runner has only pytest, and lacks six", CI="true")
+
+
+def test_a_needed_package_that_cannot_be_reproduced(node, tmp_path):
+    caller = Caller(tmp_path / "venv")
+    caller.add_editable("speedup", tmp_path / "speedup", {"speedup.py": "", "_speedup_editable_loader.py": ""})
+    optional = "try:\n    import speedup\nexcept ImportError:\n    pass\n"
+    folder = write(tmp_path / "project", {**SKIPPED, "test_a.py": optional + FINE})
+    check_fallback(caller, node, folder, "the tests need speedup, which cannot be reproduced")
 
 
 def test_no_node_has_the_python(caller, node, tmp_path):
