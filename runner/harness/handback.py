@@ -8,6 +8,7 @@ Reasons, warnings and notes travel as warnings of special categories.
 """
 from __future__ import annotations
 
+import errno
 import json
 import os
 from _thread import get_ident
@@ -175,10 +176,12 @@ class Handback:
             self.is_owned = False
 
     @pytest.hookimpl(hookwrapper=True, tryfirst=True)
-    def pytest_runtest_makereport(self, item: pytest.Item) -> Wrapper:
+    def pytest_runtest_makereport(self, item: pytest.Item, call: pytest.CallInfo[None]) -> Wrapper:
         outcome = yield
         if self.tainted and not self.uses:
             self.uses += [self.tainted[fixture] for fixture in list_fixtures(item) if fixture in self.tainted]
+        if call.excinfo and isinstance(call.excinfo.value, OSError) and call.excinfo.value.errno == errno.EXDEV:
+            self.uses.append("moves or links a file between two file systems of the sandbox")
         if self.uses and not outcome.excinfo:
             self._hand_back(item, outcome.get_result())
 

@@ -204,3 +204,10 @@ def test_coverage_has_the_lines_of_a_local_run(node: Node, tmp_path: Path) -> No
     done = caller.run(folder, f"--mesh={node.address}", "--cov=calc", "--cov=late", "--cov-report=term-missing")
     assert "never imported" not in done.stdout + done.stderr
     assert re.search(r"calc.py +7 +1 +86% +7\n", done.stdout) and "1 ran on 1 node, 1 here;" in done.stdout, done.stdout
+
+
+def test_a_file_may_move_into_a_temporary_folder(node: Node, caller: Caller, tmp_path: Path) -> None:
+    folder = write(tmp_path / "project", {
+        "data": "", "test_a.py": "import os\ndef test_a(tmp_path): os.rename('data', tmp_path / 'data')\n"})
+    done = caller.run(folder, f"--mesh={node.address}", TMPDIR=str(tmp_path))
+    assert done.returncode == 0 and "between two file systems of the sandbox: test_a.py" in done.stdout, done.stdout

@@ -72,7 +72,7 @@ def from_folder(folder: Path, is_editable: bool = False) -> dict[str, str]:
 def test_the_digest_depends_on_the_files_and_not_on_the_installer() -> None:
     plain = 'a/b.py,sha256=B,1\n"a/c,d",sha256=C,1\na-1.dist-info/RECORD,,\n'
     other = ('"a\\c,d",sha256=C=,1\r\na/b.py,sha256=B,1\r\n../../bin/a,sha256=X,9\r\nC:/Scripts/a.exe,sha256=X,9\r\n'
-             "a/__pycache__/b.pyc,,\r\na-1.dist-info/INSTALLER,sha256=I,3\r\n\r\n")
+             "a/__pycache__/b.pyc,,\r\na-1.dist-info/INSTALLER,sha256=I,3\r\na-1.virtualenv,,\r\n\r\n")
     digests = [record.digest(record.read_rows(text)) for text in (plain, other, plain.replace("=B", "=E"))]
     assert digests[0] == digests[1] != digests[2]
 

@@ -31,7 +31,9 @@ def is_in_site(path: str) -> bool:
 
 def is_compared(path: str) -> bool:
     folder, _, name = path.partition("/")
-    return name in COMPARED_METADATA if folder.endswith(".dist-info") else is_in_site(path) and not path.endswith("/")
+    if folder.endswith(".dist-info"):
+        return name in COMPARED_METADATA
+    return is_in_site(path) and not path.endswith(("/", ".virtualenv"))  # virtualenv marks its pip with an empty file
 
 
 def digest(rows: Iterable[Row]) -> str:
