@@ -4,7 +4,7 @@ In strict mode, ending.py returns it as journal.json. Empty fields are left out,
 
     properties   {test: [[name, value]]} of record_property
     warnings     {test: count}, if pytest has a limit for warnings; the node keeps only the first ones of a module
-    written      some of the files that the process wrote into the project and does not return
+    written      the files that the process wrote into the project and does not return
     replay       if a test failed: {"failed": [function], "modules": [path], "tests": [[path, *Identity]],
                  "seeds": {option: value}, "hash_seed": text}, each list in the order of the process
 """
@@ -25,7 +25,7 @@ if TYPE_CHECKING:  # server.py supplies these at run time
 
     hash_seed = ""  # PYTHONHASHSEED at the start of this interpreter
 
-WRITTEN_MAX = 100
+WRITTEN_MAX = 10000
 OF_TOOLS = re.compile(r"__pycache__|node_modules|\.(testmesh.*|coverage(\..*)?|hypothesis|\w+_cache)")
 ESCAPED = re.compile(r"""[\\'"\n\r\t]""")  # repr() changes a secret at these characters
 

@@ -105,7 +105,7 @@ class Replay:
         """Turns off pytest-xdist and --lf, which would run other tests in this process."""
         options: dict[str, Any] = {**self.process.seeds, "numprocesses": None, "dist": "no", "tx": [], "lf": False}
         vars(config.option).update((name, value) for name, value in options.items() if hasattr(config.option, name))
-        config.args = [os.path.relpath(path) for path in self.process.modules if path.is_file()]
+        config.args = [str(path) for path in self.process.modules if path.is_file()]
         if not config.args:
             raise pytest.UsageError(f"--mesh-replay: {self.top} has none of the modules of that process")
         yield

@@ -1,0 +1,42 @@
+"""`--mesh-replay` does not trust the journal of a process."""
+
+from __future__ import annotations
+
+import contextlib
+import itertools
+import json
+import sys
+from pathlib import Path
+
+import pytest
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "python"))
+
+from testmesh.plugin.replay import Process, read_process
+
+pytestmark = pytest.mark.harmless
+
+TOP = Path("/project")
+FIELDS = {"failed": ["tests/test_a.py::test_a"], "modules": ["tests/test_a.py"],
+          "tests": [["tests/test_a.py", "f", "p", 0, 1]], "seeds": {"randomly_seed": 3}, "hash_seed": "7"}
+
+
+def read(**fields: object) -> Process | None:
+    return read_process(json.dumps({"replay": {**FIELDS, **fields}}).encode(), TOP, TOP / "tests")
+
+
+def test_a_journal_names_only_seeds_and_files_of_the_project() -> None:
+    process = read(modules=["../a.py", "/a.py", ".git/a.py", "a.py"], seeds={"basetemp": 1, "randomly_seed": 3})
+    assert process and process.failed == ["test_a.py::test_a"]
+    assert (process.modules, process.seeds, process.hash_seed) == ([TOP / "a.py"], {"randomly_seed": 3}, 7)
+
+
+def test_damage_raises_nothing_but_a_usage_error() -> None:
+    values: list[object] = [None, 1, "x", float("inf"), [], {}]
+    for field, value in itertools.product(FIELDS, values):
+        for nested in (value, [value], [[value] * 5], {"a_seed": value}):
+            with contextlib.suppress(pytest.UsageError):
+                read(**{field: nested})
+    for text in (b"", b"\xff", b"[]", b"[" * 100000, b'{"replay": 1}'):
+        with pytest.raises(pytest.UsageError, match="damaged"):
+            read_process(text, TOP, TOP)
