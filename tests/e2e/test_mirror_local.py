@@ -173,6 +173,17 @@ def test_a_suite_that_cannot_start_names_the_variable(node: Node, caller: Caller
     assert done.returncode != 0 and "--mesh-env KEY" in done.stdout + done.stderr, done.stdout + done.stderr
 
 
+def test_a_class_of_settings_names_its_variables(node: Node, caller: Caller, tmp_path: Path) -> None:
+    folder = checkout(tmp_path, {**OK, "pydantic_settings.py": "class BaseSettings: pass\n", "conftest.py": """
+import types, pydantic_settings
+class Settings(pydantic_settings.BaseSettings):
+    model_config = {"env_prefix": "app_"}
+    model_fields = {"debug": types.SimpleNamespace(validation_alias=None)}
+"""})
+    done = caller.run(folder, f"--mesh={node.address}", APP_DEBUG="1", DEBUG="1")
+    assert re.findall(r"reads the variable (\w+)", done.stdout) == ["APP_DEBUG"], done.stdout + done.stderr
+
+
 def test_a_shared_teardown_does_not_fail_unseen(node: Node, caller: Caller, tmp_path: Path) -> None:
     folder = checkout(tmp_path, {"test_a.py": """
 import pytest
