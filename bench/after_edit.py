@@ -2,7 +2,7 @@
 
 Real projects of the corpus, and one node with two slots on this machine. All sides run in the same folder and the same
 environment, from the command line to their last line. Before each run a line is added to the project's largest test
-file.
+file. Detect mode has the goal against pytest, and mirror mode may take one `pytest --collect-only` longer.
 """
 from __future__ import annotations
 
@@ -44,16 +44,21 @@ def run_side(python: str, tree: pathlib.Path, edited: pathlib.Path | None,
     return seconds, {tree.name: {outcome: int(count) for count, outcome in SUMMARY.findall(totals[-1])}}
 
 
-def compare(project: Any, python: str, folder: str, node: Node, rounds: int) -> float:
+def compare(project: Any, python: str, folder: str, node: Node, rounds: int) -> dict[str, tuple[float, float]]:
     tree = pathlib.Path(folder, project.folder)
     corpus.copy_tree(project.tree, tree)
     edited = max(tree.rglob("test_*.py"), key=lambda path: path.stat().st_size)
     side = functools.partial(run_side, corpus.environment(project, python, [rivals.XDIST]) + "/bin/python", tree)
     mesh = ["-p", "testmesh.plugin", f"--mesh={node.address}"]
+    # With its own cache, each mode sends only the edit.
+    detect = [*mesh, "--mesh-mode=detect", "-o", "cache_dir=.pytest_cache/detect"]
     best = made.measure({"plain": lambda: side(edited, []), "xdist": lambda: side(edited, ["-n", "2"]),
-                         "mesh": lambda: side(edited, mesh), "unchanged": lambda: side(None, mesh)}, rounds)
+                         "detect": lambda: side(edited, detect), "mirror": lambda: side(edited, mesh),
+                         "unchanged": lambda: side(None, mesh)}, rounds)
+    best.update(made.measure({"collection": lambda: side(edited, ["--collect-only"])}, rounds))
     print(f"{project.name}: " + ", ".join(f"{name} {seconds:.2f} s" for name, seconds in best.items()), flush=True)
-    return best["mesh"] / min(best["plain"], best["xdist"])
+    return {f"{project.name}, detect": (best["detect"] / min(best["plain"], best["xdist"]), GOAL),
+            f"{project.name}, mirror": (best["mirror"] / (best["detect"] + best["collection"]), 1.0)}
 
 
 def run(arguments: list[str]) -> dict[str, tuple[float, float]]:
@@ -64,5 +69,5 @@ def run(arguments: list[str]) -> dict[str, tuple[float, float]]:
     options = parser.parse_args(arguments)
     python = corpus.python_identity(options.python)[0]
     with rivals.Scratch() as folder, Node(f"{folder}/node", "--python", python, "--slots", "2") as node:
-        return {project.name: (compare(project, python, folder, node, options.rounds), GOAL)
-                for project in rivals.corpus_projects(options.names)}
+        return {name: figures for project in rivals.corpus_projects(options.names)
+                for name, figures in compare(project, python, folder, node, options.rounds).items()}

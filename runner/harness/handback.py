@@ -21,7 +21,7 @@ if TYPE_CHECKING:  # server.py supplies these at run time
     import observer
     import plugin
     import records
-    from testmesh.plugin.mirror import excuse  # type: ignore[import-not-found, unused-ignore]
+    from testmesh.plugin.mirror import excuse
 
 Wrapper = Generator[None, Any, None]
 
