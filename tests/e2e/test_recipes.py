@@ -90,7 +90,7 @@ def test_a_class_shows_its_most_common_recipe(node: Node) -> None:
     files = {f"{name}/test_it.py": zips.passing(1) for name in ("ana", "eva", "max")}
     id = node.submit(zips.of_files({**files, "ana/testmesh.ini": "setup = true\n"}))
     python = node.wait_done(id)["projects"]["eva"]["python"]
-    assert f"recipe of 2 of 3 projects: Python {python}\n" in show(node, id)
+    assert f"recipe of 2 of 3 projects: Python {python}; run as python -m pytest\n" in show(node, id)
     assert "name one with --project" in show(node, id, "--recipe", code=4)
     assert "setup = true\n" in show(node, id, "--recipe", "--project", "ana")
 
