@@ -206,7 +206,7 @@ class MeshRun:
         assert self.attempt
         summary, absent = self.summary, self.attempt.absent
         summary.mode = "mirror mode, " + ("because --mesh-mode=mirror is given" if self.is_forced else "the default")
-        if remote.replayed and os.name == "posix" and os.geteuid() == 0:
+        if remote.replayed and hasattr(os, "geteuid") and os.geteuid() == 0:
             summary.notes.append("you are root here but not on the mesh, so tests of permissions may end differently")
         if absent:
             summary.notes.append(f"declared, but installed neither here nor on the mesh: {mode.listed(absent)}")
