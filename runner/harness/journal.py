@@ -56,9 +56,9 @@ def limits_warnings(config: pytest.Config) -> bool:
 class Journal:
     """A plugin beside the recorder, as is its `census`. The recorder's `ids` name the tests in the results."""
 
-    def __init__(self, root: str, job: dict[str, Any], ids: Any) -> None:
+    def __init__(self, root: str, job: dict[str, Any], ids: Any, census: identity.Census | None) -> None:
         self.root, self.ids = root, ids
-        self.census = identity.Census()
+        self.census = census or identity.Census()
         self.begin_ns = time.time_ns()
         self.secrets = sorted({form for secret in job["secrets"].values() for piece in (secret, *ESCAPED.split(secret))
                                if len(os.fsencode(piece)) >= identity.SECRET_MIN for form in identity.spellings(piece)},

@@ -297,15 +297,19 @@ class Recorder:
         if job["slices"]:
             self.slicer = load_slices().Slicer([os.path.join(root, path) for path in modules], job["slices"], path_of)
             self.helpers.append(self.slicer)
+        census = None          # the selection and the journal share one
         if job["asked"]["is_mirror"] and os.path.exists(os.path.join(root, MIRROR, "tests.json")):
             self.selection = load_selection().Selection(root, job, modules, self.slicer)
             self.ids.names = self.selection.names
-            self.helpers += [self.selection, self.selection.census]
+            census = self.selection.census
+            self.helpers += [self.selection, census]
             self.handback = load_handback().Handback(root, job, self)
             self.helpers.append(self.handback)
         if self.is_own and job["asked"]["is_strict"]:
-            self.ending.journal = load_journal().Journal(root, job, self.ids)
-            self.helpers += [self.ending.journal, self.ending.journal.census]
+            self.ending.journal = load_journal().Journal(root, job, self.ids, census)
+            self.helpers.append(self.ending.journal)
+            if not census:
+                self.helpers.append(self.ending.journal.census)
         self.hints = job.get("warnings", ())
         self.withdrawn = None  # the nodeid of the running test, if it gets no result
         self.known = {}        # hash of an id -> [(index, is done)], of earlier processes
