@@ -102,7 +102,7 @@ def test_the_callers_selection_and_order_replace_those_of_hooks(node: Node, call
 def pytest_collection_modifyitems(items):
     for item in items:
         item.add_marker("filterwarnings")
-    items[:] = items[1::2] if os.getcwd() == "/work/project" else items[::-2]
+    items[:] = items[1::2] if os.path.isdir(".testmesh-mirror") else items[::-2]
 """, "test_a.py": """import os, uuid, pytest
 seen = []
 @pytest.mark.parametrize("number", range(10), ids=lambda number: f"{uuid.uuid4().hex}-{number}")
@@ -146,7 +146,7 @@ def test_pytests_own_options_select(node: Node, caller: Caller, tmp_path: Path, 
 
 @pytest.mark.ci
 def test_differences_in_collection_are_named(node: Node, caller: Caller, tmp_path: Path) -> None:
-    top = "import os, pytest\nthere = os.getcwd() == '/work/project'\n"
+    top = "import os, pytest\nthere = os.path.isdir('.testmesh-mirror')\n"
     skips = "pytest.skip('no', allow_module_level=True)\n"
     write(tmp_path, {"test_broken.py": f"{top}assert not there\n{THREE}", "test_both.py": top + skips + THREE,
                      "test_here.py": f"{top}there or {skips}{THREE}", ".hypothesis/examples/1/2": "",

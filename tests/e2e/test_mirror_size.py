@@ -26,7 +26,7 @@ def test_a_case_of_a_large_table(number):
 CONFTEST = """import os, pathlib, resource, time, uuid
 
 def pytest_unconfigure():
-    side = "mesh" if os.getcwd() == "/work/project" else "caller"
+    side = "mesh" if os.path.isdir(".testmesh-mirror") else "caller"
     used = f"{time.process_time()} {resource.getrusage(resource.RUSAGE_SELF).ru_maxrss}"
     pathlib.Path(f"{uuid.uuid4()}.{side}").write_text(used)
 """

@@ -42,13 +42,13 @@ def test_a_secret_cannot_be_guessed_from_the_list() -> None:
 
 
 def test_a_path_in_the_project_is_no_secret() -> None:
-    assert identify("/home/j\\xf6rg/shop/a", "/home/jörg/shop", "/home/jörg") == identify("/work/a", "/work")
+    assert identify("/top/j\\xf6rg/shop/a", "/top/jörg/shop", "/top/jörg") == identify("/mesh/a", "/mesh")
 
 
-@pytest.mark.parametrize("rest, is_plain", [("t[a b]", True), ("t[/work/a]", False), ("t[a\0]", False),
+@pytest.mark.parametrize("rest, is_plain", [("t[a b]", True), ("t[/mesh/a]", False), ("t[a\0]", False),
                                             ("step #1", False), ("t[a-part-of]", False), ("t[part-of]", True)])
 def test_a_name_that_may_change_on_its_way_has_a_rank(rest: str, is_plain: bool) -> None:
-    name = identity.Namer("/work", ["a-part-of\na secret"]).name("sub/a.py", "a.py::" + rest, 7, True)
+    name = identity.Namer("/mesh", ["a-part-of\na secret"]).name("sub/a.py", "a.py::" + rest, 7, True)
     assert name == "sub/a.py::" + rest + ("" if is_plain else " #7")
 
 
