@@ -242,7 +242,7 @@ static void put_compared(struct json_out *out, const char *text)
     json_out_value(out, compared);
 }
 
-/* Counts the tests that `pytest --mesh` runs on the caller's machine: those without a result. The
+/* Counts the tests without a result, which `pytest --mesh` runs on the caller's machine. The
  * count is 0 if results may be missing for another reason, such as --maxfail in one process. */
 static uint64_t count_elsewhere(const struct view *view, const struct summary_project *project)
 {
