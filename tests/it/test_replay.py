@@ -1,10 +1,11 @@
-"""`--mesh-replay` does not trust the journal of a process."""
+"""The plugin does not trust the journal of a process."""
 
 from __future__ import annotations
 
 import contextlib
 import itertools
 import json
+import random
 import sys
 from pathlib import Path
 
@@ -12,6 +13,7 @@ import pytest
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "python"))
 
+from testmesh.plugin import journals
 from testmesh.plugin.replay import Process, read_process
 
 pytestmark = pytest.mark.harmless
@@ -40,3 +42,21 @@ def test_damage_raises_nothing_but_a_usage_error() -> None:
     for text in (b"", b"\xff", b"[]", b"[" * 100000, b'{"replay": 1}'):
         with pytest.raises(pytest.UsageError, match="damaged"):
             read_process(text, TOP, TOP)
+
+
+def test_a_randomly_damaged_journal_is_refused_or_has_the_right_types() -> None:
+    whole = json.dumps({"properties": {"t": [["a", "b"]]}, "warnings": {"t": 2}, "written": ["x"], "replay": FIELDS})
+    assert journals.parse(whole.encode()) == ({"t": [["a", "b"]]}, {"t": 2}, ["x"], True)
+    dice, accepted = random.Random(1), 0
+    for _ in range(20000):
+        start = dice.randrange(len(whole))
+        value = dice.choice(["", "null", "-1", "1e999", "1e30", "[]", "{}", '"x"', "[[1]]", "[" * 2000])
+        text = (whole[:start] + value + whole[start + dice.randrange(24):]).encode()
+        with contextlib.suppress(pytest.UsageError):
+            read_process(text, TOP, TOP)
+        if journal := journals.parse(text):
+            accepted += 1
+            assert all(list(map(type, pair)) == [str, str] for pairs in journal.properties.values() for pair in pairs)
+            assert all(count in range(journals.WARNINGS_MAX + 1) for count in journal.warnings.values())
+            assert all(isinstance(name, str) for name in journal.written)
+    assert 0 < accepted < 20000

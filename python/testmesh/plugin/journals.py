@@ -5,14 +5,35 @@ from __future__ import annotations
 import contextlib
 import json
 import time
-from typing import Iterable
+from typing import Iterable, NamedTuple
 
 from testmesh.plugin.layout import Layout
 from testmesh.plugin.mode import listed
-from testmesh.plugin.verdict import Record
+from testmesh.plugin.verdict import Fault, Record
 
+WARNINGS_MAX = 10_000_000  # of one test; pytest would need gigabytes to record them
 DROPPED = {"category": "Warning", "message": "the mesh keeps only the first warnings of a module",
            "path": "", "line": 0}
+
+
+class Journal(NamedTuple):
+    properties: dict[str, list[list[str]]]
+    warnings: dict[str, int]
+    written: list[str]
+    can_replay: bool
+
+
+def parse(text: bytes) -> Journal | None:
+    """None if the journal is damaged; the process that writes it also runs the tests."""
+    try:
+        fields = json.loads(text)
+        journal = Journal({test: [[str(name), str(value)] for name, value in pairs]
+                           for test, pairs in fields.get("properties", {}).items()},
+                          {test: int(count) for test, count in fields.get("warnings", {}).items()},
+                          [str(name) for name in fields.get("written", ())], "replay" in fields)
+    except (ValueError, TypeError, AttributeError, OverflowError, RecursionError):
+        return None
+    return journal if all(0 <= count <= WARNINGS_MAX for count in journal.warnings.values()) else None
 
 
 class Journals:
@@ -24,13 +45,15 @@ class Journals:
         self.written: set[str] = set()
         self.can_replay = False
 
-    def read(self, texts: Iterable[bytes]) -> None:
+    def read(self, texts: Iterable[bytes]) -> list[Fault]:
         local_id = self.layout.local_id
-        for journal in map(json.loads, sorted(texts)):
-            self.properties.update((local_id(name), pairs) for name, pairs in journal.get("properties", {}).items())
-            self.warnings.update((local_id(name), count) for name, count in journal.get("warnings", {}).items())
-            self.written.update(journal.get("written", ()))
-            self.can_replay = self.can_replay or "replay" in journal
+        journals = list(map(parse, sorted(texts)))
+        for journal in filter(None, journals):
+            self.properties.update((local_id(name), pairs) for name, pairs in journal.properties.items())
+            self.warnings.update((local_id(name), count) for name, count in journal.warnings.items())
+            self.written.update(journal.written)
+            self.can_replay = self.can_replay or journal.can_replay
+        return [] if all(journals) else [Fault("a process returned a damaged list of its properties and warnings")]
 
     def properties_of(self, test: str) -> list[tuple[str, object]]:
         return [(name, value) for name, value in self.properties.get(test, ())]
@@ -45,6 +68,6 @@ class Journals:
         return [f"the tests wrote {listed(names)} on the mesh; --mesh-fetch downloads such files"] if names else []
 
     def _is_written_here(self, name: str) -> bool:
-        with contextlib.suppress(OSError):
+        with contextlib.suppress(OSError, ValueError):
             return (self.layout.top / name).stat().st_mtime > self.begin
         return False

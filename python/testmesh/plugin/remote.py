@@ -124,7 +124,7 @@ class Remote:
             f"evaluation {evaluation.id} took {time.monotonic() - self.begin:.1f} s and {kilobytes:.1f} kB")
 
     def _take_returned(self, files: returned.Returned, options: dict[str, Any]) -> None:
-        self.journals.read(files.versions.get(returned.JOURNAL, ()))
+        self.summary.faults += self.journals.read(files.versions.get(returned.JOURNAL, ()))
         if returned.ALLURE in options.get("fetch", ()):
             files.move_allure(self.layout.here / self.config.option.allure_report_dir)
         files.write_files(options.get("fetch", []), options.get("coverage") == "report")
