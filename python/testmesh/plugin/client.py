@@ -49,16 +49,22 @@ class Form:
     """A form with fields of text and one file."""
 
     def __init__(self, fields: dict[str, str], file: IO[bytes] | None, name: str = "") -> None:
-        boundary = uuid.uuid4().hex
+        self.boundary = boundary = uuid.uuid4().hex
         self.type = f"multipart/form-data; boundary={boundary}"
         self.file = file
-        text = "".join(f'--{boundary}\r\nContent-Disposition: form-data; name="{key}"\r\n\r\n{value}\r\n'
-                       for key, value in fields.items())
+        text = self._encode(fields)
         if file:
             text += (f'--{boundary}\r\nContent-Disposition: form-data; name="file"; filename="{name}"\r\n'
                      "Content-Type: application/zip\r\n\r\n")
         self.head, self.tail = text.encode(), f"\r\n--{boundary}--\r\n".encode()
-        self.size = len(self.head) + len(self.tail) + (file.seek(0, os.SEEK_END) if file else 0)
+
+    def _encode(self, fields: dict[str, str]) -> str:
+        return "".join(f'--{self.boundary}\r\nContent-Disposition: form-data; name="{key}"\r\n\r\n{value}\r\n'
+                       for key, value in fields.items())
+
+    @property
+    def size(self) -> int | None:
+        return len(self.head) + len(self.tail) + (self.file.seek(0, os.SEEK_END) if self.file else 0)
 
     def __iter__(self) -> Iterator[bytes]:
         yield self.head
@@ -66,6 +72,25 @@ class Form:
             self.file.seek(0)
             yield from iter(lambda: self.file.read(PIECE) if self.file else b"", b"")
         yield self.tail
+
+
+class StreamedForm(Form):
+    """A form that is sent once, in chunks. Its `fields` follow the file, and may be set until the pipe is closed."""
+
+    file: IO[bytes]
+    size = None
+
+    def __init__(self, pipe: IO[bytes], name: str) -> None:
+        super().__init__({}, pipe, name)
+        self.fields: dict[str, str] = {}
+        self.sent = 0  # bytes of the file
+
+    def __iter__(self) -> Iterator[bytes]:
+        yield self.head
+        while piece := self.file.read(PIECE):
+            self.sent += len(piece)
+            yield piece
+        yield f"\r\n{self._encode(self.fields)}--{self.boundary}--\r\n".encode()
 
 
 class _NoRedirects(urllib.request.HTTPRedirectHandler):
@@ -139,6 +164,7 @@ class Node:
         # These are read now, because [env] and the project's modules may change the variables.
         self.token = os.environ.get("TESTMESH_TOKEN", "").strip(TOKEN_SPACE)
         self.proxies = proxies()
+        self.environ = dict(os.environ)
 
     @staticmethod
     def _read(word: str) -> str:
@@ -167,7 +193,9 @@ class Node:
         elif user:  # for a proxy in front of the node
             headers["Authorization"] = "Basic " + base64.b64encode(urllib.parse.unquote_to_bytes(user)).decode()
         if body:
-            headers.update({"Content-Type": body.type, "Content-Length": str(body.size)})
+            headers["Content-Type"] = body.type
+        if body and body.size:
+            headers["Content-Length"] = str(body.size)
             self.sent += body.size
         proxy = urllib.request.ProxyHandler({} if is_loopback(parts.hostname or "") else self.proxies)
         url = urllib.parse.urlunsplit((parts.scheme, address, parts.path + path, "", ""))

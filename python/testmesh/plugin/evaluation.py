@@ -12,6 +12,7 @@ from typing import IO, Any, Iterator, NamedTuple
 import pytest
 
 from testmesh.plugin import mode, tree
+from testmesh.plugin.ahead import Ahead
 from testmesh.plugin.client import AWAY_S, ROOM_S, Busy, Form, Node, NoNode, Refused
 from testmesh.plugin.early import Early
 from testmesh.plugin.memory import JSON_MAX, Memory
@@ -20,7 +21,6 @@ SERVER_ERROR = 500
 PAGE = 1000
 TOLD_S = 10  # between two lines about the progress, where no line can be written over
 GRACE_S = 0.2  # before a run is cancelled for a failure: one that is nearly over ends with all its results
-ZIP_NAME = "project.zip"
 NAME_MAX = 100  # bytes of the name of an evaluation
 FIRST = "TESTMESH_FIRST"  # node/doc/first.h
 FIRST_MAX = 2000          # bytes of its value
@@ -95,6 +95,13 @@ class Evaluation:
         self.patterns = [pattern.rpartition("/")[2] for pattern in config.getini("python_files")]
         self.id = ""
         self.cancelled = ""  # the last id that cancel() was called for
+        self.ahead = Ahead(node)
+        config.add_cleanup(self.ahead.close)
+
+    def send_ahead(self) -> None:
+        """Begins to upload the files that are known before submit(), unless only changes will be sent."""
+        if not self.memory.before:
+            self.ahead.begin(self.files)
 
     def submit(self, options: dict[str, Any], failed: list[str] | None) -> None:
         """`failed`: the files with the last failures, which start first with the changed ones. None: no file does."""
@@ -117,6 +124,8 @@ class Evaluation:
 
     def _send_all(self, options: dict[str, Any]) -> str:
         self.progress.show(f"sending {len(self.files)} files")
+        if made := self.ahead.finish(self.files, {"options": json.dumps(options), **self.secrets, **self.naming}):
+            return made
         with tree.pack(self.files) as archive:
             return self._send("/evaluation", json.dumps(options), archive, **self.naming)
 
@@ -147,7 +156,7 @@ class Evaluation:
                 archive.close()
 
     def _send(self, path: str, options: str, archive: IO[bytes] | None, **fields: str) -> str:
-        form = Form({"options": options, **self.secrets, **fields}, archive, ZIP_NAME)
+        form = Form({"options": options, **self.secrets, **fields}, archive, tree.ZIP_NAME)
         return str(self.node.insist("POST", path, form, self.progress.show)["id"])
 
     def follow(self, enough: int, early: Early, waits: bool) -> bool:

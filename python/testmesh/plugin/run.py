@@ -111,10 +111,13 @@ class MeshRun:
         choice.failed.clear()  # pytest applies --lf itself
         self.remote = Remote(self.config, self.node, self.command, choice, self.summary)
         self.remote.options.update(python=PYTHON, prefer_python=None)
+        self.mirror.begin(self.remote)
         return None
 
     def _collect_on_mesh(self, session: pytest.Session) -> None:
         self.summary = Summary(is_strict=False)
+        if self.remote:
+            self.remote.evaluation.ahead.close()
         if self.is_forced:
             raise pytest.UsageError(f"--mesh-mode=mirror is not possible, because {self.reason}")
         self.summary.mode = f"detect mode, because {self.reason}"

@@ -8,7 +8,7 @@ import subprocess
 import tempfile
 import zipfile
 from pathlib import PurePath
-from typing import IO, Iterator
+from typing import IO, Iterable, Iterator
 
 import pytest
 
@@ -19,6 +19,7 @@ FOLDERS = frozenset((".git", ".hg", ".svn", ".bzr", "__pycache__", ".tox", ".nox
                      ".ruff_cache", ".hypothesis", ".ipynb_checkpoints", ".eggs", "node_modules", "__MACOSX"))
 FILES = frozenset((".DS_Store", "Thumbs.db", ".git"))
 BEGIN = (1980, 1, 1, 0, 0, 0)  # the first date that a zip can have: the same files give the same archive
+ZIP_NAME = "project.zip"
 UNIX = 3  # the only system whose modes and links the node reads in a zip
 
 
@@ -109,8 +110,14 @@ def mode_on_mesh(path: str) -> int:
 def pack(files: dict[str, str]) -> IO[bytes]:
     """A zip with these files: a temporary file without a name."""
     file = tempfile.TemporaryFile()
+    write_zip(file, files.items())
+    return file
+
+
+def write_zip(file: IO[bytes], files: Iterable[tuple[str, str]]) -> None:
+    """`files` are names with their paths. `file` may be a pipe."""
     with zipfile.ZipFile(file, "w", zipfile.ZIP_DEFLATED, compresslevel=1) as archive:
-        for name, whole in files.items():
+        for name, whole in files:
             mode = mode_on_mesh(whole)
             entry = zipfile.ZipInfo(name, BEGIN)
             entry.create_system, entry.external_attr = UNIX, mode << 16
@@ -122,4 +129,3 @@ def pack(files: dict[str, str]) -> IO[bytes]:
             with open(whole, "rb") as source, archive.open(entry, "w") as target:
                 for piece in iter(lambda: source.read(1 << 16), b""):
                     target.write(piece)
-    return file

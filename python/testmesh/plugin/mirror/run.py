@@ -28,9 +28,13 @@ class Mirror:
         self.files = Files(config)
         self.tests = Tests(config)
 
+    def begin(self, remote: Remote) -> None:
+        """Called before the collection."""
+        drop_unsafe(remote.layout)
+        remote.evaluation.send_ahead()
+
     def run(self, session: pytest.Session, remote: Remote) -> None:
         """Takes the place of pytest's loop over `session.items`, which is not empty."""
-        drop_unsafe(remote.layout)
         upload = Upload(self.config, remote.layout.files)
         local = Local(remote, self.proof)
         try:

@@ -1,0 +1,97 @@
+"""Begins a large first upload while pytest collects.
+
+A child process sends the request, because the collection runs the project's code, which may patch sockets, or fork.
+The request stays incomplete until finish() adds the remaining files and the options, so an abandoned one stores
+nothing. The child reads two lines of JSON, [URL, files] and [files, fields], and prints [id, bytes sent].
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import subprocess
+import sys
+import threading
+import time
+from pathlib import Path
+from typing import Iterator
+
+from testmesh.plugin import tree
+from testmesh.plugin.client import Node, StreamedForm
+from testmesh.plugin.memory import SETTLED_NS
+
+BYTES_MIN = 4 << 20  # packing less takes no longer than starting the child
+CHILD = f"import sys; sys.path += sys.argv[1:]; import {__name__} as ahead; ahead.send()"
+
+
+def stamp(found: os.stat_result) -> tuple[int, ...]:
+    return found.st_size, found.st_mtime_ns, found.st_ctime_ns, found.st_ino, found.st_mode
+
+
+class Ahead:
+    """The side of pytest. After any failure the caller uploads as usual, which reports the cause if it lasts."""
+
+    def __init__(self, node: Node) -> None:
+        self.node = node
+        self.child: subprocess.Popen[bytes] | None = None
+        self.begun: dict[str, tuple[str, tuple[int, ...]]] = {}  # the path and the stamp of each name
+
+    def begin(self, files: dict[str, str]) -> None:
+        with contextlib.suppress(OSError):
+            before = time.time_ns() - SETTLED_NS
+            settled = {name: found for name, path in files.items() if (found := os.lstat(path)).st_mtime_ns < before}
+            if sum(found.st_size for found in settled.values()) < BYTES_MIN:
+                return
+            self.begun = {name: (files[name], stamp(found)) for name, found in settled.items()}
+            self.child = subprocess.Popen(
+                [sys.executable, "-I", "-c", CHILD, str(Path(__file__).parents[2]), *map(str, sys.path)],
+                stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, env=self.node.environ)
+            self._tell(self.node.url, {name: files[name] for name in settled})
+
+    def finish(self, files: dict[str, str], fields: dict[str, str]) -> str | None:
+        """Returns the id of the new evaluation. None: nothing was begun, a file has changed, or the request failed."""
+        with contextlib.closing(self), contextlib.suppress(OSError, ValueError):
+            if self.child and self.child.stdout and all(files.get(name) == path and stamp(os.lstat(path)) == then
+                                                        for name, (path, then) in self.begun.items()):
+                self._tell({name: path for name, path in files.items() if name not in self.begun}, fields)
+                evaluation, sent = json.loads(self.child.stdout.readline())
+                self.node.sent += sent
+                return str(evaluation)
+        return None
+
+    def close(self) -> None:
+        child, self.child = self.child, None
+        if child:
+            child.kill()
+            child.communicate()
+
+    def _tell(self, *values: object) -> None:
+        assert self.child and self.child.stdin
+        self.child.stdin.write(json.dumps(values).encode() + b"\n")
+        self.child.stdin.flush()
+
+
+def send() -> None:
+    """The side of the child."""
+    url, first = json.loads(sys.stdin.readline())
+    reader, writer = os.pipe()
+    form = StreamedForm(os.fdopen(reader, "rb"), tree.ZIP_NAME)
+
+    def list_files() -> Iterator[tuple[str, str]]:
+        yield from first.items()
+        others, form.fields = json.loads(sys.stdin.readline())
+        yield from others.items()
+
+    def pack() -> None:
+        with os.fdopen(writer, "wb") as file:
+            try:
+                tree.write_zip(file, list_files())
+            except Exception:
+                os._exit(1)  # closing the pipe would complete the request
+
+    threading.Thread(target=pack, daemon=True).start()
+    try:
+        print(json.dumps([Node(url).ask("POST", "/evaluation", form)["id"], form.sent]), flush=True)
+    finally:
+        os._exit(0)  # Python aborts at its exit if a thread is still reading the standard input
