@@ -113,8 +113,12 @@ struct summary_module {
     const struct doc_rec *rec; /* the record that counts, or NULL */
     bool is_given;             /* sent along with the projects: the instructor's */
     bool is_masked;            /* in a view: its results are left out (node/report/view.h) */
+    bool saw_hidden; /* its complete run has hidden tests, which all of its texts may quote */
     uint32_t parts;              /* how many it runs in; 0: the plan divides no files */
     struct parts_result *joined; /* what `rec` belongs to if it has several parts; else NULL */
+    /* Of a visible module with `saw_hidden`: its second run (node/doc/doc_runs.h), which has the
+     * same path and test ids, and is in no sum. Else NULL. */
+    const struct summary_module *second;
 };
 
 /* The records that have the tests, output and files of a module, in order: `rec`, or those of its
