@@ -158,6 +158,7 @@ void assignments_set_tests(struct http_exchange *x, void *arg)
     }
     input->assignment = self->id;
     input->seed = ledger->assignment->tests.seed;
+    input->rules = ledger->assignment->tests.rules;
     assignment_request_submit(self, on_later_check);
 }
 

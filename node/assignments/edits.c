@@ -105,6 +105,7 @@ void edits_set_tests(struct edits *self, const struct doc *doc, uint64_t id,
     owned_json *value = json_pack("{s:I, s:I, s:I, s:i, s:b}", "id", (json_int_t)id, "previous",
                                   (json_int_t)before.tests.id, "seed", (json_int_t)grading->seed,
                                   "scale", (int)doc_scale(grading), "solution", has_solution);
+    json_object_set_new(value, "rules", json_integer(grading->rules));
     change_json(self, doc, ASSIGNMENT_TESTS, value);
     if (before.tests.has_solution && !has_solution)
         edits_note(self, mem_strdup("The earlier tests had a solution, and these have none: a "

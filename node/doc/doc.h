@@ -546,6 +546,7 @@ void delta_each_blob(const struct delta *self, doc_blob_fn *fn, void *arg);
 #define DOC_VERSION_RULES  4 /* the first that knows strict verdicts, and faults */
 #define DOC_VERSION_HAND_IN 4 /* the first that knows assignments */
 #define DOC_VERSION_RECIPES 5 /* the first that knows recipes */
+#define DOC_VERSION_RUNNERS 5 /* and DOC_MARKING_REAL_RUNNERS */
 
 /* The values of `doc_req.rules`. Each includes the one before. */
 #define DOC_RULES         1

@@ -27,6 +27,11 @@ bool doc_is_given(const struct doc_grading *self, const char *path)
 
 bool doc_has_format(const struct doc_grading *self) { return self && self->format_count > 0; }
 
+bool doc_has_real_runners(const struct doc_grading *self)
+{
+    return self && self->rules >= DOC_MARKING_REAL_RUNNERS;
+}
+
 static size_t first_part(const char *what)
 {
     const char *parts = strstr(what, "::");
@@ -170,6 +175,7 @@ void put_grading(struct json_out *json, const struct doc_grading *self)
     put_weights(json, self);
     put_texts(json, "formats", self->formats, self->format_count);
     put_optional(json, "placement", self->placement);
+    put_count(json, "rules", self->rules);
     json_out_close_object(json);
 }
 
@@ -250,6 +256,7 @@ const struct doc_grading *take_grading(struct take *in, const void *req_json)
     take_weights(in, from, to);
     to->formats = take_texts(in, from, "formats", DOC_FORMATS_MAX, &to->format_count);
     to->placement = take_optional(in, from, "placement", DOC_PLACEMENT_MAX);
+    to->rules = (enum doc_marking)take_uint(in, from, "rules", DOC_MARKING_NEWEST);
     return to;
 }
 

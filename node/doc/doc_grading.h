@@ -54,6 +54,14 @@ struct doc_weight {
  * and run like any project, but belong to no student. */
 enum doc_control { DOC_CONTROL_EMPTY, DOC_CONTROL_SOLUTION, DOC_CONTROLS };
 
+/* Versions of the rules of marking (docs/operators/upgrading.md). Stored marks never change, so
+ * each change of a mark needs a new version. */
+enum doc_marking {
+    DOC_MARKING_IMITATED,     /* the runners of other graders are imitated */
+    DOC_MARKING_REAL_RUNNERS, /* needs DOC_VERSION_RUNNERS */
+    DOC_MARKING_NEWEST = DOC_MARKING_REAL_RUNNERS,
+};
+
 struct doc_grading {
     const char *const *modules; /* that were sent along, in byte order: they make the mark */
     size_t module_count;        /* 0: none were, and each project's own tests count */
@@ -79,10 +87,14 @@ struct doc_grading {
     const char *const *formats; /* the titles of those that the survey found (runner/formats) */
     size_t format_count;
     const char *placement; /* the rules of runner/intake/placement.h; or NULL */
+    enum doc_marking rules;
 };
 
 /* Whether the tests are in a format of course tests. NULL gives false. */
 bool doc_has_format(const struct doc_grading *self);
+
+/* Whether the rules are DOC_MARKING_REAL_RUNNERS or later. NULL gives false. */
+bool doc_has_real_runners(const struct doc_grading *self);
 
 /* Whether `path` is one of the modules that were sent along. NULL gives false. */
 bool doc_is_given(const struct doc_grading *self, const char *path);

@@ -347,6 +347,7 @@ static void keep_request(struct prepare_work *work, const struct prepare_spec *s
             arena_text(work->arena, spec->plan->recipe.choices.unanswered, DOC_TEXT_MAX);
     }
     work->has_given_tests = spec->req && spec->req->grading && spec->req->grading->module_count > 0;
+    work->has_real_runners = spec->req && doc_has_real_runners(spec->req->grading);
     work->compares = work->has_given_tests && spec->given_count > 0 && spec->req->grading->seed;
     work->keeps_own = work->compares && spec->req->grading->keeps_own;
     if (spec->overlay_path && spec->req && spec->req->grading)

@@ -82,6 +82,7 @@ struct prepare_work {
     bool compares;         /* the overlay with the project */
     bool keeps_own;        /* the project's folder of tests */
     bool has_given_tests; /* the request has, though this tree may not */
+    bool has_real_runners; /* doc_has_real_runners() */
     bool is_search;
     const char *placement; /* the rules of placement.h; or NULL */
     char *unit;            /* DIR/<unit> */

@@ -99,6 +99,8 @@ static void put_arguments(const struct prepare_work *work, struct buf *out)
         buf_puts(out, "--coverage\n");
     if (work->has_given_tests)
         buf_puts(out, "--given\n");
+    if (work->has_given_tests && !work->has_real_runners)
+        buf_puts(out, "--imitated\n");
     if (options->is_mirror)
         buf_puts(out, "--mirror\n");
     if (options->is_mirror && options->directory && !strchr(options->directory, '\n'))

@@ -17,6 +17,8 @@ static void add_grading(struct hash_state *state, const struct doc_grading *grad
         add_text(state, grading->keeps_own ? "keeps" : "swaps");
     if (grading->placement)
         add_text(state, grading->placement);
+    if (doc_has_real_runners(grading))
+        add_text(state, "real runners");
 }
 
 struct hash unit_name(const struct hash *tree, const struct hash *overlay,

@@ -53,6 +53,7 @@ struct submit_input {
 
     uint64_t assignment; /* SUBMIT_CHECK: whose tests these are to be; or 0 */
     uint64_t seed;       /* of these tests; 0: a new one */
+    enum doc_marking rules; /* with `seed`: of the tests that these replace */
     struct delta draft;  /* SUBMIT_HAND_IN: of graft_draft() */
     struct err refusal;  /* likewise: ends it unless it repeats an accepted request; or ERR_NONE */
 };

@@ -56,6 +56,8 @@ static int check(struct submit *self, const struct submit_facts *facts, struct s
         return err->code;
     if (tests)
         grading->doc.seed = input->seed ? input->seed : facts->random % ID_EVAL_MAX + 1;
+    if (grading->doc.module_count > 0)
+        grading->doc.rules = self->rules;
     if (submit_run_check(&(struct doc_req){.options = input->options.doc, .grading = &grading->doc},
                          err))
         return err->code;

@@ -32,13 +32,15 @@ static int put_row(void *arg, const struct ini_row *row, struct err *err)
     return 0;
 }
 
-static void put_question(const struct given *given, uint32_t asked_timeout_s, struct buf *out)
+static void put_question(const struct submit *self, const struct given *given, struct buf *out)
 {
+    uint32_t asked_timeout_s = self->input.options.test_timeout_s;
     struct question question = {0};
     struct json_out *json = &question.json;
     struct err ignored = ERR_INIT; /* stage_check refuses such settings */
     json_out_init(json, out);
     json_out_open_object(json);
+    json_out_key_bool(json, "has_real_runners", self->rules >= DOC_MARKING_REAL_RUNNERS);
     json_out_key(json, "modules");
     json_out_open_array(json);
     for (size_t i = 0; i < given->module_count; i++)
@@ -57,6 +59,13 @@ static void put_question(const struct given *given, uint32_t asked_timeout_s, st
     json_out_close_object(json);
 }
 
+static enum doc_marking choose_marking(const struct submit_input *input, unsigned version)
+{
+    if (input->seed)
+        return input->rules;
+    return version >= DOC_VERSION_RUNNERS ? DOC_MARKING_REAL_RUNNERS : DOC_MARKING_IMITATED;
+}
+
 static int ask(struct submit *self, const struct submit_facts *facts, struct submit_effect *out,
                struct err *err)
 {
@@ -64,8 +73,8 @@ static int ask(struct submit *self, const struct submit_facts *facts, struct sub
     (void)err;
     if (!tests)
         return 0;
-    (void)facts;
-    put_question(tests->given, self->input.options.test_timeout_s, &self->question);
+    self->rules = choose_marking(&self->input, facts->version);
+    put_question(self, tests->given, &self->question);
     *out = (struct submit_effect){
         .kind = SUBMIT_SURVEY, .tests = tests, .question = buf_str(&self->question)};
     return 0;

@@ -120,6 +120,7 @@ struct submit {
     struct intake_result controls; /* in the order of enum doc_control */
     struct opt_list env_names;
     struct buf question;       /* of the survey */
+    enum doc_marking rules;    /* chosen for the survey; the mesh may change afterwards */
     char *top_name;            /* for a project at the top of the archive */
     struct git_url token_url;  /* the first repository: only its host gets the token */
     struct hash base;          /* of a rerun with changes: the bundle that they apply to */

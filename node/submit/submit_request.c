@@ -82,7 +82,7 @@ static bool needs_seed(const struct doc_grading *grading)
         if (grading->points[i].milli == 0 || grading->points[i].is_extra)
             return true;
     return grading->control_count > DOC_CONTROL_SOLUTION || grading->keeps_own ||
-           doc_has_format(grading) || grading->placement;
+           doc_has_format(grading) || grading->placement || doc_has_real_runners(grading);
 }
 
 /* While a mesh is upgraded, nodes of both releases run what both of them understand. A node of an

@@ -142,8 +142,8 @@ def beyond(full, requirements):
 
 def describe(root, args=(), formats=None):
     """`formats` is runner/formats/_survey.py, for an instructor's tests."""
-    names, packages, notes = formats.survey_project(root) if formats else ([], [], [])
     asked = read_asked(args)
+    names, packages, notes = formats.survey_project(root, asked.has_real_runners) if formats else ([], [], [])
     ini_files = load_files(root, asked.settings)
     if asked.is_mirror:
         return clean(describe_mirror(root, asked, ini_files))

@@ -30,6 +30,7 @@ class Asked(NamedTuple):
     has_recipes: bool    # doc_has_recipes(); without it, projects are read as in earlier releases
     is_mirror: bool      # the caller's environment decides, see describe_mirror.py
     directory: str       # with `is_mirror`: where pytest starts, relative to the top
+    has_real_runners: bool  # with `given`: doc_has_real_runners()
 
 
 def read_asked(args: Sequence[str]) -> Asked:
@@ -43,7 +44,7 @@ def read_asked(args: Sequence[str]) -> Asked:
                  "".join(values("tox")), values("path"), "--own-command" in args,
                  "".join(values("as-of")), values("dated-python"),
                  "".join(values("settings")), "".join(values("answers")), "--recipes" in args, "--mirror" in args,
-                 "".join(values("directory")))
+                 "".join(values("directory")), "--imitated" not in args)
 
 
 def asked_python(asked: Asked, required: Optional[str]) -> str:

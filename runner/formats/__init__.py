@@ -89,9 +89,10 @@ class Tree:
     """The files that a survey reads."""
 
     def __init__(self, root: str, modules: Sequence[str] = (), rows: Sequence[Sequence[Any]] = (),
-                 settings_path: str = "", test_timeout: float | None = None) -> None:
+                 settings_path: str = "", test_timeout: float | None = None, has_real_runners: bool = True) -> None:
         """`rows` are those of testmesh.ini: see ini_put_row() in proto/base/ini.h."""
         self.root = root
+        self.has_real_runners = has_real_runners  # false for the earlier rules, whose marks must not change
         self.modules = list(modules)  # the ordinary test modules, by their names
         self.settings_path = settings_path
         self.test_timeout = test_timeout  # seconds, if the instructor set it; 0: no limit
@@ -144,3 +145,4 @@ class Job(NamedTuple):
     tell: Callable[..., None]    # tell() of runner/harness/grades.py: points, partial credit and visibility of an item
     withhold: Callable[[Any], None]  # withhold() of the same file: the project gets no mark
     restart_clock: Callable[..., None]  # (item, may_interrupt=False): the running test gets its whole time limit again
+    has_real_runners: bool  # as in Tree

@@ -7,6 +7,7 @@ from __future__ import annotations
 import importlib
 import importlib.machinery
 import importlib.util
+import json
 import os
 import sys
 from typing import Any, Sequence
@@ -15,14 +16,19 @@ PACKAGE = "testmesh_formats"
 
 
 def run(module: str, arguments: Sequence[str], grades: Any, plugins: Sequence[object] = (),
-        keeps_vault: bool = True) -> tuple[int, list[str]]:
-    """The steps of runner/harness/formats.py. Returns pytest's exit status, and the notes."""
+        keeps_vault: bool = True, has_real_runners: bool = True) -> tuple[int, list[str]]:
+    """The steps of runner/harness/formats.py. Returns pytest's exit status, and the notes. A vault has its own
+    value of `has_real_runners`."""
     import pytest
 
     jobs, surveys, frames = (importlib.import_module(PACKAGE + name) for name in ("._job", "._survey", "._plugin"))
     root = os.getcwd()
     has_vault = os.path.isdir(jobs.VAULT)
-    state = jobs.read_vault(root, [module], has_vault, surveys.survey_project(root)[0])
+    if has_vault:
+        with open(os.path.join(jobs.VAULT, "formats.json"), "rb") as file:
+            has_real_runners = json.load(file).get("has_real_runners", False)
+    more = surveys.survey_project(root, has_real_runners)[0]
+    state = jobs.read_vault(root, [module], has_vault, more, has_real_runners)
     if not keeps_vault:
         jobs.delete_vault(root)
     jobs.prepare(root, state)

@@ -18,7 +18,8 @@ Call = Callable[..., None]
 PR_SET_DUMPABLE = 4
 
 
-def read_vault(root: str, modules: Sequence[str], has_vault: bool, more: Sequence[str]) -> State:
+def read_vault(root: str, modules: Sequence[str], has_vault: bool, more: Sequence[str],
+               has_real_runners: bool = True) -> State:
     """Reads the parts of `modules`, and writes their files. `more`: formats of this project."""
     def read(name: object) -> Any:
         with open(os.path.join(root, VAULT, "%s.json" % name), "rb") as file:
@@ -34,7 +35,7 @@ def read_vault(root: str, modules: Sequence[str], has_vault: bool, more: Sequenc
     is_isolated = len(own) == len(modules) and all(index["formats"][name]["is_isolated"] for name in own.values())
     active = {**dict.fromkeys(more), **{name: each["data"] for name, each in index["formats"].items()}}
     return {"formats": {name: data for name, data in active.items() if not is_isolated or name in own.values()},
-            "parts": parts, "own": own, "given": index["given"], "notes": [],
+            "parts": parts, "own": own, "given": index["given"], "notes": [], "has_real_runners": has_real_runners,
             "hidden": {untwin(path): each["hidden"] for path, each in stored.items()},
             "is_twin": modules[0].startswith(TWIN) and bool(stored),
             "is_isolated": is_isolated}
@@ -64,7 +65,8 @@ def list_jobs(root: str, state: State, grades: Any, restart_clock: Call) -> Iter
         modules = [Module(**part)._replace(tests=[Test(*test) for test in part["tests"]])
                    for owner, part in state["parts"] if owner == name]
         yield name, importlib.import_module("." + name, PACKAGE), Job(
-            root, data, modules, state["given"], state["notes"].append, grades.tell, grades.withhold, restart_clock)
+            root, data, modules, state["given"], state["notes"].append, grades.tell, grades.withhold, restart_clock,
+            state["has_real_runners"])
 
 
 def prepare(root: str, state: State) -> None:

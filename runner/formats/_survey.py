@@ -3,7 +3,7 @@
 survey() answers node/submit/survey.h, and rewrites the instructor's tests: answers go into VAULT, with
 
     formats.json   {"formats": {NAME: {"data", "is_isolated"}}, "modules": {PATH: number}, "given": [PATH],
-                    "packages": [str]}
+                    "packages": [str], "has_real_runners": bool, or missing for false}
     NUMBER.json    one module: {"parts": {NAME: Module}, "hidden": [names of the tests in its hidden part]}
 
 These files are stored with an evaluation, so later releases must be able to read them.
@@ -126,7 +126,8 @@ def write_tar(out: int, archive: str, sources: Mapping[str, str | bytes], root: 
             tar.addfile(info, io.BytesIO(source))
 
 
-def fill_vault(files: Files, found: Mapping[str, Found], named: Mapping[str, Mapping[str, Module]]) -> None:
+def fill_vault(files: Files, found: Mapping[str, Found], named: Mapping[str, Mapping[str, Module]],
+               has_real_runners: bool) -> None:
     def put(name: object, value: object) -> None:
         files.sources["%s/%s.json" % (VAULT, name)] = json.dumps(
             value, default=lambda data: base64.b64encode(data).decode()).encode()
@@ -135,6 +136,7 @@ def fill_vault(files: Files, found: Mapping[str, Found], named: Mapping[str, Map
                                 for name, each in found.items()},
                     "modules": {path: number for number, path in enumerate(named)},
                     "given": files.list_given(),
+                    "has_real_runners": has_real_runners,
                     "packages": [line for each in found.values() for line in each.packages]})
     for number, (path, parts) in enumerate(named.items()):
         twin = named.get(path if path.startswith(TWIN) else TWIN + path, {})
@@ -160,7 +162,7 @@ def answer(tree: Tree, found: Mapping[str, Found], out: int) -> dict[str, Any]:
               "submission": next((each.submission for each in every if each.submission), None),
               "starters": [path for each in every for path in each.starters],
               "has_solution": bool(solution)}
-    fill_vault(files, found, named)
+    fill_vault(files, found, named, tree.has_real_runners)
     files.write(out)
     if solution:
         write_tar(out, "solution.tar", solution, tree.root)
@@ -209,10 +211,10 @@ def name_formats(root: str, question: Mapping[str, Any]) -> dict[str, Any]:
         return explain(tree, error)
 
 
-def survey_project(root: str) -> tuple[list[str], list[str], list[str]]:
+def survey_project(root: str, has_real_runners: bool = True) -> tuple[list[str], list[str], list[str]]:
     """Returns the names of the formats that this project adds, the packages of all formats, and notes."""
     index: dict[str, Any] = {"formats": {}, "packages": []}
-    tree = Tree(root)
+    tree = Tree(root, has_real_runners=has_real_runners)
     if os.path.isfile(os.path.join(root, VAULT, "formats.json")):
         index = json.loads(tree.read(VAULT + "/formats.json"))
     results = {name: each.survey_project(tree, index["formats"].get(name, {}).get("data"))

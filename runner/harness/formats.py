@@ -37,7 +37,7 @@ def begin(job: dict[str, Any], root: str, modules: Sequence[str], more: Sequence
     """Before any code of the project runs. Afterwards the job names its modules by their paths in the tree, and only
     files as the instructor's that are not the student's."""
     jobs, given = load("_job"), job["given"]
-    state = job["formats"] = jobs.read_vault(root, modules, given["has_formats"], more)
+    state = job["formats"] = jobs.read_vault(root, modules, given["has_formats"], more, given["has_real_runners"])
     if state["is_twin"]:
         job["module"] = jobs.untwin(job["module"])
     if given["has_formats"]:

@@ -132,6 +132,7 @@ struct job_given {
      */
     uint64_t seed;
     bool has_credit; /* the evaluation has a format, so its tests may be told their credit */
+    bool has_real_runners; /* doc_has_real_runners() */
 };
 
 /* The modules of a project that run in one process, in the order of pytest. */

@@ -103,7 +103,8 @@ static void put_given(msgpack_packer *packer, const struct wire_job *job)
         msgpack_pack_nil(packer);
         return;
     }
-    msgpack_pack_map(packer, 6);
+    msgpack_pack_map(packer, 7);
+    put_key_flag(packer, "has_real_runners", given->has_real_runners);
     put_key_flag(packer, "has_formats", given->has_credit);
     put_key_count(packer, "seed", given->seed);
     put_text(packer, "import_ms");

@@ -63,7 +63,9 @@ class Result(NamedTuple):
 
 
 class Surveyed:
-    def __init__(self, folder: pathlib.Path, report: dict[str, Any], tests: dict[str, bytes]) -> None:
+    def __init__(self, folder: pathlib.Path, report: dict[str, Any], tests: dict[str, bytes],
+                 has_real_runners: bool) -> None:
+        self.has_real_runners = has_real_runners
         self.folder = folder
         self.report = report  # as the node gets it
         self.tests = tests    # as the projects get them, with the vault
@@ -80,13 +82,13 @@ class Surveyed:
 
     def run(self, project: Files, python: object = sys.executable) -> dict[str, Result]:
         """By test id. `python` has pytest, and the packages of the formats."""
-        _, self.packages, self.notes = load("_survey").survey_project(str(self.lay_out(project)))
+        _, self.packages, self.notes = load("_survey").survey_project(str(self.lay_out(project)), self.has_real_runners)
         rows = {row["what"]: row["milli"] / 1000 for row in self.report.get("points", ())}
         results = {}
         for module in self.report["modules"]:
             root = self.lay_out(project)
             out = root.parent / "results.json"
-            done = subprocess.run([str(python), __file__, module, str(out)], cwd=root,
+            done = subprocess.run([str(python), __file__, module, str(out), str(self.has_real_runners)], cwd=root,
                                   stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=600)
             assert out.exists(), done.stdout + done.stderr
             tests, notes = json.loads(out.read_text())
@@ -102,7 +104,7 @@ class Surveyed:
 
 
 def survey(tmp_path: pathlib.Path, tests: Files, options: Mapping[str, str] = {}, hidden: Mapping[str, str] = {},
-           test_timeout: float | None = None) -> Surveyed:
+           test_timeout: float | None = None, has_real_runners: bool = True) -> Surveyed:
     """`options` and `hidden` stand for those sections of testmesh.ini."""
     folder = pathlib.Path(tempfile.mkdtemp(dir=tmp_path))
     root = write(folder / "tests", tests)
@@ -110,17 +112,18 @@ def survey(tmp_path: pathlib.Path, tests: Files, options: Mapping[str, str] = {}
     modules = [path for path in paths if any(map(pathlib.PurePath(path).match, ("test_*.py", "*_test.py", "tests.py")))]
     rows = [(section, *row) for section, keys in (("testmesh", options), ("hidden", hidden)) for row in keys.items()]
     question = {"modules": modules, "rows": [(*row, line) for line, row in enumerate(rows, 1)],
-                "settings_path": "testmesh.ini", "test_timeout": test_timeout}
+                "settings_path": "testmesh.ini", "test_timeout": test_timeout, "has_real_runners": has_real_runners}
     out = os.open(folder, os.O_RDONLY)
     try:
         report = json.loads(json.dumps(load("_survey").survey(str(root), question, out)))
     finally:
         os.close(out)
     return Surveyed(folder, {"modules": modules, **report},
-                    read_tar(folder / "tests.tar") or {path: (root / path).read_bytes() for path in paths})
+                    read_tar(folder / "tests.tar") or {path: (root / path).read_bytes() for path in paths},
+                    has_real_runners)
 
 
-def run_module(module: str, out: str) -> None:
+def run_module(module: str, out: str, has_real_runners: str) -> None:
     """In a process of its own."""
     import pytest
 
@@ -146,7 +149,8 @@ def run_module(module: str, out: str) -> None:
             test[2:] = grade.points, grade.earned(), grade.visibility, grade.is_withheld
 
     del sys.path[0]
-    _, notes = load("__main__").run(module, ["-p", "no:cacheprovider"], grades, [Listener()], keeps_vault=False)
+    _, notes = load("__main__").run(module, ["-p", "no:cacheprovider"], grades, [Listener()], keeps_vault=False,
+                                    has_real_runners=has_real_runners == "True")
     pathlib.Path(out).write_text(json.dumps([tests, notes]))
 
 
