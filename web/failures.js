@@ -73,9 +73,21 @@ const passesOnly = {
   alone: 'It passes when its module runs alone.',
   together: 'It passes together with other modules.',
 };
-const details = item => [
-  fold('Traceback', item.longrepr),
-  fold('Output', [item.stdout, item.stderr].filter(Boolean).join('\n')),
+
+/** The output of a test, folded. It starts open if it is the only explanation of a failure. */
+export function outputOf(item) {
+  const element = fold('Output', [item.stdout, item.stderr].filter(Boolean).join('\n'));
+  if (element) element.open = item.outcome === 'failed' && !item.longrepr;
+  return element;
+}
+
+/** A format's message is the first line of its explanation, which takes the place of a traceback. */
+const explanationOf = ({ message, longrepr }) =>
+  message && longrepr?.trimStart().startsWith(message) ? longrepr : message;
+
+const details = (item, shown) => [
+  item.longrepr !== shown && fold('Traceback', item.longrepr),
+  outputOf(item),
   item.passes_only && make('p', {}, passesOnly[item.passes_only]),
 ];
 const command = item => copied(`python -m pytest ${quoted(item.test)}`);
@@ -86,7 +98,7 @@ export function card(group, { chosen, visit, canRun }) {
   const [first] = group;
   const { place, outcome } = first;
   const isOne = group.length === 1;
-  const message = isOne ? first.message : messageOf(first);
+  const message = isOne ? explanationOf(first) : messageOf(first);
   return make(
     'li',
     { className: group.some(item => item.test === chosen) ? 'chosen' : '' },
@@ -97,7 +109,7 @@ export function card(group, { chosen, visit, canRun }) {
       ? quiet(isolated(place.path), `, cell ${place.cell}, line ${place.line}`)
       : place && button(['Show ', isolated(place.path), `, line ${place.line}`], () => visit(place.path, place.line)),
     isOne
-      ? [details(first), canRun && command(first)]
+      ? [details(first, message), canRun && command(first)]
       : folded(
           'The tests',
           group.map(item =>
@@ -106,7 +118,7 @@ export function card(group, { chosen, visit, canRun }) {
               { className: 'member' },
               make('b', {}, isolated(titleOf(item))),
               quiet(joined(factsOf(item))),
-              details(item),
+              details(item, message),
               canRun && command(item),
             ),
           ),

@@ -16,7 +16,7 @@ import {
 import { ask, latest } from './data.js';
 import { explain } from './form.js';
 import { Code } from './code.js';
-import { askTests, card, factsOf, grouped, marksOf, TESTS_MAX, titleOf } from './failures.js';
+import { askTests, card, factsOf, grouped, marksOf, outputOf, TESTS_MAX, titleOf } from './failures.js';
 
 const OUTPUT_MAX = 1 << 20;
 
@@ -115,6 +115,7 @@ export function results(id, name, { chosen, isStudent } = {}) {
             state('passed', isolated(titleOf(item))),
             ' ',
             make('span', { className: 'quiet' }, joined(factsOf(item))),
+            outputOf(item),
           ),
         ),
       ),

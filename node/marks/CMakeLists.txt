@@ -22,6 +22,7 @@ testmesh_room(marks_core
         result.c
         review.c
         roster.c
+        said.c
         scores.c
         sheet.c
         sight.c

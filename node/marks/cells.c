@@ -1,6 +1,7 @@
 #include "node/marks/cells.h"
 
 #include "node/marks/plain.h"
+#include "node/marks/said.h"
 #include "node/marks/told.h"
 #include "proto/base/buf.h"
 #include "proto/base/byid.h"
@@ -132,7 +133,7 @@ void cells_maker_line(struct cells_maker *self, const char *line, size_t len)
     if (!name)
         return;
     char letter = cell_letter(json_in_str(test, "outcome", ""));
-    const char *message = json_in_str(test, "message", NULL);
+    const char *message = json_in_str(test, said_is_in_output(test) ? "stdout" : "message", NULL);
     if ((cell_is_bad(letter) || cell_is_skip(letter)) && message && *message) {
         self->messages = mem_grow(self->messages, &self->message_capacity, self->message_count + 1,
                                   sizeof *self->messages);

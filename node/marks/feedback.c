@@ -5,6 +5,7 @@
 #include "node/marks/mark.h"
 #include "node/marks/plain.h"
 #include "node/marks/result.h"
+#include "node/marks/said.h"
 #include "node/marks/student.h"
 #include "node/marks/told.h"
 #include "proto/base/grade.h"
@@ -14,7 +15,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define LINES_MAX 6 /* of a message that fits no form */
+#define LINES_MAX 6 /* of an error outside of the tests */
 #define WORDS_MAX 300
 
 /* Appends at most WORDS_MAX bytes, cut at a character. */
@@ -96,6 +97,7 @@ void feedback_fini(struct feedback *self)
 {
     for (size_t p = 0; self->texts && p < self->scores->summary->project_count; p++) {
         buf_fini(&self->texts[p].text);
+        buf_fini(&self->texts[p].passed);
         free(self->texts[p].own);
         free(self->texts[p].said);
     }
@@ -127,20 +129,36 @@ static void put_message(struct buf *to, const char *message)
     }
 }
 
-static void put_words_of(const struct feedback *self, const struct summary_module *module,
-                         const json_t *test, struct buf *to)
+/* Indents every line, so that a test's text cannot pass for a line of ours. */
+static void put_indented(struct buf *to, const char *indent, const char *text)
 {
-    owned_mem char *message = plain_text(json_in_str(test, "message", ""));
+    while (*text) {
+        size_t len = strcspn(text, "\n");
+        buf_printf(to, "%s%.*s\n", len > 0 ? indent : "", (int)len, text);
+        text += len + (text[len] == '\n');
+    }
+}
+
+static void put_output(struct buf *to, const char *output)
+{
+    buf_puts(to, *output ? "    output:\n" : "");
+    put_indented(to, "        ", output);
+}
+
+static void put_words_of(const struct feedback *self, const struct summary_module *module,
+                         const json_t *test, const char *message, struct buf *to)
+{
     owned_mem char *details = plain_text(json_in_str(test, "longrepr", ""));
     struct explained words;
     explain(*message ? message : NULL, *details ? details : NULL, module->path,
             self->scores->summary->grading, &words);
     put_line(to, "", words.check);
-    if (words.expected.at) {
+    /* The text of a format may begin with a comparison, and go on with a hint. */
+    if (words.expected.at && said_message(test, module->path) == json_in_str(test, "message", "")) {
         put_line(to, "expected: ", words.expected);
         put_line(to, "got:      ", words.got);
     } else {
-        put_message(to, message);
+        put_indented(to, "    ", message);
     }
     if (!words.place.at)
         return;
@@ -178,8 +196,11 @@ static void put_named(const struct feedback *self, const struct summary_module *
                       const json_t *test, struct score score, bool is_skip)
 {
     struct feedback_page *of = &self->texts[module->p];
-    const char *message = json_in_str(test, "message", "");
-    bool is_said = !is_skip && *message && of->said && strcmp(of->said, message) == 0;
+    size_t max = of->text.len > FEEDBACK_WHOLE_MAX ? WORDS_MAX : SAID_MAX;
+    owned_mem char *message = said_cut(said_message(test, module->path), max);
+    owned_mem char *output = said_output(test, max);
+    owned_mem char *said = mem_printf("%s%s", message, output);
+    bool is_said = !is_skip && *said && of->said && strcmp(of->said, said) == 0;
     buf_puts(&of->text, is_said ? "" : "\n");
     put_title(self, test, score, &of->text);
     put_cost(self, scores_to_mark(self->scores, module, score.points - score.earned), &of->text);
@@ -187,13 +208,30 @@ static void put_named(const struct feedback *self, const struct summary_module *
     if (is_said)
         return;
     free(of->said);
-    of->said = is_skip ? NULL : mem_strdup(message);
+    of->said = is_skip ? NULL : steal_ptr(&said);
     if (is_skip)
-        put_skip(message, &of->text);
+        put_skip(json_in_str(test, "message", ""), &of->text);
     else
-        put_words_of(self, module, test, &of->text);
+        put_words_of(self, module, test, message, &of->text);
+    put_output(&of->text, output);
     if (!is_skip && !module->is_given && !of->own)
         of->own = mem_strdup(json_in_str(test, "test", module->path));
+}
+
+/* Other graders show the output of a passed test, too, so their tests print remarks there. */
+static void put_passed(const struct feedback *self, const struct summary_module *module,
+                       const json_t *test)
+{
+    struct buf *to = &self->texts[module->p].passed;
+    owned_mem char *output = said_output(test, SAID_MAX);
+    if (!*output || to->len > FEEDBACK_WHOLE_MAX)
+        return;
+    buf_putc(to, '\n');
+    put_title(self, test, (struct score){0}, to);
+    buf_puts(to, "   passed\n");
+    put_output(to, output);
+    if (to->len > FEEDBACK_WHOLE_MAX)
+        buf_puts(to, "\nThe output of further passed tests is left out.\n");
 }
 
 /* Whether `id` stands for a whole module in which a hidden test may be the cause. */
@@ -213,14 +251,19 @@ static void put_test(void *state, const struct summary_module *module, const jso
     const struct credit told = told_credit(test);
     bool is_skip = result_is_lost_skip(self->scores, module, id, &told, letter);
     bool has_failed = cell_is_bad(letter) || is_skip;
-    if (!has_failed && told.earned <= told.points)
+    bool is_listed = has_failed || told.earned > told.points;
+    if (!is_listed && (cell_is_skip(letter) || !module->is_given ||
+                       !doc_has_format(self->scores->summary->grading)))
         return;
     struct score score = scores_of(self->scores, module, id, &told, letter);
     enum visibility visibility =
         sight_of(self->scores->summary->grading, self->audience, module->path, id, told.visibility);
     if (is_masked(self) && (visibility != VISIBILITY_ALL || is_of_hidden_module(self, module, id)))
         return;
-    if (visibility == VISIBILITY_COUNT) {
+    if (!is_listed) {
+        if (visibility == VISIBILITY_ALL)
+            put_passed(self, module, test);
+    } else if (visibility == VISIBILITY_COUNT) {
         of->hidden += has_failed;
         if (has_failed)
             of->hidden_cost += scores_to_mark(self->scores, module, score.points - score.earned);
@@ -309,6 +352,7 @@ void feedback_end(struct feedback *self)
             put_cost(self, of->hidden_cost, &of->text);
             buf_putc(&of->text, '\n');
         }
+        buf_puts(&of->text, buf_str(&of->passed));
         if (!self->hides_any) /* an error outside of the tests may quote a hidden one */
             put_faults(&self->scores->summary->projects[p], &of->text);
         if (of->own) {

@@ -10,10 +10,12 @@
 #include "node/marks/teller.h"
 #include "proto/base/buf.h"
 
-#define FEEDBACK_TEXT_MAX ((size_t)64 << 10) /* bytes; the rest is counted */
+#define FEEDBACK_WHOLE_MAX ((size_t)64 << 10)  /* bytes; later explanations are short */
+#define FEEDBACK_TEXT_MAX  ((size_t)128 << 10) /* bytes; the rest is counted */
 
 struct feedback_page {
     struct buf text;
+    struct buf passed;   /* the output of passed tests, which follows the failures */
     size_t left_out;     /* failed tests that have no room */
     size_t hidden;       /* failed tests without a name */
     int64_t hidden_cost; /* as scores_to_mark() has it */

@@ -4,6 +4,7 @@
 #include "node/marks/mark.h"
 #include "node/marks/plain.h"
 #include "node/marks/result.h"
+#include "node/marks/said.h"
 #include "node/marks/sight.h"
 #include "node/marks/told.h"
 #include "proto/base/mem.h"
@@ -79,10 +80,12 @@ static void put_score(struct gradescope *self, const char *key, const struct sum
 
 static void put_output(struct json_out *out, const json_t *test, bool is_skip)
 {
-    const char *message = json_in_str(test, "message", "");
+    const char *message = said_is_in_output(test) ? "" : json_in_str(test, "message", "");
     const char *words = is_skip ? message : json_in_str(test, "longrepr", message);
+    owned_mem char *printed = said_output(test, SAID_MAX);
     owned_mem char *output =
-        mem_printf("%s%s%s", is_skip ? RESULT_SKIPPED : "", is_skip && *words ? ": " : "", words);
+        mem_printf("%s%s%s%s%s", printed, *printed && (is_skip || *words) ? "\n" : "",
+                   is_skip ? RESULT_SKIPPED : "", is_skip && *words ? ": " : "", words);
     if (*output)
         put_plain(out, "output", output);
 }

@@ -9,6 +9,10 @@
 #define CREDIT_POINT INT64_C(1000000000)       /* points are counted in 1/CREDIT_POINT */
 #define CREDIT_MAX   INT64_C(1000000000000000) /* a million points, of a test or a function */
 
+/* The messages of a test that passed, but scored less than its points. */
+#define CREDIT_PARTIAL  "did not earn all its points"
+#define CREDIT_NEGATIVE "points were deducted"
+
 __extension__ typedef __int128 credit_wide;
 
 static inline int64_t credit_clamp(credit_wide points)

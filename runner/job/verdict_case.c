@@ -170,7 +170,7 @@ void verdict_case_settle(struct verdict_case *self)
     self->worst_when = RECORD_CALL;
     if (!self->texts[CASE_MESSAGE])
         self->texts[CASE_MESSAGE] =
-            mem_strdup(credit.earned < 0 ? "points were deducted" : "did not earn all its points");
+            mem_strdup(credit.earned < 0 ? CREDIT_NEGATIVE : CREDIT_PARTIAL);
 }
 
 bool verdict_case_is_complete(const struct verdict_case *self)

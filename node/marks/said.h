@@ -1,0 +1,24 @@
+/* said: the explanation in a test's stored record, which is its message and its output. Pure. */
+#ifndef NODE_MARKS_SAID_H
+#define NODE_MARKS_SAID_H
+
+#include "proto/base/json.h"
+
+#define SAID_MAX 4096 /* bytes of a message, and of an output, in the texts for students */
+
+/* Returns all lines of the message, without pytest's traceback; "" for none. Borrowed. `module` is
+ * the path of the test's module. */
+const char *said_message(const json_t *record, const char *module);
+
+/* Returns standard output, then standard error, as said_cut() leaves them; "" for none. Owned. */
+char *said_output(const json_t *record, size_t max);
+
+/* Whether the record's message says only that points are missing, while the test has printed a
+ * reason. */
+bool said_is_in_output(const json_t *record);
+
+/* Returns `text` as plain text (plain.h), without empty lines at its ends. Above `max` bytes, a
+ * line that states the limit replaces the middle: hints often come last. Owned. */
+char *said_cut(const char *text, size_t max);
+
+#endif
