@@ -154,6 +154,17 @@ static void put_weights(struct json_out *json, const struct doc_grading *self)
     json_out_close_array(json);
 }
 
+static void put_runs(struct json_out *json, const struct doc_grading *self)
+{
+    if (!self->runs)
+        return;
+    json_out_key(json, "runs");
+    json_out_open_array(json);
+    for (size_t i = 0; i < self->module_count; i++)
+        json_out_uint(json, self->runs[i]);
+    json_out_close_array(json);
+}
+
 void put_grading(struct json_out *json, const struct doc_grading *self)
 {
     if (!self)
@@ -173,6 +184,7 @@ void put_grading(struct json_out *json, const struct doc_grading *self)
     put_flag(json, "keeps_own", self->keeps_own);
     put_optional(json, "settings_path", self->settings_path);
     put_weights(json, self);
+    put_runs(json, self);
     put_texts(json, "formats", self->formats, self->format_count);
     put_optional(json, "placement", self->placement);
     put_count(json, "rules", self->rules);
@@ -230,6 +242,20 @@ static void take_weights(struct take *in, const json_t *from, struct doc_grading
     out->weights = to;
 }
 
+static void take_runs(struct take *in, const json_t *from, struct doc_grading *out)
+{
+    size_t count;
+    const json_t *array = take_array(in, from, "runs", DOC_GIVEN_MAX, &count);
+    if (count == 0)
+        return;
+    if (count != out->module_count)
+        take_refuse(in, "runs", "needs one number for each module");
+    uint32_t *to = arena_take_array(in->arena, count, sizeof *to);
+    for (size_t i = 0; i < count; i++)
+        to[i] = (uint32_t)take_number_at(in, array, "runs", i, count);
+    out->runs = to;
+}
+
 const struct doc_grading *take_grading(struct take *in, const void *req_json)
 {
     const json_t *from = take_object(in, req_json, "grading");
@@ -254,6 +280,7 @@ const struct doc_grading *take_grading(struct take *in, const void *req_json)
     to->keeps_own = take_flag(in, from, "keeps_own");
     to->settings_path = take_optional(in, from, "settings_path", DOC_PATH_MAX);
     take_weights(in, from, to);
+    take_runs(in, from, to);
     to->formats = take_texts(in, from, "formats", DOC_FORMATS_MAX, &to->format_count);
     to->placement = take_optional(in, from, "placement", DOC_PLACEMENT_MAX);
     to->rules = (enum doc_marking)take_uint(in, from, "rules", DOC_MARKING_NEWEST);
@@ -306,6 +333,9 @@ struct doc_grading *doc_copy_grading(struct arena *arena, const struct doc_gradi
     for (size_t i = 0; i < from->weight_count; i++)
         weights[i] = from->weights[i];
     to->weights = weights;
+    if (from->runs)
+        to->runs = memcpy(arena_take_array(arena, from->module_count, sizeof *to->runs), from->runs,
+                          from->module_count * sizeof *to->runs);
     to->formats = copy_paths(arena, from->formats, from->format_count);
     to->placement = arena_text(arena, from->placement, DOC_PLACEMENT_MAX);
     return to;

@@ -87,6 +87,9 @@ struct doc_grading {
     const char *const *formats; /* the titles of those that the survey found (runner/formats) */
     size_t format_count;
     const char *placement; /* the rules of runner/intake/placement.h; or NULL */
+    /* For each module its complete run (doc_runs.h), 1 … module_count, or 0; NULL if none has one.
+     * Needs DOC_MARKING_REAL_RUNNERS. */
+    const uint32_t *runs;
     enum doc_marking rules;
 };
 

@@ -1,5 +1,6 @@
 /* project: from a bundle to a tree, an environment and a plan. */
 #include "node/prepare/asked.h"
+#include "node/doc/doc_runs.h"
 #include "node/eval/divide.h"
 #include "node/eval/internal.h"
 #include "node/prepare/recipe_text.h"
@@ -118,7 +119,7 @@ static struct doc_module *list_modules(const struct project *project, const stru
     if (*count > 0)
         memcpy(all, from->modules, *count * sizeof *all);
     for (size_t i = 0; i < own_count; i++)
-        if (!doc_is_given(grading_of(project), own->modules[i].path))
+        if (!doc_is_given(grading_of(project), doc_without_second(grading_of(project), own->modules[i].path)))
             all[(*count)++] = own->modules[i];
     if (own_count > 0)
         qsort(all, *count, sizeof *all, by_path);
@@ -126,6 +127,22 @@ static struct doc_module *list_modules(const struct project *project, const stru
     if (doc && doc->req)
         *count = choose_modules(&doc->req->options, all, *count);
     return all;
+}
+
+/* Appends the second runs to an owned array of modules. They borrow their paths from `paths`. */
+static void add_second_runs(const struct doc_grading *grading, struct doc_module **modules,
+                            size_t *count, struct opt_list *paths)
+{
+    size_t first_count = *count, capacity = *count;
+    for (size_t i = 0; i < first_count; i++) {
+        const struct doc_module first = (*modules)[i];
+        if (!doc_has_second(grading, first.path))
+            continue;
+        owned_mem char *path = mem_printf(DOC_SECOND "%s", first.path);
+        opt_list_add(paths, path);
+        *modules = mem_grow(*modules, &capacity, *count + 1, sizeof **modules);
+        (*modules)[(*count)++] = (struct doc_module){paths->items[paths->count - 1], first.bytes};
+    }
 }
 
 /* Returns owned; NULL if the folder was not replaced, or its tests run all the same. */
@@ -224,6 +241,8 @@ static void tell_plan(struct project *project, const struct prepared *prepared, 
     struct executor *self = project->owner;
     size_t module_count, note_count;
     owned_mem struct doc_module *modules = list_modules(project, prepared, &module_count);
+    __attribute__((cleanup(opt_list_fini))) struct opt_list second_paths = {0};
+    add_second_runs(grading_of(project), &modules, &module_count, &second_paths);
     owned_mem char *lost_tests = say_lost_tests(project);
     owned_mem const char **notes = list_notes(prepared, lost_tests, module_count, &note_count);
     struct doc_plan plan = {.p = project->p,

@@ -5,6 +5,7 @@
  */
 #include "node/eval/internal.h"
 
+#include "node/doc/doc_runs.h"
 #include "node/eval/divide.h"
 #include "node/eval/early.h"
 #include "node/eval/suite.h"
@@ -35,6 +36,7 @@ struct shift {
     struct event *soon;
     struct event *timer;  /* extends the deadlines, and looks after the session */
     bool is_quiet;        /* the session is one of repeats */
+    bool is_whole;        /* it is a complete run, or a second run */
     uint64_t extended_ms; /* when the deadlines were last extended */
     uint64_t forgiven_ms; /* of the session, then */
     size_t current;       /* the module that had its turn last */
@@ -56,7 +58,7 @@ static void append(struct shift *self, struct attempt *attempt)
 }
 
 /* Modules earn the time that their session was forgiven. The time of a repeat is extra in full, for
- * the modules behind it, too. */
+ * the modules behind it, too. So is that of a complete run, whose modules wait for each other. */
 static void extend(struct shift *self)
 {
     uint64_t now_ms = clock_mono_ms();
@@ -65,7 +67,7 @@ static void extend(struct shift *self)
         struct attempt *attempt = self->modules[i];
         if (!attempt)
             continue;
-        attempt->earned_ms += self->is_quiet || attempt->is_repeat
+        attempt->earned_ms += self->is_quiet || self->is_whole || attempt->is_repeat
                                   ? now_ms - self->extended_ms
                                   : forgiven_ms - self->forgiven_ms;
         if (attempt->earned_ms >= attempt->extra_ms + EXTEND_MS)
@@ -289,6 +291,8 @@ static void run_suite(struct shift *self, const struct doc *doc)
     job.early = early_of(self->project, doc);
     struct suite_rules rules;
     job.given = suite_rules_init(&rules, doc->req->grading, which);
+    self->is_whole = rules.given.is_whole;
+    job.asked.is_undivided |= self->is_whole;
     uint8_t order = self->modules[self->first]->work.order;
     struct session_spec spec = {.job = &job,
                                 .suite = suite,
@@ -306,7 +310,7 @@ static void run_suite(struct shift *self, const struct doc *doc)
             modules[spec.module_count++] = spec.suite_count;
         known_ms[spec.suite_count] = divide_known_ms(executor, doc, plan, m);
         slices[spec.suite_count] = doc_slices(plan, m);
-        suite[spec.suite_count++] = path;
+        suite[spec.suite_count++] = doc_without_second(doc->req->grading, path);
     }
     self->session =
         session_start(executor->config.base, executor->config.engine, &spec, &callbacks, self);

@@ -1,5 +1,6 @@
 #include "node/eval/suite.h"
 
+#include "node/doc/doc_runs.h"
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
 
@@ -11,8 +12,15 @@
  * libraries need some of it on a slow machine. */
 #define IMPORT_MS 60000
 
+#define FIRST_RUN_GROUP (2 + DOC_GIVEN_MAX)
+
 enum suite suite_of(const struct doc_grading *grading, const char *path)
 {
+    uint32_t run = doc_run_of(grading, doc_without_second(grading, path));
+    if (run > 0) {
+        bool has_hidden = !doc_is_second(grading, path) && doc_run_has_hidden(grading, run);
+        return (FIRST_RUN_GROUP + run) * SUITE_KINDS + (has_hidden ? SUITE_HIDDEN : SUITE_VISIBLE);
+    }
     if (!doc_is_given(grading, path))
         return SUITE_OWN;
     uint32_t group = 0;
@@ -68,7 +76,7 @@ static const char **list_hidden(const struct doc_grading *grading, size_t *count
     const char **hidden = mem_new_array(grading->module_count + 1, sizeof *hidden);
     *count = 0;
     for (size_t i = 0; i < grading->module_count; i++)
-        if (suite_of(grading, grading->modules[i]) % SUITE_KINDS == SUITE_HIDDEN)
+        if (doc_hidden_by(grading, grading->modules[i], grading->modules[i]))
             hidden[(*count)++] = grading->modules[i];
     return hidden;
 }
@@ -86,21 +94,23 @@ static uint64_t derive_seed(uint64_t secret, enum suite which)
 const struct job_given *suite_rules_init(struct suite_rules *self,
                                          const struct doc_grading *grading, enum suite which)
 {
-    *self = (struct suite_rules){0};
+    *self = (struct suite_rules){.given.is_whole = which / SUITE_KINDS >= FIRST_RUN_GROUP};
     which %= SUITE_KINDS;
     if (which == SUITE_OWN)
         return NULL;
     struct job_given *given = &self->given;
     given->points = self->points = list_points(grading, &given->point_count);
     given->files = self->files = list_files(grading, &given->file_count);
-    if (which == SUITE_VISIBLE)
+    if (which == SUITE_VISIBLE || given->is_whole)
         given->hidden = self->hidden = list_hidden(grading, &given->hidden_count);
     given->test_timeout_ms = grading->test_timeout_ms;
     given->import_ms = given->test_timeout_ms > IMPORT_MS ? given->test_timeout_ms : IMPORT_MS;
     given->has_settings = grading->has_settings;
     given->has_credit = doc_has_format(grading);
     given->has_real_runners = doc_has_real_runners(grading);
-    given->seed = derive_seed(grading->seed, which);
+    given->seed = derive_seed(grading->seed, given->is_whole ? SUITE_VISIBLE : which);
+    if (given->is_whole && which == SUITE_HIDDEN)
+        given->hidden_seed = derive_seed(grading->seed, which);
     return given;
 }
 

@@ -6,12 +6,13 @@
 #include "runner/job/engine.h"
 
 /* The three kinds, and larger numbers for their groups: modules that are no Python files, whose
- * answers must not be in a process that imports the project, and each module with DOC_TWIN, which
- * runs alone. Modules with equal numbers may share a session. */
+ * answers must not be in a process that imports the project, each complete run and each second run
+ * (doc_runs.h), and each other module with DOC_TWIN, which runs alone. Modules with equal numbers
+ * may share a session. */
 enum suite {
     SUITE_OWN,     /* the project's */
     SUITE_VISIBLE, /* the instructor's, in a tree without the hidden ones */
-    SUITE_HIDDEN,  /* the instructor's that are hidden as whole files */
+    SUITE_HIDDEN,  /* the instructor's that are hidden as whole files, or run with such */
     SUITE_KINDS,
 };
 

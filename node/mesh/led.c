@@ -34,12 +34,14 @@ static void feed_modules(struct mesh *self, const struct doc *doc, const struct 
     uint32_t start_ms = self->config.recall_start
                             ? self->config.recall_start(self->config.estimate_arg, doc, plan->p)
                             : 0;
+    /* Each slot that got a module of a complete run would run all of it. */
+    bool has_runs = doc->req->grading && doc->req->grading->runs;
     step_queue(self, (struct queue_event){.kind = QUEUE_ADD_MODULES,
                                           .eval = doc->id,
                                           .p = plan->p,
                                           .modules = modules,
                                           .module_count = count,
-                                          .is_undivided = plan->is_undivided,
+                                          .is_undivided = plan->is_undivided || has_runs,
                                           .start_ms = start_ms});
 }
 

@@ -418,6 +418,7 @@ void doubts_find(struct summary *summary, const struct doc *doc, const struct we
         if (!is_broken)
             check_functions(&self);
         doubts_check_lines(&self);
+        doubts_check_runs(&self);
     }
     for (size_t p = 0; p < summary->project_count; p++)
         summary->projects[p].has_nota &= !summary->withheld && !summary->is_undecided;

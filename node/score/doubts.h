@@ -39,6 +39,9 @@ bool doubts_has_run(const struct doubts *self, const struct summary_project *pro
 /* doubts_files.c: the instructor's files that replace submitted ones. */
 void doubts_check_files(struct doubts *self);
 
+/* doubts_runs.c: complete runs that are not complete, or disagree with their second runs. */
+void doubts_check_runs(struct doubts *self);
+
 /* doubts_lines.c: rows of testmesh.ini that name no function. */
 void doubts_check_lines(struct doubts *self);
 

@@ -1,6 +1,7 @@
 #include "node/score/summary.h"
 
 #include "node/doc/doc_grading.h"
+#include "node/doc/doc_runs.h"
 #include "node/score/lineage.h"
 #include "proto/base/buf.h"
 #include "proto/base/mem.h"
@@ -92,7 +93,8 @@ char *lineage_of(const struct doc *doc, uint32_t p)
 uint64_t lineage_kin(const struct doc *doc, uint32_t p, const char *path)
 {
     const struct doc_req *req = doc->req;
-    if (!doc_is_given(req->grading, path) || p == doc_student_count(req))
+    if (!doc_is_given(req->grading, doc_without_second(req->grading, path)) ||
+        p == doc_student_count(req))
         return 0;
     return (hash_u64(&req->overlay, sizeof req->overlay) ^ hash_u64(path, strlen(path))) | 1;
 }

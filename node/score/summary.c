@@ -1,5 +1,6 @@
 #include "node/score/summary.h"
 
+#include "node/doc/doc_runs.h"
 #include "node/score/as_of.h"
 #include "node/score/doubts.h"
 #include "node/score/marks.h"
@@ -168,8 +169,10 @@ static void fill_module(struct summary_module *self, const struct doc *doc,
 {
     self->p = plan->p;
     self->m = m;
-    self->path = plan->modules[m].path;
-    self->is_given = doc->req && doc_is_given(doc->req->grading, self->path);
+    const struct doc_grading *grading = doc->req ? doc->req->grading : NULL;
+    self->path = doc_without_second(grading, plan->modules[m].path);
+    self->is_given = doc_is_given(grading, self->path);
+    self->saw_hidden = doc_run_has_hidden(grading, doc_run_of(grading, plan->modules[m].path));
     self->parts = plan->slices ? (uint32_t)parts_count(plan, m) : 0;
     const struct doc_rec *rec =
         self->parts > 1 ? join_parts(self, doc) : doc_counted(doc, plan->p, m);
@@ -189,25 +192,47 @@ static size_t count_with_controls(const struct summary *self)
     return self->project_count + self->control_count;
 }
 
+/* The project's other modules are filled, as they precede the second runs in a plan. */
+static void fill_second(struct summary *self, const struct doc *doc, const struct doc_plan *plan,
+                        uint32_t m)
+{
+    const struct summary_project *project = &self->projects[plan->p];
+    struct summary_module *second = &self->seconds[self->second_count++];
+    fill_module(second, doc, plan, m);
+    second->marks = summary_marks_of(&second->tally, self->scale);
+    for (size_t i = 0; i < project->module_count; i++) {
+        struct summary_module *first = &self->modules[project->first_module + i];
+        if (first->saw_hidden && strcmp(first->path, second->path) == 0)
+            first->second = second;
+    }
+}
+
 static void fill_modules(struct summary *self, const struct doc *doc)
 {
-    size_t count = 0;
+    size_t count = 0, seconds = 0;
     for (size_t p = 0; p < count_with_controls(self); p++) {
         struct summary_project *project = &self->projects[p];
         const struct doc_plan *plan = doc_plan(doc, (uint32_t)p);
         project->first_module = count;
         for (uint32_t m = 0; plan && m < plan->module_count; m += (uint32_t)parts_count(plan, m))
-            project->module_count++;
+            if (doc_is_second(self->grading, plan->modules[m].path))
+                seconds++;
+            else
+                project->module_count++;
         count += project->module_count;
         *(p < self->project_count ? &self->module_count : &self->control_module_count) +=
             project->module_count;
     }
     self->modules = mem_new_array(count + 1, sizeof *self->modules);
+    self->seconds = mem_new_array(seconds + 1, sizeof *self->seconds);
     struct summary_module *next = self->modules;
     for (size_t p = 0; p < count_with_controls(self); p++) {
         const struct doc_plan *plan = doc_plan(doc, (uint32_t)p);
         for (uint32_t m = 0; plan && m < plan->module_count; m += (uint32_t)parts_count(plan, m))
-            fill_module(next++, doc, plan, m);
+            if (doc_is_second(self->grading, plan->modules[m].path))
+                fill_second(self, doc, plan, m);
+            else
+                fill_module(next++, doc, plan, m);
     }
 }
 
@@ -218,6 +243,18 @@ static int by_part(const void *key, const void *item)
     return m < module->m ? -1 : m > module->m && m >= module->m + module->parts;
 }
 
+/* The module or the second run that has module `m` of the project's plan; or NULL. */
+static struct summary_module *find_module(const struct summary *self,
+                                          const struct summary_project *project, uint32_t m)
+{
+    struct summary_module *all = self->modules + project->first_module;
+    struct summary_module *found = bsearch(&m, all, project->module_count, sizeof *all, by_part);
+    for (size_t i = 0; !found && i < project->module_count; i++)
+        if (all[i].second && all[i].second->m == m)
+            found = &self->seconds[all[i].second - self->seconds];
+    return found;
+}
+
 static void fill_running(struct summary *self, const struct doc *doc,
                          const struct summary_live *live)
 {
@@ -225,9 +262,7 @@ static void fill_running(struct summary *self, const struct doc *doc,
         const struct summary_running *run = &live->running[i];
         if (run->p >= self->project_count)
             continue;
-        const struct summary_project *project = &self->projects[run->p];
-        struct summary_module *module = bsearch(&run->m, self->modules + project->first_module,
-                                                project->module_count, sizeof *module, by_part);
+        struct summary_module *module = find_module(self, &self->projects[run->p], run->m);
         if (module && module->phase != SUMMARY_FINISHED && !doc_counted(doc, run->p, run->m))
             add_progress(module, &run->tally,
                          live->now_ms > run->start_ms ? live->now_ms - run->start_ms : 0, run->addr,
@@ -275,8 +310,19 @@ void summary_count_module(struct summary_project *self, struct summary_module *m
     }
 }
 
+static bool awaits_second(const struct summary *self, const struct summary_project *project)
+{
+    for (size_t i = 0; i < project->module_count; i++) {
+        const struct summary_module *second = self->modules[project->first_module + i].second;
+        if (second && second->phase != SUMMARY_FINISHED)
+            return true;
+    }
+    return false;
+}
+
 static void end_project(struct summary_project *self, const struct doc *doc,
-                        const struct doc_project *project, const struct doc_plan *plan)
+                        const struct doc_project *project, const struct doc_plan *plan,
+                        bool is_waiting)
 {
     self->phase = SUMMARY_FINISHED;
     if (plan && plan->setup.outcome != OUTCOME_NONE) {
@@ -292,7 +338,7 @@ static void end_project(struct summary_project *self, const struct doc *doc,
         self->outcome = OUTCOME_NO_TESTS;
     } else if (!plan && doc->seal) {
         self->outcome = OUTCOME_CANCELLED;
-    } else if (!plan || self->executing + self->pending > 0) {
+    } else if (!plan || is_waiting || self->executing + self->pending > 0) {
         self->phase = self->executing + self->executed > 0 ? SUMMARY_EXECUTING : SUMMARY_PENDING;
         self->outcome = OUTCOME_NONE;
         self->blame = BLAME_NONE;
@@ -327,7 +373,7 @@ static void fill_project(struct summary *self, const struct doc *doc, uint32_t p
     }
     for (size_t i = 0; i < project->module_count; i++)
         summary_count_module(project, &self->modules[project->first_module + i], self->scale);
-    end_project(project, doc, &from, plan);
+    end_project(project, doc, &from, plan, awaits_second(self, project));
     as_of_fill(project, &self->modules[project->first_module], doc);
     project->marks = summary_marks_of(&project->tally, self->scale);
     project->tests_passed = summary_good(&project->tally);
@@ -470,6 +516,9 @@ void summary_fini(struct summary *self)
     for (size_t i = 0; i < self->module_count + self->control_module_count; i++)
         free(self->modules[i].joined);
     free(self->modules);
+    for (size_t i = 0; i < self->second_count; i++)
+        free(self->seconds[i].joined);
+    free(self->seconds);
     free(self->late);
     for (size_t i = 0; i < self->warning_count; i++) {
         free(self->warnings[i].path);

@@ -214,6 +214,8 @@ struct summary {
     size_t project_count, control_count;
     struct summary_module *modules; /* in order of (p, m), one a file; those of the controls follow */
     size_t module_count, control_module_count;
+    struct summary_module *seconds; /* for `summary_module.second`, in order of (p, m) */
+    size_t second_count;
     struct summary_late *late;
     size_t late_count;
     struct summary_warning *warnings;

@@ -2,6 +2,7 @@
 #include "node/doc/doc_copy.h"
 #include "node/marks/names.h"
 #include "node/marks/student.h"
+#include "node/doc/doc_runs.h"
 #include "node/score/kept_weights.h"
 #include "node/score/parts.h"
 #include "node/submit/rerun_match.h"
@@ -175,6 +176,22 @@ static bool has_passed(const struct doc_rec *rec)
            rec->tally.failed + rec->tally.errors == 0 && !rec->fault.text;
 }
 
+static bool is_kept(const struct doc_rec *rec, bool is_wanted)
+{
+    return rec && rec->blame != BLAME_CLUSTER && (!is_wanted || has_passed(rec));
+}
+
+/* A complete run is kept, or runs again, as a whole, and its second run with it. */
+static bool is_run_kept(const struct doc *doc, const struct doc_plan *plan, uint32_t run,
+                        bool is_wanted)
+{
+    for (uint32_t m = 0; m < plan->module_count; m++)
+        if (doc_run_of(doc->req->grading, plan->modules[m].path) == run &&
+            !is_kept(doc_counted(doc, plan->p, m), is_wanted))
+            return false;
+    return true;
+}
+
 static void keep_results(const struct rerun *self, uint32_t p, const struct doc_plan *plan,
                          bool is_wanted, struct doc_rec *recs, struct delta *out)
 {
@@ -185,7 +202,10 @@ static void keep_results(const struct rerun *self, uint32_t p, const struct doc_
         const struct doc_rec *rec = joined      ? &joined->whole
                                     : parts > 1 ? NULL
                                                 : doc_counted(self->earlier, plan->p, m);
-        if (!rec || rec->blame == BLAME_CLUSTER || (is_wanted && !has_passed(rec)))
+        const struct doc_grading *grading = self->earlier->req->grading;
+        uint32_t run = doc_run_of(grading, doc_without_second(grading, plan->modules[m].path));
+        if (!is_kept(rec, is_wanted && run == 0) ||
+            (run > 0 && !is_run_kept(self->earlier, plan, run, is_wanted)))
             continue;
         for (uint32_t i = 0; i < parts; i++) {
             struct doc_rec *to = &recs[out->res_count++];

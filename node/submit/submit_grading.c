@@ -286,6 +286,19 @@ static int take_survey_rows(struct submit_grading *self, const json_t *survey, s
                              "more than %d tests have points or are hidden", DOC_GRADING_ROWS);
 }
 
+static void take_runs(struct submit_grading *self, const json_t *survey)
+{
+    const json_t *runs = json_object_get(survey, "runs");
+    size_t count = self->doc.module_count;
+    if (json_object_size(runs) == 0 || count == 0)
+        return;
+    self->doc.runs = self->runs = mem_new_array(count, sizeof *self->runs);
+    for (size_t i = 0; i < count; i++) {
+        uint64_t run = (uint64_t)json_in_int(runs, self->doc.modules[i], 0);
+        self->runs[i] = run <= count ? (uint32_t)run : 0;
+    }
+}
+
 static int place(struct submit_grading *self, const char *key, const char *path, struct err *err)
 {
     const char *why = path ? placement_add(&self->placement, key, path) : NULL;
@@ -320,6 +333,7 @@ static int take_survey(struct submit_grading *self, const json_t *survey, struct
     if (timeout_ms > 0)
         self->doc.test_timeout_ms =
             timeout_ms < TIMEOUT_MAX_MS ? (uint32_t)timeout_ms : TIMEOUT_MAX_MS;
+    take_runs(self, survey);
     int rc = place(self, "submission", json_in_str(survey, "submission", NULL), err);
     for (size_t i = 0; !rc && (text = text_at(survey, "starters", i)); i++)
         rc = place(self, "starter", text, err);
@@ -438,6 +452,7 @@ void submit_grading_fini(struct submit_grading *self)
     free(self->setup);
     free(self->points);
     free(self->hidden);
+    free(self->runs);
     free(self->notes);
     *self = (struct submit_grading){0};
 }

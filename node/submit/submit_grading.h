@@ -27,6 +27,7 @@ struct submit_grading {
     struct buf keys; /* that formats read, each with a space in front */
     struct doc_points *points;
     struct doc_hidden *hidden;
+    uint32_t *runs;
     size_t point_capacity;
     size_t hidden_capacity;
     struct submit_note *notes; /* for the user: what was not understood */

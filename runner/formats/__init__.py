@@ -52,8 +52,13 @@ class Test(NamedTuple):
 
 
 class Module(NamedTuple):
-    """A test module. Two with the same path are its visible and its hidden part. They run in different sandboxes, and
-    the results call the hidden one TWIN + path. It has the tests that it lists, and the visible part has all others."""
+    """A test module. Two with the same path are its visible and its hidden part. The results call the hidden one
+    TWIN + path. It has the tests that it lists, and the visible part has all others.
+
+    Without `run`, the parts run in different sandboxes. Modules with the same `run` are one complete run: one process,
+    in the order of `Found.modules`. There the parts of a path are one Module: the hidden one, with the tests of both.
+    If any is hidden, the visible ones also get a second run, by themselves. Each run must have all visible tests.
+    """
     path: str  # need not exist unless it is ordinary, and may be the name of a student's file, but not of a folder
     tests: Sequence[Test] = ()  # one that is listed and not collected has failed
     data: Any = None            # JSON, for the jobs of this module alone: cases, cells, expected outputs
@@ -62,6 +67,7 @@ class Module(NamedTuple):
     points: float | None = None  # the maximum, where only the run can tell the tests
     is_ordinary: bool = False  # a Python file that pytest collects as usual; else cases() has its tests
     replays: bool = False      # of an ordinary hidden part: the visible tests between its own run too, unreported
+    run: str = ""              # names its complete run; needs `Tree.has_real_runners`
 
 
 class Found(NamedTuple):

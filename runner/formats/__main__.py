@@ -1,4 +1,5 @@
 """Runs one module of surveyed tests under plain pytest, without a node: for `testmesh repro`, and for our own tests.
+A module of a complete run is run with all others of that run.
 
     python describe.zip/testmesh_formats MODULE [PYTEST_ARGUMENT...]      in the project's tree
 """
@@ -16,19 +17,23 @@ PACKAGE = "testmesh_formats"
 
 
 def run(module: str, arguments: Sequence[str], grades: Any, plugins: Sequence[object] = (),
-        keeps_vault: bool = True, has_real_runners: bool = True) -> tuple[int, list[str]]:
+        keeps_vault: bool = True, has_real_runners: bool = True,
+        left_out: Sequence[str] = ()) -> tuple[int, list[str]]:
     """The steps of runner/harness/formats.py. Returns pytest's exit status, and the notes. A vault has its own
-    value of `has_real_runners`."""
+    value of `has_real_runners`. With the hidden modules in `left_out`, a complete run becomes its second run."""
     import pytest
 
     jobs, surveys, frames = (importlib.import_module(PACKAGE + name) for name in ("._job", "._survey", "._plugin"))
     root = os.getcwd()
     has_vault = os.path.isdir(jobs.VAULT)
+    modules = [module]
     if has_vault:
         with open(os.path.join(jobs.VAULT, "formats.json"), "rb") as file:
-            has_real_runners = json.load(file).get("has_real_runners", False)
+            index = json.load(file)
+        has_real_runners = index.get("has_real_runners", False)
+        modules = [other for other in jobs.find_run(index, module) if other not in left_out] or modules
     more = surveys.survey_project(root, has_real_runners)[0]
-    state = jobs.read_vault(root, [module], has_vault, more, has_real_runners)
+    state = jobs.read_vault(root, modules, has_vault, more, has_real_runners)
     if not keeps_vault:
         jobs.delete_vault(root)
     jobs.prepare(root, state)
@@ -40,7 +45,8 @@ def run(module: str, arguments: Sequence[str], grades: Any, plugins: Sequence[ob
             session.items[:] = filter(frame.is_in_part, session.items)
 
     sys.path[:0] = [] if state["is_isolated"] else [root]
-    status = pytest.main(["--rootdir", root, *["--noconftest"] * state["is_isolated"], jobs.untwin(module), *arguments],
+    paths = ["--continue-on-collection-errors", *state["run"]] if state["run"] else [jobs.untwin(module)]
+    status = pytest.main(["--rootdir", root, *["--noconftest"] * state["is_isolated"], *paths, *arguments],
                          plugins=[Part(), *plugins, *frame.list_plugins()])
     return int(status), state["notes"]
 

@@ -29,9 +29,10 @@ def find_row(rows: Mapping[str, str], path: str, name: str = "") -> str | None:
     return max(found, key=STRICTNESS, default=None)
 
 
-def split(suite: Suite, paths: Sequence[str], describe: Callable[[Entry], Test], default: str = VISIBLE) -> Found:
+def split(suite: Suite, paths: Sequence[str], describe: Callable[[Entry], Test], default: str = VISIBLE,
+          run: str = "") -> Found:
     """Returns `modules`, `written` and `warnings` for the modules at `paths`. `default` is the visibility of a module
-    in which no test can be seen. [hidden] wins over `describe` and `default`."""
+    in which no test can be seen. [hidden] wins over `describe` and `default`. `run` is that of Module."""
     rows = suite.tree.hidden
     modules: list[Module] = []
     hidden: list[Entry] = []  # they run only in hidden modules and parts
@@ -45,15 +46,16 @@ def split(suite: Suite, paths: Sequence[str], describe: Callable[[Entry], Test],
         visibility = find_row(rows, path) or find_least(tests.values(), default)
         apart = list(tests) if visibility != VISIBLE else [
             entry for entry, test in tests.items()
-            if test.visibility != VISIBLE and entry.is_certain and not shares_state(entry)]
+            if test.visibility != VISIBLE and entry.is_certain and (run or not shares_state(entry))]
         hidden += apart
         shown += [entry for entry in tests if entry not in apart]
         exposed.update(entry.name for entry in tests if entry not in apart and tests[entry].visibility != VISIBLE)
         twin = [tests.pop(entry) for entry in apart if visibility == VISIBLE]
         modules.append(Module(path, [test for entry, test in tests.items() if entry.is_certain],
-                              visibility=visibility, is_ordinary=True))
+                              visibility=visibility, is_ordinary=True, run=run))
         if twin:
-            modules.append(Module(path, twin, visibility=find_least(twin, HIDDEN), is_ordinary=True, replays=True))
+            modules.append(Module(path, twin, visibility=find_least(twin, HIDDEN), is_ordinary=True,
+                                  replays=not run, run=run))
         if visibility != VISIBLE:
             whole.add(path)
 

@@ -19,26 +19,45 @@ PR_SET_DUMPABLE = 4
 
 
 def read_vault(root: str, modules: Sequence[str], has_vault: bool, more: Sequence[str],
-               has_real_runners: bool = True) -> State:
-    """Reads the parts of `modules`, and writes their files. `more`: formats of this project."""
+               has_real_runners: bool = True, is_complete: bool = False) -> State:
+    """Reads the parts of `modules`, and writes their files. `more`: formats of this project. With `is_complete`, it
+    also reads the hidden parts of their complete run."""
     def read(name: object) -> Any:
         with open(os.path.join(root, VAULT, "%s.json" % name), "rb") as file:
             return json.load(file)
 
     index = read("formats") if has_vault else {"formats": {}, "modules": {}, "given": []}
-    stored = {path: read(index["modules"][path]) for path in modules if path in index["modules"]}
+    paths = {untwin(module) for module in modules}
+    run = [module for module in find_run(index, modules[0]) if is_complete or module in modules]
+    stored = {path: read(index["modules"][path]) for path in run or modules if path in index["modules"]}
     parts = [(name, part) for each in stored.values() for name, part in each["parts"].items()]
     for _, part in parts:
         for path, content in part.pop("files").items():
             write(os.path.join(root, path), base64.b64decode(content))
+    parts = join_parts([(name, part) for name, part in parts if part["path"] in paths])
     own = {part["path"]: name for name, part in parts if not part["is_ordinary"]}
-    is_isolated = len(own) == len(modules) and all(index["formats"][name]["is_isolated"] for name in own.values())
+    is_isolated = len(own) == len(paths) and all(index["formats"][name]["is_isolated"] for name in own.values())
     active = {**dict.fromkeys(more), **{name: each["data"] for name, each in index["formats"].items()}}
     return {"formats": {name: data for name, data in active.items() if not is_isolated or name in own.values()},
             "parts": parts, "own": own, "given": index["given"], "notes": [], "has_real_runners": has_real_runners,
             "hidden": {untwin(path): each["hidden"] for path, each in stored.items()},
-            "is_twin": modules[0].startswith(TWIN) and bool(stored),
+            "modules": list(modules), "run": [path for path in dict.fromkeys(map(untwin, run)) if path in paths],
+            "is_twin": all(module.startswith(TWIN) for module in modules) and bool(stored),
             "is_isolated": is_isolated}
+
+
+def find_run(index: Any, module: str) -> list[str]:
+    """The modules of the complete run that has `module`, or none. `index` is the vault's formats.json."""
+    return next((run for run in index.get("runs", ()) if module in run), [])
+
+
+def join_parts(parts: Sequence[tuple[str, Any]]) -> list[tuple[str, Any]]:
+    """A format's hidden part of a path replaces the visible one, which precedes it, and takes over its tests."""
+    joined: dict[tuple[str, str], Any] = {}
+    for name, part in parts:
+        earlier = joined.get((name, part["path"]), {"tests": []})
+        joined[name, part["path"]] = dict(part, tests=earlier["tests"] + part["tests"])
+    return [(name, part) for (name, _), part in joined.items()]
 
 
 def delete_vault(root: str) -> None:
@@ -78,11 +97,16 @@ def prepare(root: str, state: State) -> None:
             code.prepare(job)
 
 
-def is_in_part(state: State, path: str, name: str) -> bool:
-    """Whether the test `name` of the module at `path` belongs to the part of it that runs in this job."""
+def name_module(state: State, path: str, name: str) -> str:
+    """The module that has the test `name` of the file at `path`: that path, or its hidden part."""
     is_hidden = any(name == other or name.startswith((other + "[", other + "::"))
                     for other in state["hidden"].get(path, ()))
-    return bool(is_hidden == state["is_twin"])
+    return TWIN * is_hidden + path
+
+
+def is_in_part(state: State, path: str, name: str) -> bool:
+    """Whether the test `name` of the module at `path` belongs to a part of it that runs in this job."""
+    return name_module(state, path, name) in state["modules"] if path in state["hidden"] else not state["is_twin"]
 
 
 def list_tests(state: State, path: str) -> list[str]:

@@ -71,6 +71,9 @@ class Frame:
     def is_in_part(self, item: pytest.Item) -> bool:
         return _job.is_in_part(self.state, os.path.relpath(path_of(item), self.root), name_of(item))
 
+    def name_module(self, item: pytest.Item) -> str:
+        return _job.name_module(self.state, os.path.relpath(path_of(item), self.root), name_of(item))
+
     def _collect(self, parent: Any, **place: Any) -> Generator[None, Any, None]:
         """pytest would take a .py or .txt file that it is given for a module or for doctests."""
         result = yield

@@ -3,7 +3,8 @@
 survey() answers node/submit/survey.h, and rewrites the instructor's tests: answers go into VAULT, with
 
     formats.json   {"formats": {NAME: {"data", "is_isolated"}}, "modules": {PATH: number}, "given": [PATH],
-                    "packages": [str], "has_real_runners": bool, or missing for false}
+                    "packages": [str], "has_real_runners": bool, or missing for false,
+                    "runs": [[the PATHs of a complete run, in its order]], or missing}
     NUMBER.json    one module: {"parts": {NAME: Module}, "hidden": [names of the tests in its hidden part]}
 
 These files are stored with an evaluation, so later releases must be able to read them.
@@ -24,6 +25,7 @@ from typing import Any, Iterable, Mapping, Sequence
 from . import AFTER_PUBLISHED, HIDDEN, NO_MESSAGES, PACKAGE, TWIN, VAULT, VISIBLE, Found, Module, Refusal, Tree, _job
 
 POINTS_MAX = 1000  # DOC_POINTS_MAX
+RUN_MODULES_MAX, RUN_BYTES_MAX = 1000, 90000  # of one process: see SESSION_PATHS_BYTES
 VISIBILITIES = VISIBLE, NO_MESSAGES, AFTER_PUBLISHED, HIDDEN
 
 FORMATS = {name: importlib.import_module("." + name, PACKAGE)
@@ -69,6 +71,24 @@ def name_modules(found: Mapping[str, Found]) -> dict[str, dict[str, Module]]:
                     raise Refusal("%s is read both as %s and as %s" % (module.path, found[other].title, each.title))
             parts[name] = module
     return named
+
+
+def list_runs(found: Mapping[str, Found], named: Iterable[str]) -> list[list[str]]:
+    """The modules of each complete run. A file has both of its parts there, whichever format made them."""
+    homes = {module.path: (name, module.run) for name, each in found.items() for module in each.modules if module.run}
+    runs: dict[tuple[str, str], list[str]] = {}
+    for path, home in homes.items():
+        runs.setdefault(home, []).extend(part for part in (path, TWIN + path) if part in named)
+    for run in runs.values():
+        if len(run) > RUN_MODULES_MAX or len(os.fsencode("".join(run))) > RUN_BYTES_MAX:
+            raise Refusal("the tests must run in one process, which takes at most %d modules whose paths have %d bytes"
+                          % (RUN_MODULES_MAX, RUN_BYTES_MAX))
+    return list(runs.values())
+
+
+def store_module(module: Module) -> dict[str, Any]:
+    """Nodes of earlier releases fail at a key that they do not know."""
+    return {key: value for key, value in module._asdict().items() if key != "run" or value}
 
 
 def list_points(path: str, module: Module) -> Iterable[dict[str, Any]]:
@@ -136,11 +156,12 @@ def fill_vault(files: Files, found: Mapping[str, Found], named: Mapping[str, Map
                                 for name, each in found.items()},
                     "modules": {path: number for number, path in enumerate(named)},
                     "given": files.list_given(),
+                    "runs": list_runs(found, named),
                     "has_real_runners": has_real_runners,
                     "packages": [line for each in found.values() for line in each.packages]})
     for number, (path, parts) in enumerate(named.items()):
         twin = named.get(path if path.startswith(TWIN) else TWIN + path, {})
-        put(number, {"parts": {name: module._asdict() for name, module in parts.items()},
+        put(number, {"parts": {name: store_module(module) for name, module in parts.items()},
                      "hidden": [test.name for module in twin.values() for test in module.tests]})
 
 
@@ -155,6 +176,7 @@ def answer(tree: Tree, found: Mapping[str, Found], out: int) -> dict[str, Any]:
     solution = {path: content for each in every for path, content in each.solution.items()}
     report = {"formats": list_titles(found),
               "modules": sorted(modules, key=os.fsencode),
+              "runs": {path: number for number, run in enumerate(list_runs(found, named), 1) for path in run},
               "files": sorted(python, key=os.fsencode),
               "points": [row for path, module in parts for row in list_points(path, module)],
               "hidden": [row for path, module in parts for row in list_hidden(path, module)],

@@ -5,11 +5,12 @@ Loaded only where the survey of the tests or of the project has found a format.
 from __future__ import annotations
 
 import ast
+import copy
 import importlib.machinery
 import importlib.util
 import os
 import sys
-from typing import TYPE_CHECKING, Any, Sequence
+from typing import TYPE_CHECKING, Any, Callable, Sequence
 
 if TYPE_CHECKING:  # server.py supplies these at run time
     import grades
@@ -37,8 +38,13 @@ def begin(job: dict[str, Any], root: str, modules: Sequence[str], more: Sequence
     """Before any code of the project runs. Afterwards the job names its modules by their paths in the tree, and only
     files as the instructor's that are not the student's."""
     jobs, given = load("_job"), job["given"]
-    state = job["formats"] = jobs.read_vault(root, modules, given["has_formats"], more, given["has_real_runners"])
-    if state["is_twin"]:
+    state = job["formats"] = jobs.read_vault(root, modules, given["has_formats"], more, given["has_real_runners"],
+                                             is_complete=bool(given["hidden_seed"]))
+    if given["hidden_seed"]:  # the hidden modules stay in the tree
+        state["hidden_modules"], given["hidden"] = given["hidden"], []
+    if state["run"] and job["together"]:
+        job["together"]["modules"] = [jobs.untwin(module) for module in modules]
+    elif state["is_twin"]:
         job["module"] = jobs.untwin(job["module"])
     if given["has_formats"]:
         jobs.delete_vault(root)
@@ -54,8 +60,8 @@ def take_up(job: dict[str, Any], root: str) -> None:
         jobs.close_memory()
     for name in state["formats"]:
         load(name)
-    job["sources"] = {path: Source(None if path in state["own"] else each.tree, state, path)
-                      for path, each in job["sources"].items()}
+    job["sources"] = {path: Source(None if path in state["own"] else job["sources"][path].tree, state, path)
+                      for path in state["run"] or job["sources"]}
 
 
 class Source(source.Source):
@@ -72,18 +78,26 @@ class Source(source.Source):
         own = {node.name for node in (self.tree.body if self.tree else ()) if isinstance(node, ast.ClassDef)}
         known: dict[str, list[str]] = {name: [] for name in jobs.list_tests(self.state, self.path) if name not in own}
         self.listed = {name: marks for name, marks in {**known, **self.listed}.items()
-                       if jobs.is_in_part(self.state, self.path, name)}
+                       if jobs.is_in_part(self.state, self.path, name) and (name in known or not self.state["run"])}
+
+    def part(self, module: str) -> Source:
+        """A copy with the functions of one module: the visible or the hidden part of the file."""
+        part = copy.copy(self)
+        part.listed = {name: marks for name, marks in self.listed.items()
+                       if load("_job").name_module(self.state, self.path, name) == module}
+        return part
 
 
-class TwinIds:
-    """The node knows the hidden part of a module by another path."""
+class PartIds:
+    """The node knows the hidden part of a module by another path. `current` names the module whose turn it is."""
 
-    def __init__(self, ids: Any) -> None:
-        self.configure, self.ids = ids.configure, ids
+    def __init__(self, ids: Any, current: Callable[[], str]) -> None:
+        self.configure, self.ids, self.current = ids.configure, ids, current
 
     def of(self, nodeid: str, fallback: str) -> str:
         text: str = self.ids.of(nodeid, fallback)
-        return text and sys.modules[PACKAGE].TWIN + text
+        twin: str = sys.modules[PACKAGE].TWIN
+        return twin + text if text and self.current().startswith(twin) else text
 
 
 class Bridge:
@@ -94,8 +108,15 @@ class Bridge:
         self.plugin = load("_plugin")
         self.frame = self.plugin.Frame(root, state, grades, self._restart_clock)
         recorder.helpers += self.frame.list_plugins()
-        if state["is_twin"]:
-            recorder.ids = TwinIds(recorder.ids)
+        self.is_whole = bool(state["run"])
+        if state["is_twin"] and recorder.module:  # whole.py names the tests of modules that share a process
+            recorder.ids = PartIds(recorder.ids, lambda: state["modules"][0])
+
+    def is_hidden(self, path: str, name: str) -> bool:
+        """Whether a test of a complete run is hidden, or all tests of a class, or without `name` all of a file."""
+        jobs = load("_job")
+        inner = [test for test in jobs.list_tests(self.state, path) if test.startswith(name + "::")]
+        return all(jobs.name_module(self.state, path, test) in self.state["hidden_modules"] for test in inner or [name])
 
     def _restart_clock(self, item: Any, may_interrupt: bool = False) -> None:
         self.recorder.stream.send_turn(self.recorder._index(item.nodeid, r.CALL), 2 if may_interrupt else 1)

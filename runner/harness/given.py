@@ -24,6 +24,7 @@ if TYPE_CHECKING:  # server.py supplies these at run time
     import watch
 
 r = records
+load_whole: Any  # server.py sets it
 
 # Options of pytest's that choose tests, end a run early or do something else than run: only those of
 # whoever asked for the run count.
@@ -38,7 +39,8 @@ MARKER_MAX_MS = 2**32 - 1  # as in runner/job/record.c
 
 
 def run(job: dict[str, Any], root: str, stream: Any) -> int:
-    recorder = Together(stream, root, job) if job["together"] else Alone(stream, root, job)
+    kind = Alone if not job["together"] else load_whole().Recorder if job["together"]["known"] else Together
+    recorder = kind(stream, root, job)
     if payload.is_isolated(job):
         recorder.arguments[:0] = recorder.formats.isolate()
         payload.pose_as_main(recorder.arguments)
@@ -50,7 +52,7 @@ def run(job: dict[str, Any], root: str, stream: Any) -> int:
         keep_plugins()
     recorder.helpers.append(Timeouts(recorder))
     if job["given"]["seed"]:
-        recorder.helpers.append(seeds.Seeder(job["given"]["seed"], recorder.owner, job["needs"], recorder.has_settings))
+        recorder.helpers.append(seeds.Seeder(job, recorder.owner, recorder.formats))
     return plugin.run(root, list(recorder.arguments), recorder)
 
 

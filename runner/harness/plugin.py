@@ -313,15 +313,13 @@ class Recorder:
         self.hints = job.get("warnings", ())
         self.withdrawn = None  # the nodeid of the running test, if it gets no result
         self.known = {}        # hash of an id -> [(index, is done)], of earlier processes
-        for index, (key, done) in enumerate(struct.iter_unpack("<8s?", job["known"])):
-            self.known.setdefault(key, []).append((index, done))
+        self.index_count = self._read_known(job["known"])
         self.seen = []         # items as collected, in order
         self.counted = False   # collection is over, indexes stand
         self.deselected = set()
         self.deselected_count = 0
         self.indexes = {}      # nodeid -> indexes; an id may occur more than once
         self.current = {}      # nodeid -> [position in indexes, torn down]
-        self.index_count = len(job["known"]) // 9
         self.reported = set()  # nodeids that have an outcome
         self.full = set()      # (nodeid, when): it met a full disk
         self.missing = {}      # (nodeid, when) -> a word on what was not there, or the limit that was met
@@ -445,6 +443,12 @@ class Recorder:
                 fresh.append(item.nodeid)
         self._announce(fresh)
         return places
+
+    def _read_known(self, known):
+        """Notes the tests that a module had in earlier processes. Returns their number."""
+        for index, (key, done) in enumerate(struct.iter_unpack("<8s?", known)):
+            self.known.setdefault(key, []).append((index, done))
+        return len(known) // 9
 
     def _take_known(self, text):
         """A test of that id, as earlier processes left it; each once."""

@@ -5,7 +5,7 @@ Each test, fixture, collector and import of a file of the tree runs in a scope. 
 and tests that ran earlier in the process nor on the numbers that the project drew there.
 
 A generator that the instructor's code has seeded is not seeded again. Its state is carried through each module as if
-pytest ran that module alone.
+pytest ran that module alone, or through all modules of a complete run.
 """
 from __future__ import annotations
 
@@ -208,14 +208,16 @@ def package_of(frame: FrameType) -> str:
 
 
 class Seeder:
-    """The plugin that opens the scopes. `needs` lists the instructor's files that each module loads. Paths are
-    relative to the tree."""
+    """The plugin that opens the scopes. `formats` is the Bridge of formats.py, or None. Paths are relative to the
+    tree."""
 
-    def __init__(self, seed: int, owner: Any, needs: dict[str, list[str]], has_settings: bool) -> None:
-        self.seed, self.owner, self.needs, self.has_settings = seed, owner, needs, has_settings
+    def __init__(self, job: dict[str, Any], owner: Any, formats: Any) -> None:
+        self.seed, self.hidden_seed = job["given"]["seed"], job["given"]["hidden_seed"]
+        self.owner, self.formats, self.has_settings = owner, formats, job["given"]["has_settings"]
+        self.needs: dict[str, list[str]] = job["needs"]  # the instructor's files that each module loads
         self.thread = get_ident()
         self.randomly_seed: object = None
-        self.scopes = Scopes(seed)
+        self.scopes = Scopes(self.seed)
         self.libraries = Libraries(self.scopes, owner)
         # A process runs these once, so later modules take the resulting states from here.
         self.after_import: dict[str, States] = {}
@@ -226,6 +228,10 @@ class Seeder:
             self.libraries.patch(name, sys.modules[name])
         for loader in (SourceFileLoader, AssertionRewritingHook):
             self._watch_loader(loader)
+
+    def _choose_seed(self, path: str = "", name: str = "") -> int:
+        """Visible tests have the same seed in a complete run as in its second run, which lacks the hidden seed."""
+        return int(self.hidden_seed if self.hidden_seed and self.formats.is_hidden(path, name) else self.seed)
 
     # Imports
 
@@ -251,7 +257,7 @@ class Seeder:
         scopes, outer, path = self.scopes, self.scopes.top, whole[len(self.owner.root):]
         if self.owner.is_given(whole):
             is_nested = len(scopes.stack) > 1
-            scopes.enter(derive(self.seed, path), {**self._inherit(path), **scopes.read_seeded()})
+            scopes.enter(derive(self._choose_seed(path), path), {**self._inherit(path), **scopes.read_seeded()})
             return lambda: self.after_import.setdefault(path, scopes.leave(is_nested))
         # A test may load a script of the project many times, and expect other numbers each time.
         scopes.enter(derive(outer.seed if outer.is_test else self.seed, path, outer.count(path)), scopes.read_seeded())
@@ -290,14 +296,16 @@ class Seeder:
         if module not in self.needs:
             yield
             return
-        if module not in self.carried:
-            self.carried[module] = {**self._inherit(module), **self.scopes.read_seeded()}
-        states = self.carried[module]
+        carrier = "" if self.formats and self.formats.is_whole else module
+        if carrier not in self.carried:
+            self.carried[carrier] = {**self._inherit(module), **self.scopes.read_seeded()}
+        states = self.carried[carrier]
         for name in getattr(node, "fixturenames", ()) if is_test else ():
-            if (module, name) not in self.used:
-                self.used.add((module, name))
+            if (carrier, name) not in self.used:
+                self.used.add((carrier, name))
                 states.update(self.after_fixture.get(name, {}))
-        self.scopes.enter(derive(self.seed, module, name_of(node), is_test), states, is_test)
+        seed = self._choose_seed(module, name_of(node))
+        self.scopes.enter(derive(seed, module, name_of(node), is_test), states, is_test)
         yield
         states.update(self.scopes.leave(False))
 
@@ -324,7 +332,8 @@ class Seeder:
         # The names of the fixtures for setup_module() and the like end in the module's name, which the project affects.
         name = fixturedef.argname.partition("_fixture_")[0] if fixturedef.argname[0] == "_" else fixturedef.argname
         code = getattr(fixturedef.func, "__code__", None)
-        self.scopes.enter(derive(self.seed, place, name, getattr(request, "param_index", 0)), self.scopes.read_seeded())
+        seed = self._choose_seed(*place)
+        self.scopes.enter(derive(seed, place, name, getattr(request, "param_index", 0)), self.scopes.read_seeded())
         yield
         changed = self.scopes.leave(not (code and self.owner.is_projects(code.co_filename)))
         if is_shared and code and self.owner.is_given(code.co_filename):

@@ -131,6 +131,9 @@ struct job_given {
      * With it PYTHONHASHSEED is JOB_HASH_SEED, unless `job_asked` sets that. 0: nothing is seeded.
      */
     uint64_t seed;
+    /* Of a complete run with hidden tests: their seed. The `hidden` modules then stay. Else 0. */
+    uint64_t hidden_seed;
+    bool is_whole;   /* the suite is a complete run, or a second run (node/doc/doc_runs.h) */
     bool has_credit; /* the evaluation has a format, so its tests may be told their credit */
     bool has_real_runners; /* doc_has_real_runners() */
 };

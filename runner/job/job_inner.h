@@ -189,6 +189,12 @@ void job_watch_modules(struct job *self);
 
 bool job_runs_tests(const struct job *self);
 
+/* Whether its modules share the process of a complete run, or of a second run. */
+static inline bool job_is_whole(const struct job *self)
+{
+    return self->spec.together && self->spec.given && self->spec.given->is_whole;
+}
+
 /* The totals of its time now, and the span since such a mark. */
 struct own_span job_mark(const struct job *self);
 struct own_span job_since(const struct job *self, const struct own_span *mark);

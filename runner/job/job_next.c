@@ -65,12 +65,20 @@ static void forget_process(struct job *self)
     self->lost_text[0] = 0;
     self->turn = 0;
     self->late = false;
+    self->together.now = self->outputs.now = 0;
+    self->together.is_sharing = false;
+}
+
+static bool has_next(struct job *self, struct job_end *end)
+{
+    return job_is_whole(self) ? verdict_next_together(&self->verdict, end)
+                              : verdict_next(&self->verdict, end);
 }
 
 bool job_goes_on(struct job *self, struct job_end *end)
 {
     struct err err = ERR_INIT;
-    if (!self->sent || !verdict_next(&self->verdict, end) || !has_time(self, end))
+    if (!self->sent || !has_next(self, end) || !has_time(self, end))
         return false;
     forget_process(self);
     if (job_prepare(self, &err) != 0) {

@@ -278,6 +278,7 @@ int job_prepare(struct job *self, struct err *err)
         .limits = &self->limits,
         .confine = &sandbox,
         .known = &known,
+        .whole = job_is_whole(self) ? &self->together : NULL,
         .mark = self->outputs.word,
         .temp_dir = in_jail ? NULL : temp,
         .has_cgroup = self->has_cgroup,

@@ -101,6 +101,9 @@ static void add_earlier(const struct job *self, struct job_end *end)
     const struct job_limits *whole = &self->spec.limits;
     if (end->struck != JOB_LIMIT_WALL && end->struck != JOB_LIMIT_CPU)
         return;
+    if (self->spec.together && end->struck == JOB_LIMIT_WALL &&
+        end->allowed != self->limits.wall_ms)
+        return; /* the limit of one module */
     uint64_t allowed = end->struck == JOB_LIMIT_WALL ? whole->wall_ms : whole->cpu_ms;
     end->used += allowed - end->allowed;
     end->allowed = allowed;

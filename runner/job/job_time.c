@@ -142,6 +142,8 @@ static bool is_importing(const struct job *self)
 static void watch_import(struct job *self)
 {
     uint32_t limit_ms = self->spec.given ? self->spec.given->import_ms : 0;
+    if (job_is_whole(self) && self->stage != self->together.turns)
+        self->import_mark = job_mark(self); /* no file gets a run of its own */
     struct own_span span = job_since(self, &self->import_mark);
     if (limit_ms == 0 || !is_importing(self) || !own_span_is_over(&span, limit_ms))
         return;

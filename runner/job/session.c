@@ -75,10 +75,15 @@ static bool is_divided(const struct session *self, size_t at)
     return slices_are_part(self->slices[self->parts[at].place]);
 }
 
+static bool is_whole(const struct session *self)
+{
+    return self->spec.given && self->spec.given->is_whole;
+}
+
 /* Does its first run count, so that a run alone only continues it? */
 static bool runs_once(const struct session *self, size_t at)
 {
-    return self->spec.asked.is_strict || is_divided(self, at);
+    return self->spec.asked.is_strict || is_whole(self) || is_divided(self, at);
 }
 
 static void learn(struct session *self, size_t at, uint64_t took_ms)
@@ -110,7 +115,8 @@ static bool is_short(const struct session *self)
 /* Might a module that has failed pass behind the modules that it lacked? */
 static bool needs_start(const struct session *self, size_t at)
 {
-    return self->parts[at].lacks && !self->is_from_start && !is_divided(self, at) && is_short(self);
+    return self->parts[at].lacks && !self->is_from_start && !is_divided(self, at) &&
+           !is_whole(self) && is_short(self);
 }
 
 static void give_back(struct session *self, size_t at, bool is_deferred)
@@ -469,7 +475,8 @@ static bool start_shared(struct session *self, bool holds,
     spec.kind = JOB_TOGETHER;
     spec.together = &self->together;
     spec.is_part = self->shared != self->suite_count;
-    spec.limits.wall_ms = 0; /* each module has its own time */
+    /* Each turn of a module has its own time. A complete run has any number of turns. */
+    spec.limits.wall_ms *= is_whole(self) ? self->shared : 0;
     spec.limits.cpu_ms *= self->shared;
     self->alone = self->count;
     self->job = engine_start(self->engine, &spec, &callbacks, self, err);

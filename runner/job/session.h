@@ -10,6 +10,9 @@
  *
  * A module that is a part of a file (slices.h) gets neither of these runs: its first result counts.
  *
+ * Nor do the modules of a complete run (`job_given.is_whole`), whose session must be undivided. If
+ * a test ends their process, they continue together in a new one.
+ *
  * With `may_defer` the session does not start that process: it gives such a module back, before its
  * run alone if it can. One session with `is_from_start` then serves those of all sessions.
  *

@@ -66,7 +66,7 @@ static void finish(struct together_module *module, const struct record *record)
 {
     struct verdict *verdict = &module->verdict;
     module->state = TOGETHER_OVER;
-    module->us = record->stage.duration_us;
+    module->us += record->stage.duration_us;
     verdict->deselected = (uint32_t)record->stage.deselected;
     verdict->ended = true;
     if (verdict->given)

@@ -213,6 +213,11 @@ bool verdict_take(struct verdict *self, const void *packet, size_t len);
  * of it. */
 bool verdict_next(struct verdict *self, struct job_end *end);
 
+/* The same for the process of a complete run, which has `together`. If a test ended it, that test
+ * is blamed, and another process is to run the remaining tests of all modules. Otherwise returns
+ * false, and changes nothing. */
+bool verdict_next_together(struct verdict *self, const struct job_end *end);
+
 /* Appends what the next process is told of each test so far: the first 8 bytes of its id's
  * BLAKE2b-128 and a byte, 1 where it is done. */
 void verdict_write_known(const struct verdict *self, struct buf *out);

@@ -1,6 +1,7 @@
 /* From one process of a module to the next, as verdict.h has it. */
 #include "proto/base/hash.h"
 #include "runner/job/engine.h"
+#include "runner/job/together.h"
 #include "runner/job/verdict_case.h"
 #include "runner/job/verdict_judge.h"
 
@@ -136,6 +137,40 @@ bool verdict_next(struct verdict *self, struct job_end *end)
         buf_clear(&self->internal);
     }
     return false;
+}
+
+/* The module's next process states only its own time. */
+static void carry_over(struct together_module *module)
+{
+    module->verdict.processes = 1;
+    module->verdict.running = 0;
+    module->verdict.ended = false;
+    module->us = 0;
+    for (size_t i = 0; i < module->verdict.case_count; i++)
+        module->us += module->verdict.cases[i].duration_us;
+}
+
+bool verdict_next_together(struct verdict *self, const struct job_end *end)
+{
+    struct together *together = self->together;
+    struct verdict_result why = {0};
+    size_t tests = 0;
+    for (size_t i = 0; i < together->count; i++)
+        tests += together->modules[i].verdict.case_count;
+    if (together->now == 0 || self->tampered || tests > VERDICT_KNOWN_MAX ||
+        self->processes + 1 >= VERDICT_PROCESSES_MAX)
+        return false;
+    struct verdict *module = &together->modules[together->now - 1].verdict;
+    if (module->running == 0 || is_whole(module, end))
+        return false;
+    module->ended = self->ended;
+    (void)verdict_judge_end(module, end, &why);
+    blame(module, end, why.message);
+    for (size_t i = 0; i < together->count; i++)
+        if (together->modules[i].state != TOGETHER_OVER)
+            carry_over(&together->modules[i]);
+    begin_anew(self);
+    return true;
 }
 
 void verdict_write_known(const struct verdict *self, struct buf *out)

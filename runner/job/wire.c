@@ -2,6 +2,7 @@
 
 #include "runner/jail/address_space.h"
 #include "proto/base/cursor.h"
+#include "runner/job/together.h"
 
 #include <msgpack.h>
 #include <stdio.h>
@@ -103,7 +104,8 @@ static void put_given(msgpack_packer *packer, const struct wire_job *job)
         msgpack_pack_nil(packer);
         return;
     }
-    msgpack_pack_map(packer, 7);
+    msgpack_pack_map(packer, 8);
+    put_key_count(packer, "hidden_seed", given->hidden_seed);
     put_key_flag(packer, "has_real_runners", given->has_real_runners);
     put_key_flag(packer, "has_formats", given->has_credit);
     put_key_count(packer, "seed", given->seed);
@@ -112,6 +114,21 @@ static void put_given(msgpack_packer *packer, const struct wire_job *job)
     put_key_flag(packer, "has_settings", given->has_settings);
     put_key_texts(packer, "files", given->files, given->file_count);
     put_key_texts(packer, "hidden", given->hidden, given->hidden_count);
+}
+
+/* For each module of `whole`, which may be NULL: its tests so far, or nil if it is over. */
+static void put_known(msgpack_packer *packer, const struct together *whole)
+{
+    put_text(packer, "known");
+    msgpack_pack_array(packer, whole ? whole->count : 0);
+    for (size_t i = 0; whole && i < whole->count; i++) {
+        owned_buf known = BUF_INIT;
+        verdict_write_known(&whole->modules[i].verdict, &known);
+        if (whole->modules[i].state == TOGETHER_OVER)
+            msgpack_pack_nil(packer);
+        else
+            msgpack_pack_bin_with_body(packer, buf_str(&known), known.len);
+    }
 }
 
 /* The modules that share the process; nil where one has it. */
@@ -123,7 +140,8 @@ static void put_together(msgpack_packer *packer, const struct wire_job *job)
         msgpack_pack_nil(packer);
         return;
     }
-    msgpack_pack_map(packer, 2);
+    msgpack_pack_map(packer, 3);
+    put_known(packer, job->whole);
     put_text(packer, "mark");
     msgpack_pack_bin_with_body(packer, job->mark, strlen(job->mark));
     put_key_texts(packer, "modules", together->modules, together->module_count);

@@ -4,7 +4,7 @@
     results = surveyed.run({"add.py": "print(3)"})
     assert results["tests/1.in::output"].outcome == "passed"
 
-Each module runs in a process and a tree of its own. Time limits and `Found.submission` need a node.
+Each module, or complete run, has a process and a tree of its own. Time limits and `Found.submission` need a node.
 """
 from __future__ import annotations
 
@@ -80,16 +80,19 @@ class Surveyed:
                 (root / name).chmod(0o755)
         return root
 
-    def run(self, project: Files, python: object = sys.executable) -> dict[str, Result]:
-        """By test id. `python` has pytest, and the packages of the formats."""
+    def run(self, project: Files, python: object = sys.executable, is_second: bool = False) -> dict[str, Result]:
+        """By test id. `python` has pytest, and the packages of the formats. `is_second`: only the visible modules."""
         _, self.packages, self.notes = load("_survey").survey_project(str(self.lay_out(project)), self.has_real_runners)
         rows = {row["what"]: row["milli"] / 1000 for row in self.report.get("points", ())}
         results = {}
-        for module in self.report["modules"]:
+        left_out = [row["what"] for row in self.report.get("hidden", ()) if is_second]
+        runs = {self.report.get("runs", {}).get(module, module): module
+                for module in self.report["modules"] if module not in left_out}
+        for module in runs.values():
             root = self.lay_out(project)
             out = root.parent / "results.json"
-            done = subprocess.run([str(python), __file__, module, str(out), str(self.has_real_runners)], cwd=root,
-                                  stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=600)
+            done = subprocess.run([str(python), __file__, module, str(out), str(self.has_real_runners), *left_out],
+                                  cwd=root, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=600)
             assert out.exists(), done.stdout + done.stderr
             tests, notes = json.loads(out.read_text())
             self.notes += notes
@@ -123,34 +126,40 @@ def survey(tmp_path: pathlib.Path, tests: Files, options: Mapping[str, str] = {}
                     has_real_runners)
 
 
-def run_module(module: str, out: str, has_real_runners: str) -> None:
+def run_module(module: str, out: str, has_real_runners: str, *left_out: str) -> None:
     """In a process of its own."""
     import pytest
 
     grades = types.SimpleNamespace(**runpy.run_path(str(RUNNER / "harness" / "grades.py")))
-    path, tests, items = load("_job").untwin(module), {}, {}
+    tests, items = {}, {}
 
     class Listener:
+        def pytest_configure(self, config):
+            self.frame, = (each for each in config.pluginmanager.get_plugins() if type(each) is load("_plugin").Frame)
+
         @pytest.hookimpl(trylast=True)
         def pytest_collection_finish(self, session):
             items.update((item.nodeid, item) for item in session.items)
 
         def pytest_collectreport(self, report):
             if report.failed:
-                tests[module] = ["failed", str(report.longrepr), None, 0, "visible", False]
+                modules, path = self.frame.state["modules"], report.nodeid.partition("::")[0]
+                for name in [name for name in modules if load("_job").untwin(name) == path] or modules:
+                    tests[name] = ["failed", str(report.longrepr), None, 0, "visible", False]
 
         def pytest_runtest_logreport(self, report):
             if report.nodeid not in items:
                 return
             grade = grades.of(items[report.nodeid])
-            test = tests.setdefault(module + report.nodeid[len(path):], ["passed", ""])
+            name = self.frame.name_module(items[report.nodeid]) + "::" + report.nodeid.partition("::")[2]
+            test = tests.setdefault(name, ["passed", ""])
             if not report.passed:
                 test[:2] = report.outcome, report.longreprtext + report.capstdout + report.capstderr
             test[2:] = grade.points, grade.earned(), grade.visibility, grade.is_withheld
 
     del sys.path[0]
     _, notes = load("__main__").run(module, ["-p", "no:cacheprovider"], grades, [Listener()], keeps_vault=False,
-                                    has_real_runners=has_real_runners == "True")
+                                    has_real_runners=has_real_runners == "True", left_out=left_out)
     pathlib.Path(out).write_text(json.dumps([tests, notes]))
 
 

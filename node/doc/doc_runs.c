@@ -1,0 +1,36 @@
+#include "node/doc/doc_runs.h"
+
+#include <string.h>
+
+uint32_t doc_run_of(const struct doc_grading *grading, const char *path)
+{
+    return grading && grading->runs && doc_is_given(grading, path)
+               ? grading->runs[doc_given_index(grading, path)]
+               : 0;
+}
+
+bool doc_run_has_hidden(const struct doc_grading *grading, uint32_t run)
+{
+    for (size_t i = 0; run > 0 && grading && grading->runs && i < grading->module_count; i++)
+        if (grading->runs[i] == run &&
+            doc_hidden_by(grading, grading->modules[i], grading->modules[i]))
+            return true;
+    return false;
+}
+
+bool doc_has_second(const struct doc_grading *grading, const char *path)
+{
+    return doc_run_has_hidden(grading, doc_run_of(grading, path)) &&
+           !doc_hidden_by(grading, path, path);
+}
+
+bool doc_is_second(const struct doc_grading *grading, const char *path)
+{
+    return strncmp(path, DOC_SECOND, strlen(DOC_SECOND)) == 0 &&
+           doc_has_second(grading, path + strlen(DOC_SECOND));
+}
+
+const char *doc_without_second(const struct doc_grading *grading, const char *path)
+{
+    return doc_is_second(grading, path) ? path + strlen(DOC_SECOND) : path;
+}

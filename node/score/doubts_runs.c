@@ -1,0 +1,133 @@
+/* Warnings about complete runs (node/doc/doc_runs.h). */
+#include "node/doc/doc_runs.h"
+#include "node/score/doubts.h"
+#include "proto/base/mem.h"
+
+#define NAMES_MAX 5 /* of tests, and of projects, in one warning */
+
+struct names {
+    struct buf text;
+    size_t count;
+};
+
+static void add_name(struct names *self, const char *name)
+{
+    if (self->count++ < NAMES_MAX)
+        buf_printf(&self->text, "%s%s", self->count > 1 ? ", " : "", name);
+}
+
+/* Frees `self`. Returns owned. */
+static char *end_names(struct names *self)
+{
+    if (self->count > NAMES_MAX)
+        buf_printf(&self->text, " and %zu more", self->count - NAMES_MAX);
+    return buf_steal(&self->text);
+}
+
+/* Both runs usually list the same functions, so the search begins at the same place. */
+static bool has_equal(const struct doc_rec *second, const struct doc_function *function, size_t at)
+{
+    for (size_t i = 0; i < second->function_count; i++) {
+        const struct doc_function *other = &second->functions[(at + i) % second->function_count];
+        if (other->id == function->id)
+            return other->good == function->good && other->credit.earned == function->credit.earned;
+    }
+    return function->good == 0 && function->credit.earned == 0;
+}
+
+/* Sets the flags in `differs`, one for each function of the weights, of the tests with points whose
+ * runs disagree in this module. Returns whether it has any. */
+static bool compare_runs(const struct weights *weights, const struct summary_module *module,
+                         uint32_t index, bool *differs)
+{
+    bool has_any = false;
+    for (size_t f = 0; f < module->rec->function_count; f++) {
+        const struct doc_function *result = &module->rec->functions[f];
+        const struct weights_function *function = weights_find(weights, index, result->id);
+        if ((function->worth > 0 || result->credit.earned != 0) &&
+            !has_equal(module->second->rec, result, f))
+            has_any = differs[function - weights->functions] = true;
+    }
+    return has_any;
+}
+
+static void warn_of_module(struct doubts *self, size_t index, const bool *differs,
+                           struct names *projects)
+{
+    const struct weights *weights = self->weights;
+    const struct weights_module *module = &weights->modules[index];
+    const char *path = weights->grading->modules[index];
+    struct names tests = {0};
+    for (size_t f = module->first; f < module->first + module->count; f++)
+        if (differs[f])
+            add_name(&tests, weights->functions[f].name ? weights->functions[f].name : "a test");
+    owned_mem char *which = end_names(&tests);
+    owned_mem char *whose = end_names(projects);
+    doubts_warn(self, "runs-disagree", path,
+                mem_printf("These tests of %s have another result without the hidden tests: %s "
+                           "(for %s). The run of all tests makes the mark, but students see the "
+                           "other run until you publish. Check whether they depend on a hidden "
+                           "test or on chance.",
+                           path, which, whose));
+}
+
+static void check_agreement(struct doubts *self)
+{
+    const struct summary *summary = self->summary;
+    const struct doc_grading *grading = self->weights->grading;
+    owned_mem bool *differs = mem_new_array(self->weights->function_count + 1, sizeof *differs);
+    owned_mem struct names *projects = mem_new_array(grading->module_count, sizeof *projects);
+    for (size_t i = 0; i < summary->module_count + summary->control_module_count; i++) {
+        const struct summary_module *module = &summary->modules[i];
+        const struct summary_project *project = &summary->projects[module->p];
+        if (!module->second || !summary_has_given_result(module) ||
+            !summary_has_given_result(module->second) ||
+            project == summary_control(summary, DOC_CONTROL_EMPTY))
+            continue;
+        uint32_t index = doc_given_index(grading, module->path);
+        const char *name = project->student.name ? project->student.name : project->name;
+        if (compare_runs(self->weights, module, index, differs))
+            add_name(&projects[index], module->p < summary->project_count ? name : "the solution");
+    }
+    for (size_t index = 0; index < grading->module_count; index++)
+        if (projects[index].count > 0)
+            warn_of_module(self, index, differs, &projects[index]);
+}
+
+/* Whether the request leaves out a part of one of the project's complete runs. */
+static bool has_partial_run(const struct doubts *self, const struct summary_project *project)
+{
+    const struct doc_grading *grading = self->weights->grading;
+    owned_mem bool *is_chosen = mem_new_array(grading->module_count + 1, sizeof *is_chosen);
+    size_t planned = 0, needed = 0;
+    for (size_t i = 0; i < project->module_count; i++) {
+        const struct summary_module *module = &self->summary->modules[project->first_module + i];
+        uint32_t run = doc_run_of(grading, module->path);
+        if (run == 0)
+            continue;
+        if (module->tally.deselected > 0)
+            return true;
+        is_chosen[run] = true;
+        planned++;
+    }
+    for (size_t i = 0; i < grading->module_count; i++)
+        needed += is_chosen[grading->runs[i]];
+    return planned < needed;
+}
+
+void doubts_check_runs(struct doubts *self)
+{
+    const struct summary *summary = self->summary;
+    if (!self->weights->grading->runs)
+        return;
+    check_agreement(self);
+    for (size_t p = 0; p < summary->project_count + summary->control_count; p++) {
+        if (!has_partial_run(self, &summary->projects[p]))
+            continue;
+        doubts_warn(self, "partial-run", "",
+                    mem_strdup("Only the selected tests ran and count. A test that depends on one "
+                               "of the others may have another result than in a run of all tests. "
+                               "For final marks, run without -k, -m and paths."));
+        return;
+    }
+}

@@ -1,0 +1,74 @@
+"""Records a complete run of the instructor's tests, or its second run (node/doc/doc_runs.h).
+
+A file is collected once, but its visible and its hidden part are two modules for the node, which take turns. If a test
+ends the process, the next process collects all files again, and runs the remaining tests in the same order.
+"""
+from __future__ import annotations
+
+import os
+from typing import TYPE_CHECKING, Any
+
+import pytest
+
+if TYPE_CHECKING:  # server.py supplies these at run time
+    import given
+    import late
+    import plugin
+    import records
+    import together
+
+r = records
+
+
+class Recorder(given.Together):
+    def __init__(self, stream: Any, root: str, job: dict[str, Any]) -> None:
+        super().__init__(stream, root, job)
+        self.root, self.import_ms = root, job["given"]["import_ms"]
+        self.names: list[str] = job["formats"]["modules"]  # as the node knows them
+        self.open: dict[str, int] = {}  # by name: the places of the modules that no earlier process has finished
+        for place, known in enumerate(job["together"]["known"]):
+            if known is not None:
+                self.open[self.names[place]] = place
+                self.counts[place] = self._read_known(known)
+        self.places = {self.files[place]: place for place in self.open.values()}
+        self.untold = {place: self.sources[self.files[place]].part(name) for name, place in self.open.items()}
+        self.done: dict[int, pytest.Item] = {}  # by id(): the items that ran in an earlier process
+        self.resumed: set[str] = set()          # the node ids that an earlier process has announced
+        self.plain_ids = self.ids
+        self.ids = job["bridge"].PartIds(self.plain_ids, lambda: self.names[self.now])
+
+    def _list_parts(self, place: int) -> list[int]:
+        """The modules of the same file. `place` is the last."""
+        return [other for other in self.open.values() if self.files[other] == self.files[place] and other != place] + [
+            place]
+
+    def _place_of_item(self, item: Any) -> int:
+        name = "" if id(item) in self.done else self.formats.frame.name_module(item)
+        return self.open.get(name, together.NOBODY)
+
+    def _collect(self, place: int) -> None:
+        """Each file has the whole time limit of an import."""
+        self.alarm.stop()
+        for part in self._list_parts(place):
+            super()._collect(part)
+        self.alarm = late.Alarm(self.root, self.import_ms)
+
+    def _tell_problem(self, report: Any) -> None:
+        for part in () if report.passed else self._list_parts(self.now):
+            self._turn(part, r.COLLECTS)
+            super()._tell_problem(report)
+
+    def _end_collection(self, session: pytest.Session) -> None:
+        super()._end_collection(session)
+        for item in {id(item): item for item in session.items + self.seen}.values() if self.known else ():
+            path = os.path.relpath(plugin.path_of(item), self.root)
+            prefix = self.formats.frame.name_module(item)[:-len(path)]
+            known = self._take_known(r.cut(prefix + self.plain_ids.of(item.nodeid, path), r.ID_MAX))
+            if known and known[1]:
+                self.done[id(item)] = item
+            elif known:
+                self.indexes.setdefault(item.nodeid, []).append(known[0])
+                self.resumed.add(item.nodeid)
+
+    def _announce_of(self, place: int, nodeids: list[str]) -> None:
+        super()._announce_of(place, [nodeid for nodeid in nodeids if nodeid not in self.resumed])
