@@ -113,7 +113,7 @@ def read_archive(name):
 
 def load_parts():
     """What a job is made of, but for the part that needs pytest."""
-    parts = {name: load(name) for name in ("records", "payload", "fresh", "script")}
+    parts = {name: load(name) for name in ("records", "payload", "fresh", "script", "_generators")}
     parts["skip"] = load("describe_skip")
     parts.update({name: load(name, skip=parts["skip"]) for name in ("compiler", "cause", "source")})
     parts["services"] = load("services", servers=load("describe_servers"))
@@ -149,7 +149,8 @@ def load_plugin(parts, will_serve):
                                                 hash_seed=parts["hash_seed"])
     parts["together"] = load("together", **parts)
     parts["imports"] = lambda: load("imports", plugin=parts["plugin"], r=parts["records"])
-    parts["seeds"] = load("seeds", plugin=parts["plugin"], blake2b=blake2b)
+    parts["seeds"] = load("seeds", plugin=parts["plugin"],
+                          **{name: getattr(parts["_generators"], name) for name in ("Libraries", "Scopes", "derive")})
     parts["given"] = load("given", late=load("late"), watch=load("watch"), **parts)
     parts["given"].load_whole = lambda: load("whole", late=parts["given"].late, **parts)
     load("names").look_at_fewer([parts[name] for name in ("plugin", "ending", "together", "given", "seeds")], will_serve)

@@ -18,6 +18,7 @@ endforeach()
 foreach(module excuse identity) # shared with the plugin
     list(APPEND harness ${PROJECT_SOURCE_DIR}/python/testmesh/plugin/mirror/${module}.py)
 endforeach()
+list(APPEND harness ${PROJECT_SOURCE_DIR}/runner/formats/_generators.py) # shared with the kernels of notebooks
 set(compiled ${harness})
 list(REMOVE_ITEM compiled ${PROJECT_SOURCE_DIR}/runner/harness/server.py) # it is run from its source
 set(codes ${CMAKE_CURRENT_BINARY_DIR}/codes)
