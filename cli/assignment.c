@@ -34,6 +34,7 @@ struct assignment_options {
     int groups;
     struct opt_list solution;
     int64_t scale;
+    bool trusts_tests;
     uint64_t test_timeout_ms;
     char *python;
     char *name, *deadline, *time_zone, *late, *attempts;
@@ -62,6 +63,7 @@ static const struct opt_row rows[] = {
      .offset = offsetof(struct assignment_options, groups)},
     INSTRUCTOR_SOLUTION_ROW(struct assignment_options),
     INSTRUCTOR_SCALE_ROW(struct assignment_options),
+    INSTRUCTOR_TRUST_ROW(struct assignment_options),
     INSTRUCTOR_TEST_TIMEOUT_ROW(struct assignment_options, "Time limit of one test"),
     INSTRUCTOR_PYTHON_ROW(struct assignment_options),
     TEXT_ROW("name", name, "TEXT", "With set: a new name"),
@@ -261,7 +263,8 @@ static int send_tests(struct call *self, const char *path, const char *tests, js
     instructor_tell(&instructor);
     if (options->scale > 0)
         json_object_set_new(settings, "scale", json_integer(options->scale));
-    check_put_options(options->test_timeout_ms, 0, options->python, &run_options);
+    check_put_options(options->test_timeout_ms, 0, options->python, options->trusts_tests,
+                      &run_options);
     owned_mem char *settings_text = json_dumps(settings, 0);
     struct http_part parts[6] = {{.name = "settings", .text = settings_text},
                                  {.name = "options", .text = buf_str(&run_options)},
@@ -524,7 +527,7 @@ static int delete_all(struct call *self, struct err *err)
 
 /* ---- choosing the command -------------------------------------------------------------------- */
 
-#define TESTS_FLAGS " solution scale test-timeout python timeout "
+#define TESTS_FLAGS " solution scale trust-tests test-timeout python timeout "
 #define RULES_FLAGS " deadline time-zone late attempts counts max-size "
 
 static const struct command {

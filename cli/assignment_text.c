@@ -118,6 +118,8 @@ void assignment_put_head(const json_t *assignment, struct buf *out)
     if (pending > 0)
         buf_printf(out, "; attempts that wait for a mark: %" PRId64, pending);
     buf_putc(out, '\n');
+    if (json_in_int(json_object_get(assignment, "tests"), "marking_rules", -1) == 0)
+        buf_puts(out, "  tests      follow the earlier rules of marking\n");
     put_lines(json_object_get(assignment, "notes"), "note: ", out);
     put_lines(json_object_get(assignment, "warnings"), "warning: ", out);
 }

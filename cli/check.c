@@ -21,6 +21,7 @@ struct check_options {
     char *python;
     uint64_t test_timeout_ms;
     int64_t scale;
+    bool trusts_tests;
 };
 
 static const struct opt_row rows[] = {
@@ -28,6 +29,7 @@ static const struct opt_row rows[] = {
     INSTRUCTOR_SOLUTION_ROW(struct check_options),
     INSTRUCTOR_TEST_TIMEOUT_ROW(struct check_options, "Time limit of one test"),
     INSTRUCTOR_SCALE_ROW(struct check_options),
+    INSTRUCTOR_TRUST_ROW(struct check_options),
     INSTRUCTOR_PYTHON_ROW(struct check_options),
     SECRETS_ROW(struct check_options),
     VERB_TIMEOUT_ROW(struct check_options, "Give up after this time"),
@@ -47,7 +49,8 @@ static const struct opt_table table = {
     .row_count = countof(rows),
 };
 
-void check_put_options(uint64_t test_timeout_ms, int64_t scale, const char *python, struct buf *out)
+void check_put_options(uint64_t test_timeout_ms, int64_t scale, const char *python,
+                       bool trusts_tests, struct buf *out)
 {
     struct json_out json;
     json_out_init(&json, out);
@@ -56,6 +59,8 @@ void check_put_options(uint64_t test_timeout_ms, int64_t scale, const char *pyth
         json_out_key_uint(&json, "test_timeout_s", (test_timeout_ms + 999) / 1000);
     if (scale > 0)
         json_out_key_uint(&json, "scale", (uint64_t)scale);
+    if (trusts_tests)
+        json_out_key_bool(&json, "trust_tests", true);
     if (python != NULL)
         json_out_key_str(&json, "python", python);
     json_out_close_object(&json);
@@ -129,7 +134,7 @@ static int run(const void *options, const struct opt_list *operands, const struc
     owned_http *http = verb_connect(&self->shared, &err);
     if (http == NULL || secrets_put(&self->env, http, &env, &err) != 0)
         return verb_fail(&err);
-    check_put_options(self->test_timeout_ms, self->scale, self->python, &more);
+    check_put_options(self->test_timeout_ms, self->scale, self->python, self->trusts_tests, &more);
     upload.options = buf_str(&more);
     upload.env = env.len > 0 ? buf_str(&env) : NULL;
     if (!self->shared.json)

@@ -6,7 +6,7 @@
 
 /* Appends the JSON of the field `options`. Zero and NULL are left out. */
 void check_put_options(uint64_t test_timeout_ms, int64_t scale, const char *python,
-                       struct buf *out);
+                       bool trusts_tests, struct buf *out);
 
 /* Waits for the control runs of an evaluation that the node has accepted, and prints their report.
  * Returns the exit code of `testmesh check`. */

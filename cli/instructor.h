@@ -28,6 +28,14 @@
         .max = 1000, .help = "The maximum mark", .offset = offsetof(type_, scale)                  \
     }
 
+#define INSTRUCTOR_TRUST_ROW(type_)                                                                \
+    {                                                                                              \
+        .flag = "trust-tests", .type = OPT_BOOL,                                                   \
+        .help = "Give marks even if an import in your tests fails for everybody, or if an empty "  \
+                "project and all submissions get full marks",                                      \
+        .offset = offsetof(type_, trusts_tests)                                                    \
+    }
+
 #define INSTRUCTOR_PYTHON_ROW(type_)                                                               \
     {                                                                                              \
         .flag = "python", .type = OPT_STRING, .metavar = "VERSION",                                \

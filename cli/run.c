@@ -29,6 +29,7 @@ struct run_options {
     uint64_t module_timeout_ms;
     uint64_t test_timeout_ms;
     int64_t scale;
+    bool trusts_tests;
     int layout;
     int own_tests;
     bool strict_requirements;
@@ -100,6 +101,7 @@ static const struct opt_row rows[] = {
      .offset = offsetof(struct run_options, own_tests)},
     INSTRUCTOR_TEST_TIMEOUT_ROW(struct run_options, "With --tests: time limit of one test"),
     INSTRUCTOR_SCALE_ROW(struct run_options),
+    INSTRUCTOR_TRUST_ROW(struct run_options),
     {.section = "How the tests run",
      .flag = "strict-requirements",
      .type = OPT_BOOL,
@@ -449,6 +451,8 @@ static void put_options(const struct run_options *self, struct buf *out)
     put_seconds(&json, "test_timeout_s", self->test_timeout_ms);
     if (self->scale > 0)
         json_out_key_uint(&json, "scale", (uint64_t)self->scale);
+    if (self->trusts_tests)
+        json_out_key_bool(&json, "trust_tests", true);
     if (self->own_tests > 0)
         json_out_key_str(&json, "own_tests", self->own_tests == 1 ? "count" : "keep");
     if (self->strict_requirements)

@@ -26,7 +26,7 @@ import { dialog, explain } from './form.js';
 import { submissionsDrop } from './drop.js';
 import { gradebook, menu } from './gradebook.js';
 import { finished } from './attention.js';
-import { scaleField } from './submit.js';
+import { scaleField, trustField } from './submit.js';
 import { rosterFields, testFields } from './assignments.js';
 import { writer } from './deadline.js';
 import { ruleFields, rules, settingsOf, standing } from './rules.js';
@@ -97,8 +97,12 @@ function commands(base, now, took) {
         () => {
           const [parts, files] = testFields();
           return [
-            [parts, scaleField({ value: now().scale })],
-            async ({ scale }) => ({ settings: { scale: +scale || undefined }, ...(await files()) }),
+            [parts, scaleField({ value: now().scale }), trustField()],
+            async ({ scale, trust_tests }) => ({
+              settings: { scale: +scale || undefined },
+              options: trust_tests ? { trust_tests } : undefined,
+              ...(await files()),
+            }),
           ];
         },
       ),

@@ -13,6 +13,7 @@ export const rules = it =>
       (it.late === 'refuse' ? 'no late work' : `late work loses ${it.late} % of the maximum for each day begun`),
     it.attempts ? plural(it.attempts, 'attempt') : 'unlimited attempts',
     it.attempts !== 1 && `the ${it.counts} one counts`,
+    it.tests?.marking_rules === 0 && 'earlier rules of marking',
   ]);
 
 const statuses = {

@@ -31,6 +31,9 @@ async function suggestions(name) {
   return [...new Set(tests.map(test => test.split('::')[0]))].map(value => make('option', { value }));
 }
 
+export const trustField = () =>
+  input('trust_tests', 'Give marks even if the tests seem faulty (--trust-tests)', { type: 'checkbox' });
+
 export const scaleField = (more = {}) =>
   input('scale', 'Maximum mark', {
     type: 'number',
@@ -78,6 +81,7 @@ export function submission() {
           field('paths', 'Run only these modules or folders', paths),
           input('pytest_args', 'Run only matching tests (pytest -k)', { placeholder: 'deposit or withdraw' }),
         ),
+        trustField(),
         list,
       ),
     ],
@@ -102,6 +106,7 @@ export function submission() {
       options: {
         layout: values.layout,
         scale: +values.scale || undefined,
+        trust_tests: values.trust_tests || undefined,
         paths: values.paths ? words(values.paths, ',') : undefined,
         pytest_args: values.pytest_args ? ['-k' + values.pytest_args] : undefined,
       },

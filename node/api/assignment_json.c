@@ -1,6 +1,7 @@
 #include "node/api/assignment_json.h"
 
 #include "node/assignments/troubles.h"
+#include "node/marks/result.h"
 #include "node/marks/review.h"
 #include "node/report/document.h"
 
@@ -10,9 +11,9 @@ static void put_id(struct json_out *out, const char *key, uint64_t id)
     json_out_key_str(out, key, id ? id_eval_format(id, text) : NULL);
 }
 
-static bool has_mark(const struct ledger_attempt *attempt)
+static bool has_mark(const struct ledger *ledger, const struct ledger_attempt *attempt)
 {
-    return attempt && attempt->state == MARKING_MARKED;
+    return attempt && attempt->state == MARKING_MARKED && !ledger->withheld;
 }
 
 /* ---- attempts -------------------------------------------------------------------------------- */
@@ -32,7 +33,8 @@ static void put_attempt(const struct ledger *ledger, const struct ledger_row *ro
         [MARKING_FAULT] = "fault",       [MARKING_NOT_CLONED] = "not-cloned",
         [MARKING_STALLED] = "stalled"};
     const struct marking *files = attempt->files;
-    bool shows_mark = attempt->run && has_mark(attempt) && !is_hidden;
+    bool shows_mark = attempt->run && has_mark(ledger, attempt) && !is_hidden;
+    bool is_withheld = attempt->state == MARKING_MARKED && ledger->withheld;
     char hash[HASH_HEX];
     json_out_key_uint(out, "number", attempt->number);
     put_id(out, "evaluation", ledger_evaluation(attempt));
@@ -40,8 +42,9 @@ static void put_attempt(const struct ledger *ledger, const struct ledger_row *ro
     json_out_key_str(out, "hash",
                      doc_hash_is_set(&files->tree) ? hash_hex(&files->tree, hash) : NULL);
     json_out_key_bool(out, "by_staff", files->of.by_staff);
-    json_out_key_str(out, "status", states[attempt->state]);
-    json_out_key_str(out, "message", troubles_of_attempt(attempt));
+    json_out_key_str(out, "status", states[is_withheld ? MARKING_UNMARKED : attempt->state]);
+    json_out_key_str(out, "message",
+                     is_withheld ? "No mark yet: " RESULT_WITHHELD "." : troubles_of_attempt(attempt));
     json_out_key_bool(out, "permitted", attempt->is_permitted);
     json_out_key(out, "counts");
     if (is_hidden && attempt->is_permitted && ledger->assignment->settings.counts_best)
@@ -86,6 +89,7 @@ void assignment_json_head(const struct assignment_shown *self, struct json_out *
     document_put_time(out, "changed_at", assignment->tests.changed_ms);
     put_id(out, "previous", assignment->tests.previous);
     json_out_key_bool(out, "solution", assignment->tests.has_solution);
+    json_out_key_uint(out, "marking_rules", assignment->tests.rules);
     json_out_close_object(out);
     json_out_key_uint(out, "student_count", assignment->student_count);
     json_out_key_uint(out, "handed_in", self->ledger->handed_in);
@@ -116,6 +120,7 @@ static void put_members(const struct assignee *student, struct json_out *out)
 static void put_student(const struct assignment_shown *self, const struct ledger_row *row,
                         struct json_out *out)
 {
+    const struct ledger *ledger = self->ledger;
     const struct ledger_attempt *counted = row->counted;
     uint32_t mark_e5 = counted ? counted->mark_e5 : 0;
     owned_adjustment adjustment = {0};
@@ -135,10 +140,10 @@ static void put_student(const struct assignment_shown *self, const struct ledger
     if (is_adjusted)
         adjustment_put(&adjustment,
                        (!counted || counted->state < MARKING_RUNNING) &&
-                           adjustment_is_outdated(&adjustment, has_mark(counted), mark_e5),
+                           adjustment_is_outdated(&adjustment, has_mark(ledger, counted), mark_e5),
                        false, out);
     else
-        document_put_mark(out, "mark", has_mark(counted), mark_e5);
+        document_put_mark(out, "mark", has_mark(ledger, counted), mark_e5);
     document_put_mark(out, "previous_mark", row->has_previous, row->previous_e5);
 }
 
@@ -183,7 +188,7 @@ void assignment_json_page(const struct assignment_shown *self, const struct ledg
     const struct settings *settings = &ledger->assignment->settings;
     owned_adjustment adjustment = {0};
     bool is_adjusted = settings->is_published && find_adjustment(self, row, &adjustment);
-    bool shows_mark = has_mark(row->counted) && !hides_marks(ledger, row);
+    bool shows_mark = has_mark(ledger, row->counted) && !hides_marks(ledger, row);
     settings_put(settings, assignment_deadline(ledger->assignment, row->student), out);
     json_out_key_uint(out, "scale", ledger->assignment->tests.scale);
     json_out_key_str(out, "student", row->student->name);

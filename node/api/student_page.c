@@ -67,9 +67,10 @@ static bool find_run(const struct backend *backend, const struct submit *submit,
     return out->id != 0 && out->state != MARKING_WITHDRAWN;
 }
 
-static void put_receipt(const struct backend *backend, const struct assignment *assignment,
+static void put_receipt(const struct backend *backend, const struct ledger *class,
                         const struct marking *run, struct buf *text)
 {
+    const struct assignment *assignment = class->assignment;
     size_t count, kept = 0;
     owned_mem struct marking *runs = classes_runs(backend, assignment->id, &count);
     owned_ledger ledger;
@@ -80,6 +81,7 @@ static void put_receipt(const struct backend *backend, const struct assignment *
             runs[kept++] = runs[i];
     runs[kept++] = *run; /* the array has one more item */
     ledger_init(&ledger, assignment, runs, kept);
+    ledger.withheld = class->withheld;
     const struct ledger_row *row = ledger_find(&ledger, run->of.student);
     json_out_init(&out, text);
     json_out_open_object(&out);
@@ -107,7 +109,7 @@ static void on_accepted(void *arg, const struct submit *submit)
     }
     log_info("handed_in", "assignment=%" PRIu64 " student=%" PRIu64 " id=%" PRIu64, self->id,
              self->student, run.id);
-    put_receipt(request->backend, ledger->assignment, &run, &text);
+    put_receipt(request->backend, ledger, &run, &text);
     if (request->x)
         http_set_headerf(request->x, "Location", "/evaluation/%" PRIu64, run.id);
     assignment_request_respond(self, 202, &text);

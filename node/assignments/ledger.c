@@ -148,6 +148,21 @@ static void fill_row(struct ledger *self, struct ledger_row *row, size_t run_cou
 
 /* ---- the class ------------------------------------------------------------------------------- */
 
+/* If the solution lacks a package, no run is marked. */
+static const char *why_withheld(const struct ledger *self)
+{
+    size_t count = self->assignment->student_count;
+    owned_mem struct symptoms *all = mem_new_array(count + 1, sizeof *all);
+    for (size_t i = 0; i < count; i++)
+        if (self->rows[i].counted && self->rows[i].counted->run)
+            all[i] = self->rows[i].counted->run->symptoms;
+    struct symptoms_shared shared = symptoms_share(all, count);
+    if (shared.lacking >= SYMPTOMS_CLASS_MIN && !self->assignment->tests.has_solution)
+        return "an import in the tests fails for every student: the tests lack a package, or "
+               "nobody submitted that module";
+    return shared.free_marks >= SYMPTOMS_CLASS_MIN ? SYMPTOMS_FREE_MARKS : NULL;
+}
+
 void ledger_init(struct ledger *out, const struct assignment *assignment,
                  const struct marking *runs, size_t count)
 {
@@ -170,6 +185,7 @@ void ledger_init(struct ledger *out, const struct assignment *assignment,
             (struct ledger_row){.student = &assignment->students[i], .has_hidden = has_hidden};
         fill_row(out, &out->rows[i], kept);
     }
+    out->withheld = why_withheld(out);
 }
 
 void ledger_fini(struct ledger *self)

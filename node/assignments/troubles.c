@@ -99,6 +99,13 @@ void troubles_of_node(const struct ledger *ledger, struct gap_causes causes, str
 
 void troubles_of_class(const struct ledger *ledger, struct opt_list *out)
 {
+    if (ledger->withheld) {
+        owned_mem char *text = mem_printf(
+            "Nobody gets a mark, because %s. The results of the class (`testmesh show`) have the "
+            "details. Replace the tests, with --trust-tests if the marks are right",
+            ledger->withheld);
+        opt_list_add(out, text);
+    }
     add_students(ledger, MARKING_NOT_CLONED,
                  "The mesh could not clone the repositories of these students, and they have not "
                  "handed in on time since; they may need an extension",

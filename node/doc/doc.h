@@ -335,6 +335,7 @@ struct doc_rec {
     const char *disturbed; /* how the machine disturbed this run; likewise */
     const char *skips;     /* why tests were skipped; or NULL. Needs doc_has_recipes() */
     const char *broken; /* a syntax error in the instructor's files, which this module met; or NULL */
+    const char *missing; /* imports that failed, as in struct job_result; or NULL */
     const char *notes;  /* what a format noted on the project, a line each; or NULL */
     uint64_t collected;       /* of a sliced module: as in struct slices_report; or 0 */
     const uint32_t *slice_ms; /* with `collected`: the time of each of the SLICES; else NULL */

@@ -69,6 +69,7 @@ void put_functions(struct json_out *json, const struct doc_rec *rec)
     put_details(json, rec);
     put_texts(json, "late", rec->late, rec->late_count);
     put_optional(json, "broken", rec->broken);
+    put_optional(json, "missing", rec->missing);
     put_optional(json, "notes", rec->notes);
 }
 
@@ -123,6 +124,7 @@ void take_functions(struct take *in, const void *rec_json, struct doc_rec *to)
     take_details(in, rec_json, functions, to->function_count);
     to->functions = functions;
     to->broken = take_optional(in, rec_json, "broken", DOC_TEXT_MAX);
+    to->missing = take_optional(in, rec_json, "missing", DOC_TEXT_MAX);
     to->notes = take_optional(in, rec_json, "notes", DOC_TEXT_MAX);
     to->late = take_texts(in, rec_json, "late", DOC_LATE_MAX, &to->late_count);
 }
@@ -139,6 +141,7 @@ void doc_copy_functions(struct arena *arena, struct doc_rec *to)
         functions[i].skips = arena_text(arena, functions[i].skips, DOC_TEXT_MAX);
     }
     to->broken = arena_text(arena, to->broken, DOC_TEXT_MAX);
+    to->missing = arena_text(arena, to->missing, DOC_TEXT_MAX);
     to->notes = arena_text(arena, to->notes, DOC_TEXT_MAX);
     const char **late = arena_take_array(arena, to->late_count, sizeof *late);
     for (size_t i = 0; i < to->late_count; i++)

@@ -91,6 +91,7 @@ struct doc_grading {
      * Needs DOC_MARKING_REAL_RUNNERS. */
     const uint32_t *runs;
     enum doc_marking rules;
+    bool trusts_tests; /* node/score/symptoms.h withholds no marks; needs real runners */
 };
 
 /* Whether the tests are in a format of course tests. NULL gives false. */

@@ -107,6 +107,7 @@ static void add_details(struct functions *self, const struct job_result *result,
     }
     rec->notes = result->verdict.notes[0] ? result->verdict.notes : NULL;
     rec->broken = is_control && result->broken[0] ? result->broken : NULL;
+    rec->missing = result->missing[0] ? result->missing : NULL;
 }
 
 static void mask(const struct variables *secrets, struct job_result *result)
@@ -115,6 +116,7 @@ static void mask(const struct variables *secrets, struct job_result *result)
     variables_mask(secrets, &result->output.kept);
     variables_mask_text(secrets, result->verdict.message);
     variables_mask_text(secrets, result->verdict.notes);
+    variables_mask_text(secrets, result->missing);
     variables_mask_text(secrets, result->fault.text);
 }
 

@@ -17,6 +17,7 @@ enum gap {
 /* A zeroed value has no gaps. */
 struct gaps {
     bool has[GAP_KINDS];
+    bool is_withheld; /* of an attempt: the other attempts here withhold the class's marks */
 };
 
 /* The data that a node lacks or may lack. */

@@ -525,6 +525,8 @@ void document_put(struct buf *text, const struct view *view, const struct host_l
     if (view->doc->req && view->doc->req->grading)
         put_texts(&out, "formats", view->doc->req->grading->formats,
                   view->doc->req->grading->format_count);
+    if (summary->grading && summary->grading->module_count > 0)
+        json_out_key_uint(&out, "marking_rules", summary->grading->rules);
     put_run_info(&out, summary);
     if (stale_ms > 0)
         json_out_key_uint(&out, "stale_ms", stale_ms);
@@ -564,7 +566,7 @@ char *document_tag(const struct doc *doc, const struct doc *review, const struct
 {
     return mem_printf("%" PRIu64 "-%" PRIx64 "-%" PRIx64 "-%d", doc->id,
                       doc->digest ^ (review ? review->digest : 0) ^
-                          hash_u64(gaps.has, sizeof gaps.has),
+                          hash_u64(&gaps, sizeof gaps),
                       doc_is_final(doc) ? 0 : live->revision, (int)audience);
 }
 

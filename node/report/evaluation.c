@@ -8,6 +8,7 @@
 #include "node/report/report.h"
 #include "node/report/reviews.h"
 #include "node/report/search.h"
+#include "node/request/classes.h"
 #include "node/request/lookup.h"
 #include "node/request/pending.h"
 #include "proto/base/mem.h"
@@ -90,7 +91,7 @@ static void respond(const struct request *request, const struct doc *doc)
     struct host_live live;
     host_live(request->backend->config.host, doc->id, &live);
     const struct doc *review = reviews_find(request->backend, doc_origin(doc));
-    struct gaps gaps = gaps_of_evaluation(backend_gap_causes(request->backend), doc);
+    struct gaps gaps = classes_gaps(request->backend, doc);
     owned_mem char *tag = document_tag(doc, review, &live, gaps, request_audience(request));
     if (http_not_modified(request->x, tag)) {
         host_live_fini(&live);

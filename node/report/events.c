@@ -18,6 +18,7 @@
 #include "node/report/report.h"
 #include "node/report/reviews.h"
 #include "node/report/search.h"
+#include "node/request/classes.h"
 #include "node/request/pending.h"
 #include "proto/base/mem.h"
 
@@ -343,7 +344,7 @@ static void look(struct watched *self, const struct doc *doc, uint64_t stale_ms)
                           .watched = self,
                           .doc = doc,
                           .review = reviews_find(self->backend, doc_origin(doc)),
-                          .gaps = gaps_of_evaluation(backend_gap_causes(self->backend), doc),
+                          .gaps = classes_gaps(self->backend, doc),
                           .is_search = doc->req && doc->req->search};
     host_live(self->backend->config.host, doc->id, &look->live);
     look->is_new = note_look(self, look, stale_ms);

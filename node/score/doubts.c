@@ -35,18 +35,6 @@ void doubts_withhold(struct doubts *self, const char *kind, const char *path, ch
         self->summary->withheld = why_owned;
 }
 
-bool doubts_has_run(const struct doubts *self, const struct summary_project *project)
-{
-    size_t results = 0;
-    for (size_t i = 0; project && i < project->module_count; i++) {
-        const struct summary_module *module = &self->summary->modules[project->first_module + i];
-        if (module->is_given && !summary_has_given_result(module))
-            return false;
-        results += module->is_given;
-    }
-    return results > 0;
-}
-
 /* ---- tests that cannot be used --------------------------------------------------------------- */
 
 static void check_syntax(struct doubts *self)
@@ -89,7 +77,7 @@ static void check_controls_ran(struct doubts *self)
         bool is_solution = which == DOC_CONTROL_SOLUTION;
         if (control->phase != SUMMARY_FINISHED) {
             summary->is_undecided = summary->is_undecided || is_solution;
-        } else if (doubts_has_run(self, control)) {
+        } else if (summary_has_run(summary, control)) {
             continue;
         } else if (is_solution) {
             summary->incomplete = summary->incomplete || control->blame == BLAME_CLUSTER;
@@ -414,6 +402,7 @@ void doubts_find(struct summary *summary, const struct doc *doc, const struct we
         check_controls_ran(&self);
         check_ungraded(&self);
         check_pools(&self);
+        doubts_check_class(&self);
         check_worth(&self);
         if (!is_broken)
             check_functions(&self);

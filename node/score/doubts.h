@@ -17,6 +17,9 @@ void doubts_find_disturbed(struct summary *summary);
 /* Adds the warning of no_sandbox.h where it applies, however many others there are. */
 void doubts_find_no_sandbox(struct summary *summary, const struct doc *doc);
 
+/* Takes the mark from the complete summary of an attempt whose class has its marks withheld. */
+void doubts_withhold_attempt(struct summary *summary);
+
 /* ---- for the parts of this module ------------------------------------------------------------ */
 
 struct doubts {
@@ -33,8 +36,8 @@ void doubts_warn(struct doubts *self, const char *kind, const char *path, char *
 /* The same, and nobody gets a mark. */
 void doubts_withhold(struct doubts *self, const char *kind, const char *path, char *why_owned);
 
-/* Says whether every module of the instructor's ran in this project, which may be NULL. */
-bool doubts_has_run(const struct doubts *self, const struct summary_project *project);
+/* doubts_class.c: the symptoms of symptoms.h. */
+void doubts_check_class(struct doubts *self);
 
 /* doubts_files.c: the instructor's files that replace submitted ones. */
 void doubts_check_files(struct doubts *self);

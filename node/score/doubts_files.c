@@ -47,7 +47,7 @@ static uint64_t hash_outcomes(const struct summary *summary, const struct summar
 static void tell(struct doubts *self, const char *file, const struct tally *tally, size_t unplanned)
 {
     struct summary *summary = self->summary;
-    bool is_checked = doubts_has_run(self, summary_control(summary, DOC_CONTROL_EMPTY));
+    bool is_checked = summary_has_run(summary, summary_control(summary, DOC_CONTROL_EMPTY));
     /* Each attempt at an assignment is judged alone, so that no classmate changes its mark. */
     bool is_assignment = summary->hand_in.assignment && !summary->hand_in.student;
     bool may_hide_all = !is_assignment && tally->students > 0 && tally->different == 0 &&
@@ -102,11 +102,11 @@ static enum likeness *compare_with_empty(const struct doubts *self)
     const struct summary *summary = self->summary;
     const struct summary_project *empty = summary_control(summary, DOC_CONTROL_EMPTY);
     enum likeness *all = mem_new_array(summary->project_count + 1, sizeof *all);
-    if (!doubts_has_run(self, empty))
+    if (!summary_has_run(summary, empty))
         return all;
     uint64_t outcomes = hash_outcomes(summary, empty);
     for (size_t p = 0; p < summary->project_count; p++)
-        if (doubts_has_run(self, &summary->projects[p]))
+        if (summary_has_run(summary, &summary->projects[p]))
             all[p] =
                 hash_outcomes(summary, &summary->projects[p]) == outcomes ? LIKE_EMPTY : DIFFERENT;
     return all;

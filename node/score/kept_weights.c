@@ -8,10 +8,12 @@ const struct doc_grading *kept_weights_init(struct kept_weights *self, const str
 {
     const struct doc_grading *grading = earlier->req->grading;
     *self = (struct kept_weights){0};
-    /* A solution decides the weights alone, and the first rules keep none. */
-    if (!grading || grading->control_count != DOC_CONTROL_EMPTY + 1)
-        return grading;
+    if (!grading)
+        return NULL;
     self->grading = *grading;
+    /* A solution decides the weights alone, and the first rules keep none. */
+    if (grading->control_count != DOC_CONTROL_EMPTY + 1)
+        return &self->grading;
     self->grading.weight_count = 0;
     if (!keeps_results)
         return &self->grading;

@@ -46,6 +46,33 @@ struct marking marking_of(const struct doc *doc, const struct summary *summary)
     self.nota_e5 = self.state == MARKING_MARKED ? summary->projects[0].marks.nota_e5 : 0;
     self.scale = summary->scale;
     self.tree = project.tree;
+    if (self.state == MARKING_MARKED && summary->grading && !summary->grading->trusts_tests)
+        self.symptoms = symptoms_of(summary, &summary->projects[0]);
+    return self;
+}
+
+static void put_symptoms(struct json_out *json, const struct symptoms *self)
+{
+    if (!self->is_known)
+        return;
+    put_flag(json, "free_marks", self->has_free_marks);
+    put_count(json, "blocked", self->blocked);
+    json_out_key(json, "imports");
+    json_out_open_array(json);
+    for (size_t i = 0; i < SYMPTOMS_IMPORTS_MAX && self->imports[i]; i++)
+        json_out_uint(json, self->imports[i]);
+    json_out_close_array(json);
+}
+
+static struct symptoms take_symptoms(struct take *in, const json_t *from)
+{
+    size_t count;
+    const json_t *imports = take_array(in, from, "imports", SYMPTOMS_IMPORTS_MAX, &count);
+    struct symptoms self = {.is_known = imports != NULL,
+                            .has_free_marks = take_flag(in, from, "free_marks"),
+                            .blocked = (uint32_t)take_uint(in, from, "blocked", UINT32_MAX)};
+    for (size_t i = 0; i < count; i++)
+        self.imports[i] = (uint32_t)take_number_at(in, imports, "imports", i, UINT32_MAX);
     return self;
 }
 
@@ -61,6 +88,7 @@ void marking_encode(const struct marking *self, struct json_out *json)
     put_count(json, "scale", self->scale);
     put_flag(json, "hidden", self->has_hidden);
     put_hash(json, "tree", &self->tree);
+    put_symptoms(json, &self->symptoms);
     json_out_close_object(json);
 }
 
@@ -76,6 +104,7 @@ struct marking marking_decode(const json_t *entry)
         .nota_e5 = (uint32_t)take_uint(&in, from, "nota_e5", UINT32_MAX),
         .scale = (uint32_t)take_uint(&in, from, "scale", DOC_SCALE_MAX),
         .has_hidden = take_flag(&in, from, "hidden"),
+        .symptoms = take_symptoms(&in, from),
         .tree = take_hash(&in, from, "tree")};
     return in.err.code == ERR_NONE && self.of.assignment ? self : (struct marking){0};
 }

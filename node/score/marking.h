@@ -3,7 +3,7 @@
 #ifndef NODE_SCORE_MARKING_H
 #define NODE_SCORE_MARKING_H
 
-#include "node/score/summary.h"
+#include "node/score/symptoms.h"
 #include "proto/base/json.h"
 
 /* The index stores these numbers. Among the runs of one attempt, the smallest state counts. */
@@ -29,6 +29,7 @@ struct marking {
     uint32_t nota_e5;         /* if MARKING_MARKED; without a deduction */
     uint32_t scale;
     struct hash tree; /* of the student's files; none while they are not cloned */
+    struct symptoms symptoms; /* if MARKING_MARKED, and the tests are not trusted */
 };
 
 /* `summary` is that of `doc`. */

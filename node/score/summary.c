@@ -534,6 +534,23 @@ const struct summary_project *summary_control(const struct summary *self, enum d
     return which < self->control_count ? &self->projects[self->project_count + which] : NULL;
 }
 
+bool summary_has_run(const struct summary *self, const struct summary_project *project)
+{
+    size_t results = 0;
+    for (size_t i = 0; project && i < project->module_count; i++) {
+        const struct summary_module *module = &self->modules[project->first_module + i];
+        if (module->is_given && !summary_has_given_result(module))
+            return false;
+        results += module->is_given;
+    }
+    return results > 0;
+}
+
+bool summary_has_full_marks(const struct summary_project *project)
+{
+    return project->marks.nota_e5 >= project->marks.scale * 100000;
+}
+
 bool summary_has_given_result(const struct summary_module *module)
 {
     return module->is_given && module->rec && module->blame != BLAME_CLUSTER;

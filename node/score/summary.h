@@ -235,6 +235,12 @@ void summary_fini(struct summary *self);
 /* Returns borrowed, NULL if the evaluation has no such control. */
 const struct summary_project *summary_control(const struct summary *self, enum doc_control which);
 
+/* Says whether every module of the instructor's ran in this project, which may be NULL. */
+bool summary_has_run(const struct summary *self, const struct summary_project *project);
+
+/* By `marks`, even if the project has no mark. */
+bool summary_has_full_marks(const struct summary_project *project);
+
 /* Says whether a module is the instructor's, and has a record that counts. */
 bool summary_has_given_result(const struct summary_module *module);
 

@@ -414,6 +414,8 @@ static void build(const struct rerun *self, struct delta *out)
     __attribute__((cleanup(kept_weights_fini))) struct kept_weights weights;
     bool keeps_results = delta.res_count > 0 && recs[0].p < self->count;
     req.grading = kept_weights_init(&weights, self->earlier, keeps_results);
+    if (self->request->trusts_tests && doc_has_real_runners(req.grading))
+        weights.grading.trusts_tests = true;
     req.ignored = ignored;
     req.ignored_count = left_out.count;
     req.remarks = remarks;

@@ -45,6 +45,7 @@ static int ask_earlier(struct submit *self, const struct submit_facts *facts,
 {
     (void)facts;
     (void)err;
+    self->input.rerun.trusts_tests = self->input.options.trusts_tests;
     /* Only the unpacking and the reading of logs need the first answer. */
     if (*self->stage == &stage_find_earlier || self->input.has_archive[SUBMIT_PROJECTS] ||
         !self->input.rerun.options)

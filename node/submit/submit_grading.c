@@ -429,6 +429,16 @@ void submit_grading_note_limit(struct submit_grading *self, uint32_t timeout_s, 
                             asked[i].name, (double)asked[i].ms / 1e3, (double)limit_ms / 1e3));
 }
 
+void submit_grading_note_rules(struct submit_grading *self, bool is_inherited)
+{
+    if (self->doc.module_count > 0 && self->doc.rules < DOC_MARKING_NEWEST)
+        note(self, SURVEY_PATH,
+             mem_printf("the earlier rules of marking apply, because %s: the runners of other "
+                        "graders are imitated, and a student's conftest.py is loaded",
+                        is_inherited ? "the assignment was created with them"
+                                     : "a node ran an earlier release when the tests were sent"));
+}
+
 void submit_grading_note_env(struct submit_grading *self)
 {
     note(self, "", mem_strdup("the students' code can read the values of the variables"));

@@ -31,7 +31,7 @@ static char *list_names(void)
 {
     struct buf names = BUF_INIT;
     submit_run_put_names(&names);
-    buf_puts(&names, "layout own_tests test_timeout_s scale");
+    buf_puts(&names, "layout own_tests test_timeout_s scale trust_tests");
     return buf_steal(&names);
 }
 
@@ -85,6 +85,10 @@ static int read_grading(struct submit_options *self, const char *name, const jso
             return bad(err, "test_timeout_s must be a whole number from 1 to 86400");
         self->test_timeout_s = (uint32_t)number;
         return 0;
+    }
+    if (strcmp(name, "trust_tests") == 0) {
+        self->trusts_tests = json_is_true(value);
+        return json_is_boolean(value) ? 0 : bad(err, "trust_tests must be true or false");
     }
     if (strcmp(name, "scale") == 0) {
         if (read_number(value, 1, DOC_SCALE_MAX, &number))

@@ -15,6 +15,7 @@ struct submit_options {
     enum submit_own own_tests;
     uint32_t test_timeout_s; /* 0: unsaid, as are the next ones */
     uint32_t scale;
+    bool trusts_tests;
     enum intake_layout layout;
     bool has_solution;   /* the form has that field */
     struct arena *arena; /* owned; or NULL */
@@ -26,7 +27,7 @@ int submit_check_by(const char *text, struct err *err) ERR_CHECKED;
 /* Reads the word of a form's field or an option. False for anything but a layout's name. */
 bool submit_read_layout(const char *word, enum intake_layout *out);
 
-/* Reads a JSON object: layout, own_tests, test_timeout_s, scale, and the options of submit_run.h.
+/* Reads a JSON object: the options above, and the options of submit_run.h.
  * Empty text is no options. Errors: ERR_INVALID "bad-json", ERR_UNPROCESSABLE "bad-option" with
  * the option's name. */
 int submit_options_read(struct submit_options *self, const char *text, size_t len,

@@ -15,6 +15,7 @@ import pytest
 # Import no module here whose name a file of the project could have.
 if TYPE_CHECKING:  # server.py supplies these at run time
     import late
+    import missing
     import payload
     import plugin
     import records
@@ -158,7 +159,17 @@ class Guard(plugin.Recorder):
         self.watch = watch.Watch(self.owner, self.has_settings)
         self.excuses: dict[tuple[str, str], str | None] = {}  # (nodeid, when) -> what the project did to excuse it
         self.foreign: list[pytest.Item] = []  # kept, so that no other object gets their ids
+        self.error: BaseException | None = None  # of the phase that is reported next
         self.alarm = late.Alarm(root, job["given"]["import_ms"])
+
+    def _tell_missing(self, error: BaseException | None) -> None:
+        if error is not None:
+            missing.tell(self.stream, self.owner, self.module, error)
+
+    def _tell_problem(self, report: Any) -> None:
+        if report.failed:
+            self._tell_missing(self.collecting)
+        super()._tell_problem(report)
 
     # Settings
 
@@ -168,10 +179,11 @@ class Guard(plugin.Recorder):
 
     @pytest.hookimpl(hookwrapper=True, tryfirst=True)
     def pytest_load_initial_conftests(self, early_config: Any, parser: Any,
-                                      args: list[str]) -> Iterator[None]:
+                                      args: list[str]) -> Generator[None, Any, None]:
         if self.has_settings:
             self._use_patterns(early_config.getini("python_functions"), early_config.getini("python_classes"))
-        yield
+        result = yield
+        self._tell_missing(result.excinfo and result.excinfo[1])
         self.is_chosen = not self.has_settings and list(args) != self.arguments
         if not self.is_chosen:
             return
@@ -275,6 +287,7 @@ class Guard(plugin.Recorder):
         errors = [call.excinfo and call.excinfo.value]
         yield from super().pytest_runtest_makereport(item, call)
         errors.append(call.excinfo and call.excinfo.value)  # that of a unittest stands there only now
+        self.error = errors[-1]
         self.excuses[item.nodeid, call.when] = self.watch.explain(item, errors)
 
     @pytest.hookimpl(tryfirst=True)
@@ -288,6 +301,9 @@ class Guard(plugin.Recorder):
             report.outcome, report.longrepr = "failed", excuse
             if hasattr(report, "wasxfail"):
                 del report.wasxfail
+        if report.failed:
+            self._tell_missing(self.error)
+        self.error = None
         super().pytest_runtest_logreport(report)
 
 

@@ -151,6 +151,7 @@ def load_plugin(parts, will_serve):
     parts["imports"] = lambda: load("imports", plugin=parts["plugin"], r=parts["records"])
     parts["seeds"] = load("seeds", plugin=parts["plugin"],
                           **{name: getattr(parts["_generators"], name) for name in ("Libraries", "Scopes", "derive")})
+    parts["missing"] = load("missing", cause=parts["cause"], records=parts["records"])
     parts["given"] = load("given", late=load("late"), watch=load("watch"), **parts)
     parts["given"].load_whole = lambda: load("whole", late=parts["given"].late, **parts)
     load("names").look_at_fewer([parts[name] for name in ("plugin", "ending", "together", "given", "seeds")], will_serve)

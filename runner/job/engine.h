@@ -267,6 +267,10 @@ struct job_result {
      * "tests/helpers.py, line 3: SyntaxError: invalid syntax". Empty for none. The project cannot
      * influence it. */
     char broken[RECORD_BROKEN_MAX + 1];
+    /* With `job_given.has_real_runners`: the imports in the instructor's files that found no module
+     * and caused a failure, as lines such as "yaml tests/test_a.py, line 1". The project can forge
+     * them. */
+    char missing[RECORD_BROKEN_MAX + 2];
     struct buf blob; /* describe, compile, install, discover: JSON text; run, together: a zip */
     struct job_files *files; /* of a session's module: what that zip became; or NULL. Borrowed */
     /* Together: all modules; the verdicts of those that were not told may be taken. */

@@ -171,6 +171,7 @@ void job_judge_again(struct verdict *verdict, struct job_result *result)
     result->functions = verdict->sums;
     result->function_count = verdict->sums ? verdict->function_count : 0;
     memcpy(result->broken, verdict->broken, sizeof result->broken);
+    memcpy(result->missing, verdict->missing, sizeof result->missing);
     result->records = verdict;
     tell_limit(&result->end, result);
 }

@@ -34,6 +34,7 @@
  *                 number, hint               all that a format says of a test so far (credit.h)
  *  19 sliced      digest                     of the tests that a sliced module collected (slices.h)
  *  20 spent       slice, duration us         a phase of a test of that slice
+ *  21 missing     text                       a line of `job_result.missing`, without its end
  */
 #ifndef RUNNER_JOB_RECORD_H
 #define RUNNER_JOB_RECORD_H
@@ -84,6 +85,7 @@ enum record_kind {
     RECORD_CREDIT,
     RECORD_SLICED,
     RECORD_SPENT,
+    RECORD_MISSING,
     RECORD_KINDS,
 };
 
@@ -222,6 +224,7 @@ struct record {
         struct {
             struct cursor_text broken;
         } checked;
+        struct cursor_text missing;
         struct {
             uint64_t index;
             struct record_credit told;

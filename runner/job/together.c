@@ -151,6 +151,11 @@ bool together_take(struct together *self, struct verdict *process, const struct 
     case RECORD_SPENT:
     case RECORD_TURN:
         return take_modules(self, process, record);
+    case RECORD_MISSING: /* an initial conftest.py fails outside of any turn, for all modules */
+        for (size_t i = 0; i < self->count; i++)
+            if (self->now == 0 || self->now == i + 1)
+                verdict_take_record(&self->modules[i].verdict, record);
+        return false;
     case RECORD_BEGIN:
     case RECORD_INTERNAL:
     case RECORD_END:

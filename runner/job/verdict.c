@@ -278,6 +278,21 @@ static bool take_checked(struct verdict *self, const struct record *record)
     return false;
 }
 
+/* Keeps the first place of each missing module, as far as there is room. */
+static bool take_missing(struct verdict *self, struct cursor_text text)
+{
+    if (!self->given || !self->given->has_real_runners)
+        return false;
+    owned_mem char *line = mem_printf("%.*s\n", (int)text.len, text.data);
+    size_t used = strlen(self->missing), len = strlen(line);
+    for (const char *at = self->missing; *at; at += strcspn(at, "\n") + 1)
+        if (strncmp(at, line, strcspn(line, " ") + 1) == 0)
+            return false;
+    if (used + len < sizeof self->missing)
+        memcpy(self->missing + used, line, len + 1);
+    return false;
+}
+
 bool verdict_take_record(struct verdict *self, const struct record *record)
 {
     switch (record->kind) {
@@ -325,6 +340,8 @@ bool verdict_take_record(struct verdict *self, const struct record *record)
         return false;
     case RECORD_CHECKED:
         return take_checked(self, record);
+    case RECORD_MISSING:
+        return take_missing(self, record->missing);
     case RECORD_TIMEOUT:
         self->marker_ms = (uint32_t)record->timeout.ms;
         return false;

@@ -179,6 +179,7 @@ struct verdict {
     /* NULL but for a module of the instructor's; set behind verdict_init(), borrowed. */
     const struct job_given *given;
     char broken[RECORD_BROKEN_MAX + 1];  /* as in struct job_result */
+    char missing[RECORD_BROKEN_MAX + 2]; /* likewise */
     char notes[VERDICT_MESSAGE];         /* as in struct verdict_result */
     struct verdict_function **functions; /* by id */
     size_t function_count;

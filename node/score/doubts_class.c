@@ -1,0 +1,87 @@
+/* Symptoms that the whole class shares: the tests lack a package, or any project passes them. */
+#include "node/score/doubts.h"
+
+#include "node/score/symptoms.h"
+#include "proto/base/mem.h"
+
+#include <assert.h>
+#include <string.h>
+
+static void tell(struct doubts *self, const char *kind, const char *finding, const char *advice)
+{
+    if (self->summary->grading->trusts_tests)
+        doubts_warn(self, kind, "",
+                    mem_printf("The marks are given as you asked, although %s.", finding));
+    else
+        doubts_withhold(self, kind, "",
+                        mem_printf("Nobody gets a mark, because %s. %s If the marks are right, "
+                                   "send the tests again with --trust-tests.",
+                                   finding, advice));
+}
+
+/* One of the projects from `first` on has the import `key`. */
+static void tell_import(struct doubts *self, const struct summary_project *first, uint32_t key,
+                        const char *whom, const char *other_cause)
+{
+    const struct summary *summary = self->summary;
+    owned_mem char *line = NULL;
+    for (size_t p = first->p; !line && p < summary->project_count + summary->control_count; p++)
+        line = symptoms_find_import(summary, &summary->projects[p], key);
+    assert(line);
+    int len = (int)strcspn(line, " ");
+    owned_mem char *finding =
+        mem_printf("the import of %.*s in%s, fails for %s", len, line, line + len, whom);
+    owned_mem char *advice = mem_printf("Either the tests lack a package, which belongs in a "
+                                        "requirements.txt beside them, or %s.",
+                                        other_cause);
+    tell(self, "missing-package", finding, advice);
+}
+
+/* Says whether the empty project is still to run, and no result so far is below full marks. */
+static bool may_have_free_marks(const struct summary *summary, const struct symptoms *all)
+{
+    for (size_t p = 0; p < summary->project_count; p++)
+        if (all[p].is_known && !summary_has_full_marks(&summary->projects[p]))
+            return false;
+    return summary_control(summary, DOC_CONTROL_EMPTY)->phase != SUMMARY_FINISHED;
+}
+
+void doubts_check_class(struct doubts *self)
+{
+    struct summary *summary = self->summary;
+    if (!doc_has_real_runners(summary->grading) || summary->withheld)
+        return;
+    const struct summary_project *solution = summary_control(summary, DOC_CONTROL_SOLUTION);
+    uint32_t key = solution ? symptoms_of(summary, solution).imports[0] : 0;
+    if (key)
+        tell_import(self, solution, key, "the solution",
+                    "nobody submitted that module as a part of the solution");
+    owned_mem struct symptoms *all = mem_new_array(summary->project_count + 1, sizeof *all);
+    for (size_t p = 0; p < summary->project_count; p++)
+        all[p] = symptoms_of(summary, &summary->projects[p]);
+    struct symptoms_shared shared = symptoms_share(all, summary->project_count);
+    size_t lacking = solution ? 0 : shared.lacking;
+    /* An assignment is never complete, so its marked attempts decide, as in its ledger. */
+    bool is_assignment = summary->hand_in.assignment != 0;
+    if (!self->is_over && !is_assignment) {
+        summary->is_undecided |= !summary->grading->trusts_tests &&
+                                 (lacking || shared.free_marks || may_have_free_marks(summary, all));
+    } else if (lacking >= SYMPTOMS_CLASS_MIN) {
+        owned_mem char *whom = mem_printf("all %zu projects that reach it", lacking);
+        tell_import(self, summary->projects, shared.import, whom, "nobody submitted that module");
+    } else if (shared.free_marks >= (is_assignment ? SYMPTOMS_CLASS_MIN : 1)) {
+        tell(self, "all-pass", SYMPTOMS_FREE_MARKS,
+             "The tests may import a solution that lies among them: remove it, or name it with "
+             "the key \"solution\" in testmesh.ini or with --solution.");
+    }
+}
+
+void doubts_withhold_attempt(struct summary *summary)
+{
+    struct doubts self = {.summary = summary, .capacity = summary->warning_count};
+    assert(summary->hand_in.student);
+    doubts_withhold(&self, "class-withheld", "",
+                    mem_strdup("This attempt gets no mark while the marks of its assignment are "
+                               "withheld. The assignment's warnings give the reason."));
+    summary->projects[0].has_nota = summary->has_mean_nota = false;
+}

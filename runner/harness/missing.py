@@ -1,0 +1,53 @@
+"""Reports the imports in the instructor's files that fail because no such module exists.
+
+The node withholds the marks if one import fails for the whole class (node/score/symptoms.h).
+"""
+from __future__ import annotations
+
+import os
+import re
+from typing import TYPE_CHECKING, Any, Iterator
+
+if TYPE_CHECKING:  # server.py supplies these at run time
+    import cause
+    import records
+
+AUTOGRADER = "/autograder/source/"
+IMPORTLIB = ("<frozen importlib", os.path.join(os.path.dirname(os.__file__), "importlib", ""))
+# A frame of a printed traceback, in the styles of Python and of pytest; or its last line.
+PRINTED = (r"(?m)^(?:E? *File \"(?P<path>[^\"\n]+)\", line (?P<line>\d+)|(?P<short>\S+\.py):(?P<row>\d+): in "
+           r"|E? *ModuleNotFoundError: No module named '(?P<name>[\w.]+)')")
+
+
+def list_imports(error: BaseException) -> Iterator[tuple[str, str, int]]:
+    """The missing module, the file and the line of each import that has caused `error`. Child processes and the loader
+    of unittest pass their errors on only as text."""
+    for each in cause.chain(cause.unwrap(error)):
+        if isinstance(each, ModuleNotFoundError) and isinstance(each.name, str):
+            frames = [frame for frame in cause.walk(each.__traceback__) if not frame[0].startswith(IMPORTLIB)]
+            yield from ((each.name, *frame) for frame in frames[-1:])
+        elif each.args and isinstance(each.args[0], str) and "No module named" in each.args[0]:
+            yield from list_printed(each.args[0])
+
+
+def list_printed(text: str) -> Iterator[tuple[str, str, int]]:
+    frame = None
+    for found in re.finditer(PRINTED, text):
+        path = found["path"] or found["short"]
+        if path and not path.startswith(IMPORTLIB):
+            frame = path, int(found["line"] or found["row"])
+        elif frame and not path:
+            yield (found["name"], *frame)
+            frame = None
+
+
+def tell(stream: Any, owner: Any, module: str, error: BaseException) -> None:
+    """In the turn of a module that `error` has failed. `owner` is that of watch.py. An autograder's folder is the
+    folder of `module`."""
+    for name, path, line in list_imports(error):
+        if path.startswith(AUTOGRADER):
+            path = os.path.join(os.path.dirname(module), path[len(AUTOGRADER):])
+        path = os.path.normpath(os.path.join(owner.root, path))
+        text = "%s %s, line %d" % (name, path[len(owner.root):], line)
+        if owner.is_given(path) and " " not in name and text.isprintable():
+            stream.send(records.MISSING, text.encode()[:records.BROKEN_MAX].decode(errors="ignore"))
