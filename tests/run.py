@@ -450,7 +450,7 @@ TOGETHER = [["test_api.py", "test_bad_input.py", "test_diff.py", "test_events.py
              "test_uploads.py"],
             ["test_pages.py", "test_pages_before.py", "test_pages_form.py", "test_pages_large.py",
              "test_pages_assignment.py", "test_pages_dialogs.py", "test_pages_review.py", "test_pages_rooms.py"],
-            ["test_controls.py", "test_rerun.py", "test_stress_tester.py"],
+            ["test_controls.py", "test_rerun.py", "test_stress_tester.py", "test_withheld.py"],
             ["test_credit.py", "test_formats.py"],
             ["test_built_packages.py", "test_first_start.py", "test_pure_wheel.py"],
             ["test_commands.py", "test_doctests.py", "test_gradescope.py", "test_manual.py", "test_notebooks.py"],

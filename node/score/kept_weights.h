@@ -10,8 +10,8 @@ struct kept_weights {
     struct doc_weight *weights;
 };
 
-/* Returns the grading for a rerun of `earlier`, NULL if that has none. It borrows from `earlier`
- * and from `self`, which kept_weights_fini() ends in any case. */
+/* Returns the grading for a rerun of `earlier`, which is `self->grading`; NULL if that has none.
+ * It borrows from `earlier` and from `self`, which kept_weights_fini() ends in any case. */
 const struct doc_grading *kept_weights_init(struct kept_weights *self, const struct doc *earlier,
                                             bool keeps_results);
 void kept_weights_fini(struct kept_weights *self);

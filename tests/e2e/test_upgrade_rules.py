@@ -1,0 +1,116 @@
+"""Tests that commit 3fc932f7 has stored keep their rules of marking, although new tests get the real runners."""
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any, Iterator, NamedTuple
+
+import classrooms
+import gradescope_course
+import ipynb
+import pytest
+import released
+import zips
+from course import STAFF, Course, ask, mesh_with_tokens, token_options
+from node import PROGRAM, Node
+
+Files = dict[str, str]
+Marks = dict[str, Any]
+
+
+class Lesson(NamedTuple):
+    """Its marks differ between the versions of the rules."""
+    tests: Files
+    ana: Files
+    rui: Files
+
+
+GOOD = {"calc.py": gradescope_course.GOOD}
+WRONG = {"calc.py": gradescope_course.CLASS["half"]}
+TEST = "import calc\ndef test_mul(): assert calc.mul(2, 3) == 6\n"
+LESSONS = {
+    "conftest": Lesson({"tests/test_calc.py": TEST}, GOOD,
+                       {**WRONG, "conftest.py": "import calc\ncalc.mul = lambda a, b: 6\n"}),
+    "package": Lesson({"test_calc.py": TEST + "import yaml\n"}, GOOD, WRONG),
+    "all pass": Lesson({"test_calc.py": "def test_nothing(): pass\n"}, GOOD, WRONG),
+    "gradescope": Lesson(gradescope_course.ZIP, WRONG,
+                         {"calc.py": "from uncopied import *\n", "uncopied.py": GOOD["calc.py"]}),
+    "nbgrader": Lesson(ipynb.SOURCE, ipynb.submission(), ipynb.submission(
+        mean=ipynb.answer("mean", "import asyncio\nasyncio.run(asyncio.sleep(0))\n" + ipynb.MEAN))),
+    "classroom": Lesson({**{path: text for path, text in classrooms.WORKFLOW.items() if path != "calc_test.py"},
+                         "tests/calc_test.py": classrooms.CALC_TEST}, *list(classrooms.SUBMISSIONS.values())[:2]),
+}
+IN_CI = ("conftest", "package", "gradescope")
+
+
+def pack(**students: Files) -> tuple[str, str, bytes]:
+    return "file", "class.zip", zips.of_files({f"{name}/{path}": text for name, files in students.items()
+                                               for path, text in files.items()})
+
+
+def evaluate(node: Node, path: str, body: Any) -> Any:
+    response = ask(node, STAFF, "POST", path, body)
+    assert response.status == 202, response
+    document = ask(node, STAFF, "GET", f"/evaluation/{response.json()['id']}?wait=180").json()
+    assert document["status"] == "done", document
+    return document
+
+
+def grade(node: Node, lesson: Lesson) -> Any:
+    return evaluate(node, "/evaluation", [pack(Ana=lesson.ana, Rui=lesson.rui), ("layout", "class"),
+                                          ("tests", "tests.zip", zips.of_files(lesson.tests))])
+
+
+def marks(document: Any) -> Marks:
+    return {name: row["nota"] for name, row in document["projects"].items()}
+
+
+@pytest.fixture(scope="module")
+def old_program() -> str:
+    try:
+        return released.program(released.LATEST)
+    except released.NoHistory as why:
+        pytest.skip(str(why))
+
+
+@pytest.fixture
+def old_node(old_program: str, tmp_path: Path) -> Iterator[Node]:
+    with Node(tmp_path, *token_options(tmp_path), program=old_program) as node:
+        yield node
+
+
+@pytest.mark.parametrize("name", [pytest.param(name, marks=pytest.mark.ci if name in IN_CI else pytest.mark.soak)
+                                  for name in LESSONS])
+def test_only_new_tests_get_the_new_rules(old_node: Node, name: str) -> None:
+    node, lesson = old_node, LESSONS[name]
+    stored = grade(node, lesson)
+    path, before = f"/evaluation/{stored['id']}", marks(stored)
+    course = Course.create(node, STAFF, lesson.tests, "Ana\nRui\n")
+    course.hand_in("Ana", lesson.ana)
+    course.hand_in("Rui", lesson.rui)
+    in_course = course.wait_marked()
+    assert None not in [*before.values(), *in_course.values()]
+    node.stop()
+    node.program = PROGRAM
+    node.start()
+
+    assert (marks(course.get(path)), course.wait_marked()) == (before, in_course)
+    fresh = grade(node, lesson)  # first, so that the caches have the same files under the new rules
+    assert fresh["marking_rules"] == 1 and marks(fresh) != before
+    again = evaluate(node, path + "/rerun", {"options": {}})
+    assert (marks(again), again["marking_rules"]) == (before, 0)
+    assert marks(evaluate(node, path + "/rerun", [pack(Eva=lesson.rui)])) == {**before, "Eva": before["Rui"]}
+    replaced = course.ask("POST", course.path + "/tests", [("tests", "tests.zip", zips.of_files(lesson.tests))]).json()
+    assert replaced["tests"]["marking_rules"] == 0 and "the assignment was created with them" in str(replaced["notes"])
+    assert course.wait_marked() == in_course
+
+
+@pytest.mark.ci
+def test_a_mesh_with_an_older_node_uses_its_rules(old_program: str, tmp_path: Path) -> None:
+    with mesh_with_tokens(tmp_path, 2, "--slots", "1") as mesh:
+        old, new = mesh.nodes
+        old.program = old_program
+        mesh.start()
+        document = grade(new, LESSONS["package"])
+        assert (marks(document), document["marking_rules"]) == ({"Ana": 0, "Rui": 0}, 0)
+        assert "the earlier rules of marking apply, because a node" in str(document["remarks"])
+        assert marks(ask(old, STAFF, "GET", f"/evaluation/{document['id']}?wait=180").json()) == marks(document)
