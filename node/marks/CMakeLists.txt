@@ -24,6 +24,7 @@ testmesh_room(marks_core
         roster.c
         said.c
         scores.c
+        second.c
         sheet.c
         sight.c
         student.c

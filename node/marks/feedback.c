@@ -48,6 +48,14 @@ static void put_cost(const struct feedback *self, int64_t lost, struct buf *to)
     buf_putc(to, ')');
 }
 
+static bool ran_with_hidden(const struct summary *summary, const struct summary_project *project)
+{
+    for (size_t m = 0; m < project->module_count; m++)
+        if (summary->modules[project->first_module + m].saw_hidden)
+            return true;
+    return false;
+}
+
 static void put_head(const struct feedback *self, const struct summary_project *project,
                      struct buf *to)
 {
@@ -75,6 +83,9 @@ static void put_head(const struct feedback *self, const struct summary_project *
         result_put_changes(project, self->out_of, "", "\n", to);
         result_put_count(project, "", ".\n", to);
     }
+    if (self->audience != AUDIENCE_PUBLISHED && ran_with_hidden(self->scores->summary, project))
+        buf_puts(to, "The mark comes from a run of all tests. Visible tests are shown as they ran "
+                     "without the hidden ones.\n");
     const char *message = sight_message(self->scores->summary->grading, self->audience, project);
     if (message)
         buf_printf(to, "\n%s\n", message);

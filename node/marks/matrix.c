@@ -71,7 +71,7 @@ static void find_places(struct builder *self, matrix_find_fn *find, void *arg)
         struct place place = {.module = &summary->modules[i]};
         bool has_list = matrix_has_list(place.module);
         if (has_list)
-            place.cells = find(arg, &place.module->rec->cases);
+            place.cells = find(arg, place.module);
         self->out->waiting += has_list && !place.cells;
         self->out->lacks_details[place.module->p] |= has_list && !place.cells;
         if (has_list ? place.cells != NULL : matrix_is_lost(place.module))

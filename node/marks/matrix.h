@@ -12,9 +12,9 @@
 
 #define MATRIX_CELLS_MAX ((size_t)32 << 20)
 
-/* Returns the cells of a list, which stay while the matrix is used; NULL where they are not known.
- */
-typedef const struct cells *matrix_find_fn(void *arg, const struct hash *list);
+/* Returns the cells of a module's list, which stay while the matrix is used; NULL where they are
+ * not known. */
+typedef const struct cells *matrix_find_fn(void *arg, const struct summary_module *module);
 
 /* A cell of which a format said something. */
 struct matrix_told {

@@ -60,10 +60,21 @@ static bool was_told_to_hide(const struct summary_module *module, enum audience 
     return false;
 }
 
+bool sight_replaces_texts(const struct doc_grading *grading, enum audience audience,
+                          const struct summary_module *module)
+{
+    for (size_t i = 0; module->saw_hidden && i < count_rows(grading, audience); i++)
+        if (applies(&grading->hidden[i], audience))
+            return true;
+    return module->second && audience != AUDIENCE_STAFF;
+}
+
 /* A row that names only a function can apply to any module. A format's rows all have a path. */
 bool sight_hides_in(const struct doc_grading *grading, enum audience audience,
                     const struct summary_module *module)
 {
+    if (module->saw_hidden)
+        return audience != AUDIENCE_STAFF;
     for (size_t i = 0; i < count_rows(grading, audience); i++) {
         const struct doc_hidden *row = &grading->hidden[i];
         const char *parts = strstr(row->what, "::");

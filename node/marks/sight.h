@@ -30,6 +30,11 @@ enum visibility sight_over_time(const struct doc_grading *grading, const char *m
 bool sight_hides_in(const struct doc_grading *grading, enum audience audience,
                     const struct summary_module *module);
 
+/* Whether the texts of a module must be replaced (second.h), because it ran with hidden tests. A
+ * hidden module keeps them once publishing has revealed all tests. */
+bool sight_replaces_texts(const struct doc_grading *grading, enum audience audience,
+                          const struct summary_module *module);
+
 /* Whether any test of the evaluation may be hidden. */
 bool sight_hides_any(const struct summary *summary, enum audience audience);
 

@@ -63,14 +63,14 @@ void export_results(const struct request *request, const struct doc *doc)
     if (http_query_int(request->x, "tests", 0, 0, 1, &has_tests, &err))
         http_reply_problem(request->x, &err);
     else if (has_tests)
-        matrix_read(request, doc, answer_results_with_tests);
+        matrix_read(request, doc, AUDIENCE_STAFF, answer_results_with_tests);
     else
         reader_start(reader_new(request, doc, &kind));
 }
 
 void export_moodle(const struct request *request, const struct doc *doc)
 {
-    matrix_read(request, doc, answer_moodle);
+    matrix_read(request, doc, AUDIENCE_PUBLISHED, answer_moodle);
 }
 
 void export_canvas(const struct request *request, const struct doc *doc)
@@ -131,5 +131,5 @@ void export_gradescope(const struct request *request, const struct doc *doc)
                                             .open = open_gradescope,
                                             .respond = answer_gradescope,
                                             .free_state = free};
-    writer_start(request, doc, &kind, AUDIENCE_STAFF);
+    writer_start(request, doc, &kind, AUDIENCE_PUBLISHED);
 }

@@ -106,7 +106,7 @@ static void answer_zip(struct writer *self, struct http_exchange *x)
 static void *open_writer(struct writer *self)
 {
     struct feedback *writer = mem_new(sizeof *writer);
-    feedback_init(writer, view_scores(&self->reader.view), self->out_of, self->audience);
+    feedback_init(writer, view_scores(&self->reader.view), self->out_of, self->reader.recipient);
     return writer;
 }
 

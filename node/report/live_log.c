@@ -35,8 +35,9 @@ const struct summary_module *log_find_module(const struct http_exchange *x, cons
 {
     const struct summary_module *module =
         names_module(&view->summary, project, http_param(x, "module"), err);
-    if (module && view_shows_output(view, module))
-        return module;
+    const struct summary_module *run = module ? view_output(view, module) : NULL;
+    if (run)
+        return run;
     if (module)
         err_set(err, ERR_FORBIDDEN, "the module may have hidden tests, so its output is not shown");
     else

@@ -131,5 +131,5 @@ static void answer(struct http_exchange *x, struct view *view, const struct matr
 
 void matrix_show(const struct request *request, const struct doc *doc)
 {
-    matrix_read(request, doc, answer);
+    matrix_read(request, doc, AUDIENCE_STAFF, answer);
 }

@@ -20,10 +20,20 @@ static struct reports *cache_of(const struct reader *reader)
     return reader->pending.request.backend->reports;
 }
 
-static uint32_t *index_of(struct matrix_reader *self, const struct hash *list)
+/* The key of a module's cells. Cells with replaced texts depend on the lists of both runs. */
+static struct hash list_of(const struct reader *reader, const struct summary_module *module)
 {
+    struct hash lists[2] = {module->rec->cases};
+    if (module->second && module->second->rec)
+        lists[1] = module->second->rec->cases;
+    return view_replaces_texts(&reader->view, module) ? hash_of(lists, sizeof lists) : lists[0];
+}
+
+static uint32_t *index_of(struct matrix_reader *self, const struct summary_module *module)
+{
+    const struct hash list = list_of(&self->reader, module);
     uint64_t key;
-    memcpy(&key, list->bytes, sizeof key);
+    memcpy(&key, list.bytes, sizeof key);
     return table_at(&self->by_hash, key);
 }
 
@@ -35,7 +45,7 @@ static int open_report(struct reader *reader, struct err *err)
     self->cells = mem_new_array(summary->module_count + 1, sizeof(const struct cells *));
     for (size_t i = 0; i < summary->module_count; i++) {
         const struct summary_module *module = &summary->modules[i];
-        uint32_t *index = matrix_has_list(module) ? index_of(self, &module->rec->cases) : NULL;
+        uint32_t *index = matrix_has_list(module) ? index_of(self, module) : NULL;
         if (index && *index == TABLE_NONE) {
             *index = (uint32_t)self->count++;
             reader_add(reader, module);
@@ -48,8 +58,9 @@ static enum reader_choice begin(struct reader *reader, const struct summary_modu
 {
     struct matrix_reader *self = (struct matrix_reader *)reader;
     struct reports *cache = cache_of(reader);
+    const struct hash list = list_of(reader, module);
     pthread_mutex_lock(&cache->cells_mutex);
-    self->cells[reader->at] = cells_hold(cache->cells, &module->rec->cases);
+    self->cells[reader->at] = cells_hold(cache->cells, &list);
     pthread_mutex_unlock(&cache->cells_mutex);
     if (self->cells[reader->at])
         return READER_SKIP;
@@ -66,20 +77,21 @@ static void end(struct reader *reader, const struct summary_module *module, bool
 {
     struct matrix_reader *self = (struct matrix_reader *)reader;
     struct reports *cache = cache_of(reader);
+    const struct hash list = list_of(reader, module);
     struct cells_maker *maker = steal_ptr(&self->maker);
     if (!is_whole) {
         cells_maker_free(maker);
         return;
     }
     pthread_mutex_lock(&cache->cells_mutex);
-    self->cells[reader->at] = cells_maker_end(maker, cache->cells, &module->rec->cases);
+    self->cells[reader->at] = cells_maker_end(maker, cache->cells, &list);
     pthread_mutex_unlock(&cache->cells_mutex);
 }
 
-static const struct cells *find_cells(void *arg, const struct hash *list)
+static const struct cells *find_cells(void *arg, const struct summary_module *module)
 {
     struct matrix_reader *self = arg;
-    uint32_t at = *index_of(self, list);
+    uint32_t at = *index_of(self, module);
     return at == TABLE_NONE ? NULL : self->cells[at];
 }
 
@@ -117,7 +129,8 @@ static void fini(struct reader *reader)
     free(self->cells);
 }
 
-void matrix_read(const struct request *request, const struct doc *doc, matrix_respond_fn *respond)
+void matrix_read(const struct request *request, const struct doc *doc, enum audience recipient,
+                 matrix_respond_fn *respond)
 {
     static const struct reader_kind kind = {.size = sizeof(struct matrix_reader),
                                             .open = open_report,
@@ -128,5 +141,6 @@ void matrix_read(const struct request *request, const struct doc *doc, matrix_re
                                             .fini = fini};
     struct matrix_reader *self = reader_new(request, doc, &kind);
     self->respond = respond;
+    self->reader.recipient = recipient;
     reader_start(&self->reader);
 }

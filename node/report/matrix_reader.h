@@ -10,7 +10,9 @@
 typedef void matrix_respond_fn(struct http_exchange *x, struct view *view,
                                const struct matrix *matrix);
 
-/* Calls `respond`, or responds with a problem. The viewer must not be a student. */
-void matrix_read(const struct request *request, const struct doc *doc, matrix_respond_fn *respond);
+/* Calls `respond`, or responds with a problem. The viewer must not be a student; `recipient` is
+ * that of reader.h. */
+void matrix_read(const struct request *request, const struct doc *doc, enum audience recipient,
+                 matrix_respond_fn *respond);
 
 #endif

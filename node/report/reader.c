@@ -1,6 +1,7 @@
 #include "node/report/reader.h"
 
 #include "node/doc/doc_view.h"
+#include "node/marks/second.h"
 #include "node/report/reviews.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
@@ -22,6 +23,7 @@ static void fini(struct pending *pending)
     doc_view_free(self->review);
     mem_close_at(&self->fd);
     buf_fini(&self->rest);
+    json_decref(self->second);
     free(self->modules);
     free(self->missing);
 }
@@ -80,21 +82,33 @@ static bool lacks_cases(const struct reader *self, const struct doc_rec *rec)
     return fd < 0;
 }
 
+static bool needs_second(const struct reader *self, const struct summary_module *module)
+{
+    return module->second && view_replaces_texts(&self->view, module);
+}
+
+static void add_missing(struct reader *self, const struct summary_module *module)
+{
+    const struct doc_rec *rec;
+    for (size_t part = 0; (rec = rec_of(self, module, part)); part++) {
+        if (!has_cases(rec) || !lacks_cases(self, rec))
+            continue;
+        self->missing = mem_grow(self->missing, &self->missing_capacity, self->missing_count + 1,
+                                 sizeof *self->missing);
+        self->missing[self->missing_count++] =
+            (struct pending_blob){.hash = rec->cases, .ext = STORE_EXT_CASES, .node = rec->node};
+    }
+}
+
 /* Lists the next blobs that are missing or damaged, beginning with the current module's. */
 static void find_missing(struct reader *self)
 {
     size_t most = self->kind->fetch_max ? self->kind->fetch_max : self->count;
     for (self->fetched = self->at; self->fetched < self->count && self->missing_count < most;) {
         const struct summary_module *module = self->modules[self->fetched++];
-        const struct doc_rec *rec;
-        for (size_t part = 0; (rec = rec_of(self, module, part)); part++) {
-            if (!has_cases(rec) || !lacks_cases(self, rec))
-                continue;
-            self->missing = mem_grow(self->missing, &self->missing_capacity,
-                                     self->missing_count + 1, sizeof *self->missing);
-            self->missing[self->missing_count++] = (struct pending_blob){
-                .hash = rec->cases, .ext = STORE_EXT_CASES, .node = rec->node};
-        }
+        add_missing(self, module);
+        if (needs_second(self, module))
+            add_missing(self, module->second);
     }
 }
 
@@ -104,6 +118,7 @@ static void next_module(struct reader *self)
 {
     mem_close_at(&self->fd);
     buf_clear(&self->rest);
+    json_decref(steal_ptr(&self->second));
     self->at++;
     self->line = self->from_line = self->part = 0;
     self->state = READER_BETWEEN;
@@ -119,9 +134,12 @@ static void end_module(struct reader *self, bool is_whole)
 
 static void end_part(struct reader *self)
 {
+    bool was_second = self->state == READER_INDEXING;
     mem_close_at(&self->fd);
     self->state = READER_BEGUN;
-    if (!rec_of(self, self->modules[self->at], ++self->part))
+    if (was_second)
+        self->line = 0;
+    else if (!rec_of(self, self->modules[self->at], ++self->part))
         end_module(self, true);
 }
 
@@ -133,18 +151,57 @@ static void take_test(struct reader *self, json_t *record_owned)
     json_decref(test.record);
 }
 
+/* `line` begins with '#'. */
+static void take_warning(struct reader *self, const struct summary_module *module, const char *line,
+                         size_t len)
+{
+    if (!self->kind->warning || self->view.is_student)
+        return;
+    owned_json *warning = json_in_parse(line + 1, len - 1, NULL);
+    if (warning)
+        self->kind->warning(self, module, warning);
+}
+
+static void index_line(struct reader *self, const char *line, size_t len)
+{
+    const struct summary_module *second = self->modules[self->at]->second;
+    owned_json *record = *line == '#' ? NULL : json_in_parse(line, len, NULL);
+    if (record)
+        second_add(self->second, second, record);
+    else if (*line == '#')
+        take_warning(self, second, line, len);
+}
+
+/* Drops the warnings of the complete run. */
+static void join_line(struct reader *self, const char *line, size_t len)
+{
+    owned_json *counted = *line == '#' ? NULL : json_in_parse(line, len, NULL);
+    if (!counted)
+        return;
+    owned_json *joined = second_join(self->second, self->modules[self->at], counted);
+    if (!self->kind->line) {
+        take_test(self, steal_ptr(&joined));
+        return;
+    }
+    owned_buf text = BUF_INIT;
+    struct json_out out;
+    json_out_init(&out, &text);
+    json_out_value(&out, joined);
+    self->kind->line(self, text.data, text.len);
+}
+
 static void take_line(struct reader *self, const char *line, size_t len)
 {
-    if (self->kind->line) {
+    if (view_replaces_texts(&self->view, self->modules[self->at])) {
+        join_line(self, line, len);
+    } else if (self->kind->line) {
         self->kind->line(self, line, len);
     } else if (*line != '#') {
         json_t *record = json_in_parse(line, len, NULL);
         if (record)
             take_test(self, record);
-    } else if (self->kind->warning && !self->view.is_student) {
-        owned_json *warning = json_in_parse(line + 1, len - 1, NULL);
-        if (warning)
-            self->kind->warning(self, self->modules[self->at], warning);
+    } else {
+        take_warning(self, self->modules[self->at], line, len);
     }
 }
 
@@ -161,7 +218,9 @@ static void read_piece(struct reader *self)
     buf_added(&self->rest, (size_t)got);
     const char *line = self->rest.data, *end = line + self->rest.len, *stop;
     for (; (stop = memchr(line, '\n', (size_t)(end - line))); line = stop + 1, self->line++) {
-        if (self->line >= self->from_line)
+        if (self->state == READER_INDEXING)
+            index_line(self, line, (size_t)(stop - line));
+        else if (self->line >= self->from_line)
             take_line(self, line, (size_t)(stop - line));
         if (self->has_stopped)
             return;
@@ -201,6 +260,20 @@ static void take_part_itself(struct reader *self, const struct summary_module *m
     end_part(self);
 }
 
+/* Opens the list of `rec`, which may be NULL. Without the list, fetches it or ends the module. */
+static void open_list(struct reader *self, const struct doc_rec *rec, bool is_second)
+{
+    self->fd = has_cases(rec) ? open_cases(self, rec) : -1;
+    if (self->fd >= 0 && is_second)
+        self->second = json_object();
+    if (self->fd >= 0)
+        self->state = is_second ? READER_INDEXING : READER_READING;
+    else if (self->at >= self->fetched)
+        find_missing(self);
+    else
+        end_module(self, false);
+}
+
 static void open_module(struct reader *self)
 {
     const struct summary_module *module = self->modules[self->at];
@@ -209,12 +282,10 @@ static void open_module(struct reader *self)
         take_part_itself(self, module, rec);
     else if (!has_cases(rec))
         take_module_itself(self, module);
-    else if ((self->fd = open_cases(self, rec)) >= 0)
-        self->state = READER_READING;
-    else if (self->at >= self->fetched)
-        find_missing(self);
+    else if (needs_second(self, module) && !self->second)
+        open_list(self, rec_of(self, module->second, 0), true);
     else
-        end_module(self, false);
+        open_list(self, rec, false);
 }
 
 static void begin_module(struct reader *self)
@@ -231,8 +302,11 @@ static void begin_module(struct reader *self)
 static bool open_report(struct reader *self)
 {
     struct err err = ERR_INIT;
-    view_init(&self->view, self->doc, self->review, NULL, self->gaps,
-              request_audience(&self->pending.request));
+    if (self->pending.request.viewer.is_student)
+        view_init(&self->view, self->doc, self->review, NULL, self->gaps,
+                  request_audience(&self->pending.request));
+    else
+        view_init_export(&self->view, self->doc, self->review, self->gaps, self->recipient);
     if (self->kind->open && self->kind->open(self, &err)) {
         http_reply_problem(self->pending.request.x, &err);
         return false;

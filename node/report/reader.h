@@ -3,7 +3,10 @@
  * The tests of a module are a blob on the node that ran it, or one for each of its parts. The
  * reader fetches the blobs that are not here, and reads in slices in QUEUE_REPORTS. It sees the
  * document as it was at the start. A response that lacks the tests of modules has their number in
- * the header Missing-Details. */
+ * the header Missing-Details.
+ *
+ * For students, a module's second run is read first, and supplies the warnings and the texts of the
+ * tests (node/marks/second.h). If its list is missing, the module's tests count as missing. */
 #ifndef NODE_REPORT_READER_H
 #define NODE_REPORT_READER_H
 
@@ -48,6 +51,7 @@ struct reader_kind {
 
 struct reader {
     struct pending pending;
+    enum audience recipient; /* of an export from the staff's view; set before reader_start() */
     struct view view;
     size_t at;          /* the current module, in the order of reader_add() */
     uint64_t line;      /* the current line of that module */
@@ -65,7 +69,8 @@ struct reader {
     size_t fetched; /* the blobs of the modules before this one have been asked for */
     struct pending_blob *missing;
     size_t missing_count, missing_capacity;
-    enum { READER_NEW, READER_BETWEEN, READER_BEGUN, READER_READING } state;
+    enum { READER_NEW, READER_BETWEEN, READER_BEGUN, READER_INDEXING, READER_READING } state;
+    json_t *second; /* the index of the current module's second run; or NULL */
     int fd;
     struct buf rest;     /* the start of a line */
     size_t absent_count; /* modules whose tests no node has sent */

@@ -4,6 +4,7 @@
 #include "node/marks/cells.h"
 #include "node/marks/mark.h"
 #include "node/marks/result.h"
+#include "node/marks/second.h"
 #include "node/marks/told.h"
 #include "node/score/no_sandbox.h"
 #include "proto/base/mem.h"
@@ -26,8 +27,80 @@ static const struct summary_module *full_module(const struct view *self,
 
 static void *copy(struct view *self, const void *from, size_t count, size_t size)
 {
+    self->arena = self->arena ? self->arena : arena_new(4096);
     void *to = arena_take(self->arena, (count + 1) * size);
     return count > 0 ? memcpy(to, from, count * size) : to;
+}
+
+/* Adds a project up again after a change of its modules. A failure of the whole project stays. */
+static void recount_project(struct summary *summary, struct summary_project *project)
+{
+    struct summary_project sum = {0};
+    for (size_t m = 0; m < project->module_count; m++)
+        summary_count_module(&sum, &summary->modules[project->first_module + m], summary->scale);
+    if (project->phase == SUMMARY_FINISHED && project->module_count > 0 &&
+        project->outcome != OUTCOME_SETUP_FAILED) {
+        project->outcome = sum.outcome;
+        project->blame = project->blame == BLAME_CLUSTER ? BLAME_CLUSTER : sum.blame;
+    }
+    project->tally = sum.tally;
+    project->ms = sum.ms;
+    project->only_alone = sum.only_alone;
+    project->only_together = sum.only_together;
+}
+
+static void recount_whole(struct summary *summary)
+{
+    summary->tally = (struct summary_tally){0};
+    for (size_t p = 0; p < summary->project_count; p++)
+        summary_add_tally(&summary->tally, &summary->projects[p].tally);
+    summary->marks = summary_marks_of(&summary->tally, summary->scale);
+}
+
+/* Swaps the modules with their second runs, so that `summary` still owns both. The mark stays. */
+static void take_second_runs(struct summary *summary, struct summary_project *project)
+{
+    bool has_any = false;
+    for (size_t m = project->first_module; m < project->first_module + project->module_count; m++) {
+        const struct summary_module counted = summary->modules[m];
+        if (!counted.second)
+            continue;
+        summary->modules[m] = *counted.second;
+        summary->seconds[counted.second - summary->seconds] = counted;
+        has_any = true;
+    }
+    if (!has_any)
+        return;
+    uint64_t before = summary_good(&project->tally);
+    recount_project(summary, project);
+    uint64_t passed = project->tests_passed + summary_good(&project->tally);
+    passed = passed > before ? passed - before : 0;
+    project->tests_passed = passed < project->tests_total ? passed : project->tests_total;
+}
+
+/* The message stands for the tests of a module that has no list of them. */
+static void replace_message(struct view *self, struct summary_module *module)
+{
+    if (!module->rec || !module->rec->message || !view_replaces_texts(self, module))
+        return;
+    const struct doc_rec *second = module->second ? module->second->rec : NULL;
+    struct doc_rec *rec = copy(self, module->rec, 1, sizeof *rec);
+    rec->message = second && second->message && second->outcome == rec->outcome ? second->message
+                                                                                : SECOND_NO_MESSAGE;
+    module->rec = rec;
+}
+
+/* Changes `full`, so that the points of a test come from the same run as its outcome. */
+static void choose_runs(struct view *self)
+{
+    struct summary *full = &self->full;
+    if (self->recipient == AUDIENCE_STUDENT || self->recipient == AUDIENCE_EARLY) {
+        for (size_t p = 0; p < full->project_count; p++)
+            take_second_runs(full, &full->projects[p]);
+        recount_whole(full);
+    }
+    for (size_t m = 0; m < full->module_count; m++)
+        replace_message(self, &full->modules[m]);
 }
 
 /* `nameless` counts the project's modules without a name: the keys of a document must differ. */
@@ -52,6 +125,12 @@ static void hide_module(struct view *self, struct summary_module *module, unsign
                             .exit_code = module->rec->exit_code,
                             .limit = module->rec->limit,
                             .python = module->rec->python};
+    const struct summary_module *second = view_output(self, module);
+    if (second && second->rec) {
+        rec->message = module->rec->message; /* replace_message() has chosen it */
+        rec->notes = second->rec->notes;
+        rec->skips = second->rec->skips;
+    }
     module->rec = rec;
 }
 
@@ -87,44 +166,31 @@ static void mask_module(struct summary_module *module, uint32_t scale)
                                       .rec = module->rec,
                                       .is_given = module->is_given,
                                       .is_masked = true,
+                                      .saw_hidden = module->saw_hidden,
                                       .parts = module->parts,
                                       .joined = module->joined};
 }
 
-/* Adds the project up again from its other modules. A failure of the whole project stays. */
 static void mask_project(struct view *self, struct summary_project *project)
 {
     struct summary *shown = &self->summary;
-    struct summary_project open = {0};
-    for (size_t m = project->first_module; m < project->first_module + project->module_count; m++) {
+    for (size_t m = project->first_module; m < project->first_module + project->module_count; m++)
         if (sight_hides_in(self->full.grading, self->audience, &self->full.modules[m]))
             mask_module(&shown->modules[m], shown->scale);
-        summary_count_module(&open, &shown->modules[m], shown->scale);
-    }
-    if (project->phase == SUMMARY_FINISHED && project->module_count > 0 &&
-        project->outcome != OUTCOME_SETUP_FAILED) {
-        project->outcome = open.outcome;
-        project->blame = project->blame == BLAME_CLUSTER ? BLAME_CLUSTER : open.blame;
-    }
-    project->tally = open.tally;
-    project->marks = summary_marks_of(&open.tally, shown->scale);
-    project->ms = open.ms;
-    project->only_alone = open.only_alone;
-    project->only_together = open.only_together;
+    recount_project(shown, project);
+    project->marks = summary_marks_of(&project->tally, shown->scale);
     project->coverage = 0;
     project->failed_skips = 0;
     project->has_nota = false;
     project->adjustment = NULL;
-    summary_add_tally(&shown->tally, &open.tally);
 }
 
 static void mask_results(struct view *self)
 {
     struct summary *shown = &self->summary;
-    shown->tally = (struct summary_tally){0};
     for (size_t p = 0; p < shown->project_count; p++)
         mask_project(self, &shown->projects[p]);
-    shown->marks = summary_marks_of(&shown->tally, shown->scale);
+    recount_whole(shown);
     shown->has_mean_nota = false;
 }
 
@@ -141,10 +207,14 @@ void view_init(struct view *out, const struct doc *doc, const struct doc *review
                const struct summary_live *live, struct gaps gaps, enum audience audience)
 {
     struct summary *shown = &out->summary;
-    *out = (struct view){
-        .doc = doc, .gaps = gaps, .is_student = audience != AUDIENCE_STAFF, .audience = audience};
+    *out = (struct view){.doc = doc,
+                         .gaps = gaps,
+                         .is_student = audience != AUDIENCE_STAFF,
+                         .audience = audience,
+                         .recipient = audience};
     summary_init(&out->full, doc, live);
     review_apply(&out->review, review, &out->full);
+    choose_runs(out);
     *shown = out->full;
     if (!out->is_student)
         return;
@@ -156,13 +226,21 @@ void view_init(struct view *out, const struct doc *doc, const struct doc *review
     shown->grading = NULL;
     if (!may_hide(&out->full, audience))
         return;
-    out->arena = arena_new(4096);
     shown->projects = copy(out, shown->projects, shown->project_count, sizeof *shown->projects);
     shown->modules = copy(out, shown->modules, shown->module_count, sizeof *shown->modules);
     for (size_t p = 0; p < shown->project_count; p++)
         hide_project(out, &shown->projects[p]);
     if (audience == AUDIENCE_EARLY)
         mask_results(out);
+}
+
+void view_init_export(struct view *out, const struct doc *doc, const struct doc *review,
+                      struct gaps gaps, enum audience recipient)
+{
+    view_init(out, doc, review, NULL, gaps, AUDIENCE_STAFF);
+    out->recipient = recipient;
+    choose_runs(out);
+    out->summary = out->full;
 }
 
 void view_fini(struct view *self)
@@ -192,9 +270,17 @@ const struct scores *view_scores(struct view *self)
 
 /* ---- modules and tests ----------------------------------------------------------------------- */
 
-bool view_shows_output(const struct view *self, const struct summary_module *module)
+const struct summary_module *view_output(const struct view *self,
+                                         const struct summary_module *module)
 {
-    return !sight_hides_in(self->full.grading, self->audience, full_module(self, module));
+    const struct summary_module *full = full_module(self, module);
+    const struct summary_module *run = self->is_student && full->second ? full->second : full;
+    return sight_hides_in(self->full.grading, self->audience, run) ? NULL : run;
+}
+
+bool view_replaces_texts(const struct view *self, const struct summary_module *module)
+{
+    return sight_replaces_texts(self->full.grading, self->recipient, module);
 }
 
 const char *view_module_name(const struct view *self, const struct summary_module *module)

@@ -6,7 +6,10 @@
  * errors outside of the tests, the log of the preparation, and notes that name them.
  *
  * AUDIENCE_EARLY also lacks the hidden tests themselves, all results of modules that may have any,
- * and the mark with the costs of failures: the sum of all points can depend on hidden results. */
+ * and the mark with the costs of failures: the sum of all points can depend on hidden results.
+ *
+ * Students get no text of a complete run with hidden tests. Until the marks are published, the
+ * second run of a visible module takes its place; afterwards reader.h joins the two. */
 #ifndef NODE_REPORT_VIEW_H
 #define NODE_REPORT_VIEW_H
 
@@ -24,8 +27,9 @@ struct view {
 
     /* private */
     enum audience audience;
-    struct summary full; /* has the same projects and modules, in the same order */
-    struct arena *arena; /* for the parts of `summary` that differ; or NULL */
+    enum audience recipient; /* `audience`, or the readers of an export */
+    struct summary full;     /* has the same projects and modules, in the same order */
+    struct arena *arena;     /* for the parts that differ from the document's; or NULL */
     struct review review;
     struct scores scores;
     bool has_scores;
@@ -35,6 +39,10 @@ struct view {
  */
 void view_init(struct view *out, const struct doc *doc, const struct doc *review,
                const struct summary_live *live, struct gaps gaps, enum audience audience);
+
+/* The staff's view, with the runs that `recipient` may see. The export hides tests itself. */
+void view_init_export(struct view *out, const struct doc *doc, const struct doc *review,
+                      struct gaps gaps, enum audience recipient);
 void view_fini(struct view *self); /* a zeroed view is fine */
 #define owned_view __attribute__((cleanup(view_fini))) struct view
 
@@ -44,8 +52,12 @@ const struct scores *view_scores(struct view *self);
 
 /* The functions below take a module of `self->summary`. */
 
-/* Whether the viewer may read what the module prints. */
-bool view_shows_output(const struct view *self, const struct summary_module *module);
+/* The run whose output the viewer may read: the module, its second run, or NULL. Borrowed. */
+const struct summary_module *view_output(const struct view *self,
+                                         const struct summary_module *module);
+
+/* Whether the module's stored records must pass through second_join() before any other use. */
+bool view_replaces_texts(const struct view *self, const struct summary_module *module);
 
 /* The module's path for a list of tests; "" if the viewer may not know it. */
 const char *view_module_name(const struct view *self, const struct summary_module *module);

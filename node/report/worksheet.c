@@ -195,5 +195,5 @@ static void answer(struct http_exchange *x, struct view *view, const struct matr
 
 void worksheet_post(const struct request *request, const struct doc *doc)
 {
-    matrix_read(request, doc, answer);
+    matrix_read(request, doc, AUDIENCE_PUBLISHED, answer);
 }

@@ -114,6 +114,6 @@ void writer_start(const struct request *request, const struct doc *doc,
     assert(!request->viewer.is_student);
     struct writer *self = reader_new(request, doc, &reader_kind);
     self->kind = kind;
-    self->audience = audience;
+    self->reader.recipient = audience;
     reader_start(&self->reader);
 }

@@ -20,7 +20,6 @@ struct writer_kind {
 
 struct writer {
     struct reader reader;
-    enum audience audience; /* of the report; the view is always the whole one */
     const struct writer_kind *kind;
     const struct summary_project *project; /* NULL: all */
     uint32_t out_of;                       /* the maximum mark, in hundredths */
@@ -29,7 +28,7 @@ struct writer {
 };
 
 /* Reads ?out_of= and ?project=, and responds with the report or a problem. The viewer must not be a
- * student. */
+ * student; `audience` is the recipient of reader.h. */
 void writer_start(const struct request *request, const struct doc *doc,
                   const struct writer_kind *kind, enum audience audience);
 

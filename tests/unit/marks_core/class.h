@@ -70,9 +70,9 @@ static inline void class_end(uint32_t p, const char *list, enum outcome outcome,
     class_hear((struct delta){.res = &rec, .res_count = 1});
 }
 
-static inline const struct cells *class_find(void *arg, const struct hash *list)
+static inline const struct cells *class_find(void *arg, const struct summary_module *module)
 {
-    const struct cells *cells = cells_hold(arg, list);
+    const struct cells *cells = cells_hold(arg, &module->rec->cases);
     if (cells)
         cells_release(arg, cells); /* the shelf keeps it */
     return cells;
