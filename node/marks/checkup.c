@@ -142,6 +142,8 @@ static void put_tests(struct json_out *out, const struct weights *weights)
     }
     for (size_t m = 0; m < grading->module_count; m++)
         points += (double)weights->modules[m].worth / WEIGHTS_POINT;
+    if (weights->maximum > 0)
+        points = (double)weights->maximum / WEIGHTS_POINT;
     qsort(lines, weights->function_count, sizeof *lines, by_id);
     json_out_key_real(out, "points", points, 3);
     json_out_key(out, "tests");

@@ -69,6 +69,7 @@ static void mark_project(const struct weights *weights, struct sum *sum,
 {
     const struct summary *summary = weights->summary;
     bool is_current = weights->grading->seed != 0;
+    summary_wide of_given = 0;
     for (size_t i = 0; i < project->module_count; i++) {
         const struct summary_module *module = &summary->modules[project->first_module + i];
         if (module->phase != SUMMARY_FINISHED || module->blame == BLAME_CLUSTER)
@@ -76,11 +77,15 @@ static void mark_project(const struct weights *weights, struct sum *sum,
         const struct weights_module *given =
             module->is_given ? &weights->modules[doc_given_index(weights->grading, module->path)]
                              : NULL;
+        summary_wide before = sum->whole;
         if (given && !given->is_unknown)
             sum->whole += given->worth;
         else
             add_tally(module, given ? given->worth : 0, given && is_current, sum);
+        of_given += given ? sum->whole - before : 0;
     }
+    if (weights->maximum > 0 && of_given > 0)
+        sum->whole = sum->whole - of_given + weights->maximum;
     sum->whole -= sum->neutral;
     project->whole = sum->whole;
     project->earned = credit_clamp(sum->earned);

@@ -1,5 +1,6 @@
 #include "node/score/weights.h"
 
+#include "node/doc/doc_runs.h"
 #include "proto/base/mem.h"
 
 #include <assert.h>
@@ -175,6 +176,15 @@ static bool lacks_reference(const struct weights *self)
            self->grading->control_count <= DOC_CONTROL_SOLUTION;
 }
 
+/* Such a weight is part of the maximum even if every project skips the function. */
+static bool has_weight_in_run(const struct weights *self, const struct weights_function *function)
+{
+    const struct doc_grading *grading = self->grading;
+    uint32_t rule = function->rows->of->rule;
+    return rule > 0 && rule <= grading->point_count && grading->points[rule - 1].is_of_format &&
+           doc_run_of(grading, grading->modules[function->module]) != 0;
+}
+
 /* Excuses nothing but a function that the request deselects. */
 static void count_without_reference(struct weights_function *function)
 {
@@ -194,7 +204,8 @@ static void count_function(const struct weights *self, struct weights_function *
     if (self->grading->control_count > DOC_CONTROL_SOLUTION) {
         if (solution)
             count_tests(self, function, solution, 1);
-    } else if (function->row_count > 0 && lacks_reference(self)) {
+    } else if (function->row_count > 0 &&
+               (lacks_reference(self) || has_weight_in_run(self, function))) {
         count_without_reference(function);
     } else if (function->row_count > 0) {
         count_tests(self, function, function->rows, function->row_count);
@@ -398,6 +409,8 @@ static void weigh_functions(struct weights *self, uint32_t index)
         take_own_points(self, &self->functions[module->first + i]);
     }
     find_pool(self, module);
+    if (self->maximum > 0)
+        module->pool_setter = NULL;
     if (group.points && module->has_pool)
         set_maximum(self, &group);
     else if (group.points)
@@ -471,6 +484,11 @@ void weights_init(struct weights *out, const struct summary *summary)
     assert(summary->grading);
     *out = (struct weights){.summary = summary, .grading = summary->grading};
     out->modules = mem_new_array(out->grading->module_count + 1, sizeof *out->modules);
+    for (size_t i = 0; i < out->grading->point_count; i++) {
+        const struct doc_points *points = &out->grading->points[i];
+        if (points->is_of_format && strcmp(points->what, WEIGHTS_ALL) == 0)
+            out->maximum = points->milli * MILLI;
+    }
     collect(out);
     find_unknown_modules(out);
     for (uint32_t m = 0; m < out->grading->module_count; m++)

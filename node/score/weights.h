@@ -15,7 +15,7 @@
  * score. Points for the module in testmesh.ini scale all that a format says in proportion.
  *
  * In an assignment without a solution, a function without points is worth one point, and every
- * skipped test has failed.
+ * skipped test has failed. Without a solution, so has one with a format's row in a complete run.
  *
  * Evaluations without `doc_grading.seed` keep the first rules: the median includes projects that
  * could not collect the function, and a project's skipped tests do not count for that project. */
@@ -26,6 +26,8 @@
 
 #define WEIGHTS_POINT                                                                              \
     ((uint64_t)CREDIT_POINT) /* the unit of every worth is 1/WEIGHTS_POINT point */
+
+#define WEIGHTS_ALL "the assignment" /* a format's row of points for all modules together */
 
 /* One function in one project or control. */
 struct weights_row {
@@ -84,6 +86,7 @@ struct weights {
     struct weights_function *functions; /* in order of (module, id) */
     size_t function_count;
     struct weights_module *modules; /* one for each of grading->modules */
+    uint64_t maximum; /* of WEIGHTS_ALL: replaces the sum of the modules' worths; else 0 */
 };
 
 /* Fills `out` (weights_fini) from the modules of `summary`, whose grading must not be NULL. Borrows

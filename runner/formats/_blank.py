@@ -9,10 +9,10 @@ import io
 import re
 import tokenize
 from collections import Counter
-from typing import Callable, Iterable, Iterator, Mapping, Sequence
+from typing import Any, Callable, Container, Iterable, Iterator, Mapping, Sequence
 
 from . import AFTER_PUBLISHED, HIDDEN, NO_MESSAGES, VISIBLE, Found, Module, Test
-from ._python import FUNCTIONS, Entry, Suite, dotted
+from ._python import FUNCTIONS, Entry, Suite, dotted, has_hook
 from ._shell import name_some
 
 STRICTNESS = (VISIBLE, NO_MESSAGES, AFTER_PUBLISHED, HIDDEN).index
@@ -65,14 +65,20 @@ def split(suite: Suite, paths: Sequence[str], describe: Callable[[Entry], Test],
     for path in present:
         imported |= suite.list_imported(path)
         present += sorted(imported.difference(present))
-    blanked = choose({path: suite.files[path] for path in present}, paths, hidden, shown)
+    # load_tests() may ask for a hidden test by its name, so that name must stay.
+    hooked = [suite.files[path] for path in present if run and has_hook(suite.files[path])]
+    stubs = {entry.node for entry in hidden if hooked}
+    asked = Counter(node.value for file in hooked for node in ast.walk(file)
+                    if isinstance(node, ast.Constant) and node.value in {stub.name for stub in stubs})
+    blanked = choose({path: suite.files[path] for path in present}, paths, hidden, shown, asked)
     gone = {part for nodes in blanked.values() for node in nodes for part in ast.walk(node)}
     exposed.update(entry.name for entry in hidden if entry.path in present and entry.node not in gone
                    and entry.node not in {other.node for other in shown})
     modules = [module if module.visibility == VISIBLE else module._replace(
         files={path: suite.tree.read(path) for path in blanked if path == module.path or path not in paths
                or any(path in suite.list_imported(other) for other in suite.files)}) for module in modules]
-    return Found("", modules, written={path: blank(suite.tree.read(path), nodes) for path, nodes in blanked.items()},
+    return Found("", modules,
+                 written={path: blank(suite.tree.read(path), nodes, stubs) for path, nodes in blanked.items()},
                  warnings=["a submission can read these hidden tests while the visible ones run, because they are "
                            "generated, set shared state or are used by other code: " + name_some(sorted(exposed))
                            ] if exposed else [])
@@ -114,10 +120,10 @@ def name_of(node: ast.stmt) -> str:
 
 
 def choose(files: Mapping[str, ast.Module], modules: Sequence[str], hidden: Sequence[Entry],
-           shown: Sequence[Entry]) -> dict[str, list[ast.stmt]]:
+           shown: Sequence[Entry], ignored: Counter[Any]) -> dict[str, list[ast.stmt]]:
     """The statements to blank, by file: hidden tests, classes with only such tests, and the helpers and constants of
-    test modules that only they use. Whatever the remaining code names stays."""
-    uses = Counter(name for tree in files.values() for name in list_uses(tree))
+    test modules that only they use. Whatever the remaining code names stays, apart from the uses in `ignored`."""
+    uses = Counter(name for tree in files.values() for name in list_uses(tree)) - ignored
     tests = {entry.node for entry in hidden} - {entry.node for entry in shown}
     classes = {entry.name.split("::")[0] for entry in hidden} - {entry.name.split("::")[0] for entry in shown}
     chosen: dict[ast.stmt, str] = {entry.node: entry.path for entry in hidden
@@ -144,9 +150,9 @@ def choose(files: Mapping[str, ast.Module], modules: Sequence[str], hidden: Sequ
     return {path: [node for node in outer if chosen[node] == path] for path in paths}
 
 
-def blank(data: bytes, nodes: Iterable[ast.stmt]) -> bytes:
+def blank(data: bytes, nodes: Iterable[ast.stmt], stubs: Container[object] = ()) -> bytes:
     """Replaces each statement by `pass` and empty lines, with its decorators and the comments directly above it and at
-    its end. The file keeps its encoding and its line numbers."""
+    its end. The file keeps its encoding and its line numbers. Each of `stubs` leaves an empty function."""
     data = re.sub(rb"\r\n?", b"\n", data)
     encoding, _ = tokenize.detect_encoding(io.BytesIO(data).readline)
     text = data.decode(encoding)
@@ -168,5 +174,6 @@ def blank(data: bytes, nodes: Iterable[ast.stmt]) -> bytes:
             first -= 1
         while end - 1 in comments and not lines[end - 1].startswith((indent + " ", indent + "\t")):
             end -= 1  # these belong to the next statement
-        lines[first:end] = [indent + "pass" if at == head else "" for at in range(first, end)]
+        rest = "def %s(self=None): pass" % name_of(node) if node in stubs else "pass"
+        lines[first:end] = [indent + rest if at == head else "" for at in range(first, end)]
     return "\n".join(lines).encode(encoding)

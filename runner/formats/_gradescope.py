@@ -65,6 +65,9 @@ class Runner(NamedTuple):
     is_buffered: bool = True
     more: str = ""  # the first thing that it does beyond the template
     note: str = ""  # on a value that was not understood
+    pattern: str = "test*.py"
+    top: str = ""  # the folder from which it imports the modules, in the form of `folder`
+    packages: tuple[str, ...] = ()  # the files __init__.py from which it loads tests, too
 
 
 def read_runner(tree: Tree) -> Runner:
@@ -78,7 +81,7 @@ def read_runner(tree: Tree) -> Runner:
     odd = [node for node in ast.walk(module) if not is_plain(node)]
     calls = [node for node in ast.walk(module) if isinstance(node, ast.Call)]
     settings = read_arguments(calls, "JSONTestRunner", ("stream", "descriptions", "verbosity", "failfast", "buffer"))
-    search = read_arguments(calls, "discover", ("start_dir", "pattern"))
+    search = read_arguments(calls, "discover", ("start_dir", "pattern", "top_level_dir"))
     start, pattern = search.get("start_dir"), search.get("pattern", "test*.py")
     runner = Runner(path, visibility=to_visibility(settings.get("visibility")),
                     is_buffered=bool(settings.get("buffer", True)), note=explain_visibility(settings.get("visibility")))
@@ -88,6 +91,12 @@ def read_runner(tree: Tree) -> Runner:
             folder = re.sub(r"^\./", "", posixpath.normpath(posixpath.join(base, start)) + "/")
             modules = runner.modules or discover(tree, folder, pattern, path)
             runner = runner._replace(folder=folder, modules=modules) if modules and not runner.modules else runner
+        top = runner.folder
+        if search.get("top_level_dir") is not None:
+            top = posixpath.normpath(re.sub(r"^/autograder/source/?", "", str(search["top_level_dir"]))) + "/"
+            top = top if runner.folder.startswith(top) else ""
+        packages = discover(tree, runner.folder, "__init__.py", top + "__init__.py") if runner.modules else []
+        runner = runner._replace(pattern=pattern, top=top, packages=tuple(packages))
     if odd:
         line = min(getattr(node, "lineno", 1) for node in odd)
         return runner._replace(more="%s, line %d, has %s" % (path, line, shorten(lines[line - 1].strip())))
@@ -124,7 +133,7 @@ def discover(tree: Tree, folder: str, pattern: str, runner: str) -> list[str]:
         return len(above) < len(folder) or not above or (above + "/__init__.py" in tree.paths and is_reached(above))
 
     return [path for path in tree.paths if path.startswith(folder) and path != runner and is_reached(path)
-            and re.fullmatch(r"(?!__init__)[^\W\d]\w*\.py", posixpath.basename(path))
+            and (pattern == "__init__.py" or re.fullmatch(r"(?!__init__)[^\W\d]\w*\.py", posixpath.basename(path)))
             and fnmatch.fnmatchcase(posixpath.basename(path), pattern)]
 
 
@@ -132,6 +141,9 @@ class Route(NamedTuple):
     script: str = ""  # the path of run_autograder
     why: str = ""     # it must run, for this reason
     replaced: tuple[str, ...] = ()  # else: the instructor's files that it overwrites with the student's
+    copies: list[tuple[str, bool]] | None = None  # the arguments of is_copied(); None: the script is not understood
+    command: str = ""  # its word for run_tests.py
+    starts_at_home: bool = False  # it does not leave /autograder
 
 
 def choose_route(tree: Tree) -> Route:
@@ -149,29 +161,33 @@ def choose_route(tree: Tree) -> Route:
         tree.refuse(KEY, "is %s, but the tests have no such file" % SCRIPT)
     if not script:
         return Route()
-    why, replaced = explain_script(tree, script)
-    return Route(script, {SCRIPT: "testmesh.ini says so", TESTS: ""}.get(asked, why), replaced)
+    route = read_script(tree, script)
+    return route._replace(why={SCRIPT: "testmesh.ini says so", TESTS: ""}.get(asked, route.why))
 
 
-def explain_script(tree: Tree, script: str) -> tuple[str, tuple[str, ...]]:
-    """Why the tests cannot run without the script, or ""; and the files that the script replaces."""
+def read_script(tree: Tree, script: str) -> Route:
+    """The route unless testmesh.ini chooses one."""
     runner = read_runner(tree)
     if not runner.path:
-        return "it has no tests for gradescope-utils", ()
+        return Route(script, "it has no tests for gradescope-utils")
     if script != SCRIPT:
-        return "it is not at the top of the tests", ()
+        return Route(script, "it is not at the top of the tests")
     reasons = [runner.more]
     replaced: list[str] = []
     starts = r"(\S*/)?python[\d.]*\s+(-[uB]\s+)*(/autograder/source/|\./)?%s(\s*>\s*\S*/results\.json)?" % re.escape(
         runner.path)
     own = [path for path in tree.paths if path.endswith(".py") and path != runner.path
            and path not in (runner.modules or ()) and not path.startswith((runner.folder or "/", "gradescope_utils/"))]
-    for line in map(str.strip, re.sub(r"(^|\s)#.*", "", tree.text(script), flags=re.MULTILINE).split("\n")):
+    lines = list(map(str.strip, re.sub(r"(^|\s)#.*", "", tree.text(script), flags=re.MULTILINE).split("\n")))
+    route = follow_script(Route(script), lines, starts)
+    for line in lines:
         copied = list_copied(line)
         if not (copied or not line or PLAIN_COMMAND.fullmatch(line) or re.fullmatch(starts, line)):
             reasons.insert(0, "it has the line %s" % shorten(line))
+            route = Route(script)
             break
-        replaced += [name for name in copied if name in own]
+        replaced += [name for name in copied if name in own or (
+            tree.has_real_runners and name in tree.paths and not name.endswith(".py"))]
         reasons += ["%s may replace %s" % (shorten(line), path) for name in copied if name not in own for path in own
                     if fnmatch.fnmatchcase(path.split("/")[0], name) and ("/" not in path or name != "*")]
     if not re.search(starts, tree.text(script)):
@@ -181,7 +197,28 @@ def explain_script(tree: Tree, script: str) -> tuple[str, tuple[str, ...]]:
         reasons.append("the tests use load_tests")
     if len(texts) > 1 and any(map(COMPILES.search, texts)):
         reasons.append("one module may compile a program for the others")
-    return next(filter(None, reasons), ""), tuple(replaced)
+    return route._replace(why=next(filter(None, reasons), ""), replaced=tuple(replaced))
+
+
+def follow_script(route: Route, lines: list[str], starts: str) -> Route:
+    """Adds the state in which the line that matches `starts` runs."""
+    copies: list[tuple[str, bool]] = []
+    is_home = True
+    for line in lines:
+        if re.fullmatch(starts, line):
+            command = next(word for word in line.partition(">")[0].split()[1:] if word[0] != "-")
+            return route._replace(copies=copies, command=command, starts_at_home=is_home and command[0] == "/")
+        is_home = is_home and not line.startswith("cd")
+        names = list_copied(line) + [".*"] * bool(re.search(r"^cp .*/submission/\.[\s\"']", line))
+        copies += [(name, bool(re.search(r"\s-\w*[rRa]", line))) for name in names]
+    return route
+
+
+def is_copied(path: str, pattern: str, is_recursive: bool) -> bool:
+    """Whether `cp` with this pattern of the shell copies a submitted file."""
+    name, is_inside, _ = path.partition("/")
+    return fnmatch.fnmatchcase(name, pattern) and (is_recursive or not is_inside) and (
+        name[0] != "." or pattern[0] == ".")
 
 
 def list_copied(line: str) -> list[str]:
@@ -196,6 +233,13 @@ def list_copied(line: str) -> list[str]:
         return []
     places = [HOME + "/source", "."] + [place + name for place in (HOME + "/source/", "") for name in names[:1]]
     return ["*" if name == "." else name for name in names] if posixpath.normpath(target) in places else []
+
+
+def read_maximum(tree: Tree) -> float | None:
+    text = tree.options.get("maximum")
+    if text is not None and not re.fullmatch(r"(?=.*[1-9])\d+([.,]\d+)?", text):
+        tree.refuse("maximum", "must be a positive number of points")
+    return float(text.replace(",", ".")) if text else None
 
 
 def read_beside(tree: Tree, script: str, name: str) -> str:

@@ -57,6 +57,10 @@ def stem_of(path: str) -> str:
     return posixpath.basename(folder) if name == "__init__.py" else name[:-len(".py")]
 
 
+def has_hook(module: ast.Module) -> bool:
+    return any(getattr(node, "name", None) == "load_tests" for node in ast.walk(module))
+
+
 def is_wrapped_only(node: Function | ast.ClassDef) -> bool:
     return not any(GENERATOR.search(".".join(parts)) for parts in map(dotted, node.decorator_list)
                    if "mark" not in parts)

@@ -1,30 +1,59 @@
-"""Python tests with the decorators of gradescope-utils. Scores follow the rules of its JSONTestRunner.
+"""Python tests with the decorators of gradescope-utils.
 
-The survey reads the decorators whose values are constants. The plugin reads what they have left on each function.
+unittest loads them, and the installed JSONTestResult scores them (_unittest.py). Tests that need pytest, and those of
+evaluations with the earlier rules, are collected by pytest instead (_decorated_pytest.py).
 """
 from __future__ import annotations
 
-import ast
 import os
+import posixpath
 import re
 import shutil
-import sys
-from typing import Any, Generator
 
-from . import NO_MESSAGES, VISIBLE, Found, Job, Test, Tree, _blank, _gradescope, _shell, buffered
-from ._gradescope import to_visibility
-from ._python import Entry, Suite, dotted
+from . import VISIBLE, Found, Job, Module, Tree, _blank, _gradescope, _shell
+from ._decorators import Claims, Reader, to_row
+from ._gradescope import Route, Runner
+from ._loader import Loader, is_library
+from ._python import Suite, has_hook
 
-KEYS = (_gradescope.KEY,)
-DECORATORS = {"weight", "partial_credit", "visibility", "hide_errors", "number", "tags", "leaderboard"}
+KEYS = (_gradescope.KEY, "maximum")
+RUN = "gradescope"
 HAS_WEIGHTS = re.compile(r"\b(weight|partial_credit)\s*(\(|as\b)|__weight__")
 NEEDS_HOME = re.compile(r"/autograder\b|\bcheck_submitted_files\(")
-POINTS_MAX = 1000  # of a row
-UNKNOWN = object()
+NEEDS_PYTEST = re.compile(r"\bpytest\.(fixture|mark\.(?!timeout))|\bdef (setup|teardown)_(module|class|method)\b")
+LIBRARY = "gradescope_utils/autograder_utils/json_test_runner.py"
+ASIDE = ".testmesh/not-copied"  # for submitted files; `testmesh repro` must not delete any
 
 
 def is_used(tree: Tree) -> bool:
     return any(map(_gradescope.IMPORTS_UTILS.search, _gradescope.list_python(tree).values()))
+
+
+def list_modules(suite: Suite, runner: Runner) -> list[str]:
+    tree = suite.tree
+    return [path for path in runner.modules or tree.modules
+            if path.endswith(".py") and not is_library(path) and path != runner.path and (
+                path in tree.modules or "TestCase" in tree.text(path) or suite.list_tests(path))]
+
+
+def explain_pytest(loader: Loader, runner: Runner) -> str:
+    """The reason why the tests need pytest, or "". With a run_tests.py that finds tests, that script decides."""
+    tree, paths = loader.tree, list_modules(loader, runner)
+    if any(map(is_library, tree.paths)) and not any(path.endswith(LIBRARY) for path in tree.paths):
+        return "your copy of gradescope_utils has no JSONTestRunner"
+    if runner.modules and any(map(loader.list_tests, paths)):
+        return ""
+    ignored = [entry.name for entry in loader.list_ignored(paths)]
+    if ignored:
+        return "unittest does not load " + _shell.name_some(ignored)
+    if not any("TestCase" in tree.text(path) for path in tree.paths if path.endswith(".py") and not is_library(path)):
+        return "they have no TestCase"
+    return next(("%s is written for pytest" % path for path in loader.own
+                 if posixpath.basename(path) == "conftest.py" or NEEDS_PYTEST.search(tree.text(path))), "")
+
+
+def uses_unittest(tree: Tree) -> bool:
+    return tree.has_real_runners and is_used(tree) and not explain_pytest(Loader(tree), _gradescope.read_runner(tree))
 
 
 def survey(tree: Tree) -> Found | None:
@@ -33,14 +62,9 @@ def survey(tree: Tree) -> Found | None:
     route, runner = _gradescope.choose_route(tree), _gradescope.read_runner(tree)
     if route.why:
         return None
-    suite = Suite(tree)
-    texts = {path: text for path, text in _gradescope.list_python(tree).items()
-             if "/gradescope_utils/" not in "/" + path and path != runner.path}
-    modules = [path for path in runner.modules or tree.modules if path in texts and (
-        path in tree.modules or "TestCase" in texts[path] or suite.list_tests(path))]
-    has_weights = any(map(HAS_WEIGHTS.search, texts.values()))
-    reader = Reader(suite, has_weights, runner.visibility)
-    found = _blank.split(suite, modules, reader.describe, runner.visibility)
+    texts = [text for path, text in _gradescope.list_python(tree).items() if not is_library(path) and path != runner.path]
+    has_weights = any(map(HAS_WEIGHTS.search, texts))
+    found, reader = (read_for_unittest if uses_unittest(tree) else read_for_pytest)(tree, route, runner, has_weights)
     packages, warnings = _gradescope.read_setup(tree, route.script)
     if runner.more:
         warnings.append("%s is not run, so the marks may differ from Gradescope's: %s" % (runner.path, runner.more))
@@ -52,63 +76,82 @@ def survey(tree: Tree) -> Found | None:
         warnings.append("these tests are hidden because their @visibility is computed or unknown: "
                         + _shell.name_some(sorted(reader.unsure)))
     archives = [path for path in tree.paths if path.endswith(".zip") and b"run_autograder" in tree.read(path)]
+    if "maximum" in tree.options and not tree.has_real_runners:
+        warnings.append("maximum has no effect on these tests under the earlier rules of marking")
+    paths = {module.path for module in found.modules}
     return found._replace(
         title="Gradescope tests" + " (run directly, as run_autograder only starts them)" * bool(route.script),
-        not_modules=[path for path in tree.modules if path not in modules], removed=[*route.replaced, *archives],
+        not_modules=[path for path in tree.modules if path not in paths], removed=[*route.replaced, *archives],
         packages=packages, warnings=[*warnings, *found.warnings],
+        maximum=_gradescope.read_maximum(tree) if tree.has_real_runners else None,
         data={"has_weights": has_weights, "visibility": runner.visibility, "is_buffered": runner.is_buffered,
-              "folder": runner.folder if runner.modules else None,
-              "needs_home": any(map(NEEDS_HOME.search, texts.values()))})
+              "needs_home": any(map(NEEDS_HOME.search, texts)), **found.data})
 
 
-class Reader:
-    def __init__(self, suite: Suite, has_weights: bool, default: str) -> None:
-        self.suite, self.has_weights, self.default = suite, has_weights, default
-        self.unsure: set[str] = set()
-
-    def describe(self, entry: Entry) -> Test:
-        """Other weights are left to the run. A foreign decorator may drop the attributes of those below it."""
-        values: dict[str, Any] = {}
-        is_wrapped = False
-        for decorator in entry.node.decorator_list:
-            name, value = self._read(decorator, self.suite.files[entry.path])
-            is_wrapped |= name not in DECORATORS and not {"patch", "mark"}.intersection(dotted(decorator))
-            if name in ("weight", "partial_credit"):
-                name, value = "weight", UNKNOWN if is_wrapped else value
-            values.setdefault(name, value)
-        points = 0 if "leaderboard" in values else values.get("weight", 0)
-        is_known = isinstance(points, (int, float)) and 0 <= points <= POINTS_MAX and round(points, 3) == points
-        if values.get("visibility") and str(values["visibility"]).strip().lower() not in _gradescope.VISIBILITIES:
-            self.unsure.add(entry.name)
-        return Test(entry.name, points if self.has_weights and is_known else None,
-                    choose_visibility(values.get("visibility"), values.get("hide_errors"), self.default))
-
-    def _read(self, decorator: ast.expr, module: ast.Module) -> tuple[str, Any]:
-        """Its name before any `as`, and its argument, which may be a constant of the module."""
-        name = dotted(decorator)[-1]
-        name = next((alias.name for node in module.body if isinstance(node, ast.ImportFrom) for alias in node.names
-                     if alias.asname == name), name)
-        if name not in DECORATORS or not isinstance(decorator, ast.Call):
-            return name, UNKNOWN
-        node = next(iter([*decorator.args, *(word.value for word in decorator.keywords)]), None)
-        if isinstance(node, ast.Name):
-            constant = node.id
-            stores = [part for part in ast.walk(module) if getattr(part, "id", None) == constant
-                      and isinstance(getattr(part, "ctx", None), ast.Store)]
-            node = next((each.value for each in module.body if isinstance(each, ast.Assign) and each.targets == stores),
-                        None)
-        return name, node.value if isinstance(node, ast.Constant) else UNKNOWN
+def read_for_pytest(tree: Tree, route: Route, runner: Runner, has_weights: bool) -> tuple[Found, Reader]:
+    suite = Suite(tree)
+    reader = Reader(suite, has_weights, runner.visibility)
+    found = _blank.split(suite, list_modules(suite, runner), reader.describe, runner.visibility,
+                         run=RUN * tree.has_real_runners)
+    warnings = ["the tests run under pytest, and not under Gradescope's JSONTestRunner, because "
+                + explain_pytest(Loader(tree), runner)] if tree.has_real_runners else []
+    return found._replace(data={"folder": runner.folder if runner.modules else None},
+                          warnings=[*warnings, *found.warnings]), reader
 
 
-def choose_visibility(value: object, hides_errors: object, default: str) -> str:
-    visibility = to_visibility(value, default)
-    return NO_MESSAGES if hides_errors and visibility == VISIBLE else visibility
+def read_for_unittest(tree: Tree, route: Route, runner: Runner, has_weights: bool) -> tuple[Found, Reader]:
+    loader = Loader(tree)
+    paths = [path for path in runner.modules or list_modules(loader, runner) if not is_library(path)]
+    packages = [path for path in runner.packages if path in loader.own]
+    paths += filter(loader.list_tests, packages)
+    paths.sort(key=lambda path: [part for part in path.split("/") if part != "__init__.py"])  # as discovery does
+    claims = Claims(loader, paths, runner.visibility)
+    found = _blank.split(loader, paths, claims.describe, runner.visibility, run=RUN)
+    lists = {"unittest does not load these tests, so they do not count":
+             [entry.name for entry in loader.list_ignored(paths)] + [
+                 path for path in tree.modules if path not in paths and path != runner.path and not is_library(path)],
+             "these tests are worth 0, because Gradescope never reports a skipped test or an expected failure":
+             sorted(claims.unreported),
+             "load_tests() of a package is called only with `gradescope = run_autograder`":
+             [path for path in packages if has_hook(loader.files[path]) and path not in paths]}
+    # These keys put files where the script does not expect them.
+    copies = None if {"submission", "setup"} & set(tree.options) else route.copies
+    return found._replace(
+        modules=[complete(module, found, claims, runner, has_weights) for module in found.modules],
+        warnings=[*("%s: %s" % (text, _shell.name_some(names)) for text, names in lists.items() if names),
+                  *found.warnings],
+        data={"is_unittest": True, "runner": runner.path, "command": route.command or runner.path or "run_tests.py",
+              "pattern": runner.pattern, "copies": copies, "starts_at_home": route.starts_at_home,
+              "generates": claims.generates, "sets": claims.sets,
+              "library": [path[:-len(LIBRARY)] for path in tree.paths if path.endswith(LIBRARY)]}), claims
+
+
+def complete(module: Module, found: Found, claims: Claims, runner: Runner, has_weights: bool) -> Module:
+    """Adds the points, and the data for _unittest.py. A visible part learns nothing about the hidden one."""
+    loader, own = claims.loader, claims.by_path[module.path]
+    hidden = {test.name for other in found.modules if other.path == module.path and other is not module
+              and module.visibility == VISIBLE for test in other.tests}
+    top = runner.top if runner.modules else module.path[:module.path.rfind("/") + 1]
+    while not runner.modules and top and top + "__init__.py" in loader.files:
+        top = top[:top.rfind("/", 0, -1) + 1]
+    is_chosen = module.path in loader.files and has_hook(loader.files[module.path])  # a test may run twice, or never
+    return module._replace(
+        tests=[test._replace(points=to_row(own[test.name].weight) if has_weights and not is_chosen else None)
+               for test in module.tests],
+        points=None if own or claims.generates else 0,
+        data={"top": top, "has_hook": is_chosen,
+              "claims": {name: claim for name, claim in own.items() if name not in hidden}})
 
 
 def prepare(job: Job) -> None:
     """The tree is /autograder/source, as after run_autograder has copied the submission into it."""
-    if not _gradescope.has_home():
-        return
+    if _gradescope.has_home():
+        lay_out_home(job)
+    if job.modules and job.data.get("copies") is not None:
+        keep_copied(job)
+
+
+def lay_out_home(job: Job) -> None:
     given = {os.path.join(job.root, path) for path in job.given}
 
     def list_others(folder: str, names: list[str]) -> list[str]:
@@ -123,64 +166,27 @@ def prepare(job: Job) -> None:
             os.rmdir(folder)
 
 
+def keep_copied(job: Job) -> None:
+    """Takes the submitted files out of the tree that run_autograder does not copy into it."""
+    copies, given = job.data["copies"], set(job.given)
+    submitted = [path for path in Tree(job.root).paths
+                 if path not in given and not path.startswith(".testmesh") and "__pycache__/" not in path]
+    others = [path for path in submitted if not any(_gradescope.is_copied(path, *copy) for copy in copies)]
+    for path in others:
+        os.renames(os.path.join(job.root, path), os.path.join(job.root, ASIDE, path))
+    if others and copies:
+        job.note("run_autograder does not copy these files to the tests: " + _shell.name_some(others))
+    missing = [name for name, _ in copies if not re.search("[*?]", name)
+               and not os.path.lexists(os.path.join(job.root, name))]
+    if missing:
+        job.note("run_autograder expects these files at the top of the submission: " + _shell.name_some(missing))
+
+
 def plugin(job: Job) -> object:
-    import pytest
+    if not job.data.get("is_unittest"):
+        from . import _decorated_pytest
 
-    class Scores:
-        def pytest_configure(self, config: Any) -> None:
-            if job.data["is_buffered"]:
-                config.pluginmanager.register(buffered.plugin(job))
+        return _decorated_pytest.plugin(job)
+    from . import _unittest
 
-        def pytest_sessionstart(self) -> None:
-            """The path of unittest's discovery. It has no other folder of the instructor's, such as solution/."""
-            if job.data["folder"] is not None:
-                others = {os.path.join(job.root, os.path.dirname(path)) for path in job.given if "/" in path}
-                sys.path[:] = [os.path.normpath(os.path.join(job.root, job.data["folder"])),
-                               *(path for path in sys.path if path not in others)]
-
-        def pytest_itemcollected(self, item: Any) -> None:
-            tell(job, item, None)
-
-        def pytest_runtest_setup(self, item: Any) -> None:
-            if job.data["needs_home"] and not _gradescope.has_home():
-                job.withhold(item)
-                pytest.fail(_gradescope.NO_SANDBOX, pytrace=False)
-
-        @pytest.hookimpl(hookwrapper=True)
-        def pytest_runtest_makereport(self, item: Any) -> Generator[None, Any, None]:
-            report = (yield).get_result()
-            if report.when == "call" and not report.skipped:
-                problem = tell(job, item, report.passed)
-                if problem:
-                    report.outcome, report.longrepr = "failed", problem
-
-    return Scores()
-
-
-def tell(job: Job, item: Any, has_passed: bool | None) -> str:
-    """When the test is collected (None), and when it has run. Returns a message if its numbers are invalid."""
-    if not any(os.path.join(job.root, module.path) == str(getattr(item, "path", None) or item.fspath)
-               for module in job.modules):
-        return ""
-    owner = getattr(item, "cls", None) or getattr(item, "module", None)
-    function = getattr(owner, getattr(item, "originalname", ""), None)
-    weight, score, number, visibility, hint, column = (getattr(function, "__%s__" % name, None) for name in (
-        "weight", "score", "number", "visibility", "hide_errors", "leaderboard_column"))
-    title = (getattr(function, "__doc__", None) or "").strip().split("\n")[0].strip() if function else ""
-    if title and "[" in item.name:
-        title += " " + item.name[item.name.index("["):]
-    job.tell(item, visibility=choose_visibility(visibility, hint, job.data["visibility"]), name=title or None,
-             number=number, hint=hint or None)
-    if not job.data["has_weights"]:
-        return ""
-    if column:
-        weight = score = None
-    try:
-        job.tell(item, points=max(weight or 0, 0))
-        if has_passed is not None and (score is not None or (weight or 0) < 0):
-            job.tell(item, score=(weight if has_passed else 0) if score is None else score)
-    except (TypeError, ValueError):
-        job.tell(item, points=0)
-        job.withhold(item)
-        return "the weight %r and the score %r must be numbers" % (weight, score)
-    return ""
+    return _unittest.Plugin(job) if job.modules else None

@@ -14,8 +14,8 @@ import re
 import unittest
 from typing import Any, Iterator
 
-from . import Failure, Found, Job, Module, Tree, _blank
-from ._python import Suite, dotted, stem_of
+from . import Failure, Found, Job, Module, Tree, _blank, gradescope
+from ._python import Suite, dotted, has_hook, stem_of
 
 
 def list_arguments(module: ast.Module, *functions: str) -> list[ast.expr]:
@@ -29,12 +29,10 @@ def list_docstring_modules(module: ast.Module) -> set[str]:
             for node in list_arguments(module, "DocTestSuite")} - {"", "__name__"}
 
 
-def has_hook(module: ast.Module) -> bool:
-    return any(getattr(node, "name", None) == "load_tests" for node in ast.walk(module))
-
-
 def survey(tree: Tree) -> Found | None:
     if not any(re.search(rb"load_tests|doctest", tree.read(path)) for path in tree.paths if path.endswith(".py")):
+        return None
+    if gradescope.uses_unittest(tree):  # its loader calls the hook
         return None
     suite = Suite(tree)
     copies = sorted(stem_of(path) for path in suite.files if path not in tree.modules and ">>> " in tree.text(path))

@@ -4,24 +4,13 @@ from __future__ import annotations
 import json
 
 import pytest
-import zips
-from gradescope_course import CLASS, SECRETS, ZIP
+from gradescope_course import CLASS, SECRETS, ZIP, grade, marks
 from node import Node
 
 pytestmark = pytest.mark.ci
 
 # What gradescope-utils gives; tests/it/test_format_gradescope.py runs it.
 SCORES = {"good": 191 / 6, "half": 8.5, "empty": 2, "spy": 5.5}
-
-
-def grade(node: Node, files: dict[str, str], tests: dict[str, str]) -> dict:
-    fields = [("options", None, "application/json", b'{"layout": "class"}'),
-              ("tests", "autograder.zip", "application/zip", zips.of_files(tests))]
-    return node.wait_done(node.submit(zips.of_files(files), fields=fields))
-
-
-def marks(document: dict) -> dict[str, float | None]:
-    return {name: project.get("nota") for name, project in document["projects"].items()}
 
 
 def export(node: Node, document: dict, path: str) -> str:

@@ -6,35 +6,31 @@ import math
 import os
 import pathlib
 import random
-import subprocess
-import sys
 
 import formats
 import pytest
-from gradescope_course import CLASS, RUNNER, SCRIPT, SECRETS, TESTS, ZIP
+from gradescope_course import CLASS, RUNNER, SCRIPT, SECRETS, TESTS, ZIP, install_library, run_original
 
 
 @pytest.fixture(scope="module")
 def library(tmp_path_factory: pytest.TempPathFactory) -> str:
-    folder = str(tmp_path_factory.mktemp("library"))
-    subprocess.run([sys.executable, "-m", "pip", "install", "-q", "--disable-pip-version-check", "--target", folder,
-                    "gradescope-utils==0.5.0"], check=True)
-    return folder
+    return install_library(tmp_path_factory.mktemp("library"))
 
 
-@pytest.mark.parametrize("student", ["good", "half", "spy"])
-def test_scores_are_those_of_gradescope_utils(tmp_path: pathlib.Path, library: str, student: str,
+@pytest.mark.parametrize("student, is_current", [("good", True), ("half", True), ("spy", True), ("spy", False)])
+def test_scores_are_those_of_gradescope_utils(tmp_path: pathlib.Path, library: str, student: str, is_current: bool,
                                               monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("PYTHONPATH", library)
     project = {"calc.py": CLASS[student]}
-    folder = formats.write(tmp_path / "original", {**ZIP, **project})
-    original = json.loads(subprocess.check_output([sys.executable, "run_tests.py"], cwd=folder))
+    original = run_original(library, tmp_path / "original", {**ZIP, **project})
     theirs = {test["name"].split()[0].replace("Adds", "test_add"): (test.get("score", 0), test.get("max_score", 0))
               for test in original["tests"]}
-    results = formats.survey(tmp_path, ZIP).run(project)
+    surveyed = formats.survey(tmp_path, ZIP, has_real_runners=is_current)
+    results = surveyed.run(project)
     assert {name.split("::")[-1]: (result.earned, result.points) for name, result in results.items()} == \
         {**theirs, "test_leader": (0, 0)}
-    seen = "".join(result.text for result in results.values() if result.visibility == "visible")
+    shown = surveyed.run(project, is_second=True) if is_current else results
+    seen = "".join(result.text for result in shown.values() if result.visibility == "visible")
     assert not [word for word in SECRETS if word in seen]
     assert student != "spy" or ("b'HEAVY'" in seen and "b'1234567'" in json.dumps(original))
 

@@ -1,4 +1,15 @@
 """An assignment for Gradescope, with submissions."""
+from __future__ import annotations
+
+import json
+import os
+import pathlib
+import subprocess
+import sys
+
+import formats
+import zips
+from node import Node
 
 SCRIPT = """#!/usr/bin/env bash
 # Set up the files
@@ -12,6 +23,7 @@ from gradescope_utils.autograder_utils.json_test_runner import JSONTestRunner
 if __name__ == "__main__":
     JSONTestRunner(visibility="visible").run(unittest.defaultTestLoader.discover("tests"))
 """
+HEAD = "import os, sys, unittest\nfrom gradescope_utils.autograder_utils.decorators import *\nimport calc\n"
 TESTS = '''import sys
 import unittest
 from gradescope_utils.autograder_utils.decorators import *
@@ -99,3 +111,26 @@ def mul(a, b):
     raise ValueError("found %s %s" % (asked, words))
 """
 CLASS = {"good": GOOD, "half": GOOD.replace("a * b", "0"), "empty": "# nothing yet\n", "spy": SPY}
+
+
+def grade(node: Node, files: dict[str, str], tests: dict[str, str]) -> dict:
+    fields = [("options", None, "application/json", b'{"layout": "class"}'),
+              ("tests", "autograder.zip", "application/zip", zips.of_files(tests))]
+    return node.wait_done(node.submit(zips.of_files(files), fields=fields))
+
+
+def marks(document: dict) -> dict[str, float | None]:
+    return {name: project.get("nota") for name, project in document["projects"].items()}
+
+
+def install_library(folder: pathlib.Path) -> str:
+    subprocess.run([sys.executable, "-m", "pip", "install", "-q", "--disable-pip-version-check", "--target", folder,
+                    "gradescope-utils==0.5.0"], check=True)
+    return str(folder)
+
+
+def run_original(library: str, folder: pathlib.Path, files: dict[str, str]) -> dict:
+    """The results that the real run_tests.py prints."""
+    output = subprocess.check_output([sys.executable, "run_tests.py"], cwd=formats.write(folder, files), text=True,
+                                     stdin=subprocess.DEVNULL, env={**os.environ, "PYTHONPATH": library})
+    return json.JSONDecoder().raw_decode(output[output.index("{"):])[0]

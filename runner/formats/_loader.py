@@ -1,0 +1,111 @@
+"""Lists the tests that unittest's loader will find in the instructor's files, without running them."""
+from __future__ import annotations
+
+import ast
+import functools
+from typing import Iterator
+
+from ._python import DEPTH_MAX, FUNCTIONS, Definition, Entry, Names, Suite, dotted, is_wrapped_only
+
+CASES = {"TestCase", "IsolatedAsyncioTestCase"}
+EMPTY_BASES = {"object", "ABC"}
+WRAPPERS = {"patch", "mark", "skip", "skipIf", "skipUnless", "expectedFailure"}  # they keep tests and their attributes
+MAKERS = {"setattr", "globals", "locals", "vars", "exec", "new_class", "__dict__", "load_tests"}
+
+
+def is_library(path: str) -> bool:
+    return "/gradescope_utils/" in "/" + path
+
+
+class Loader(Suite):
+    def list_tests(self, path: str) -> list[Entry]:
+        return list(self._list_cases(path)) if path in self.files else []
+
+    def list_ignored(self, paths: list[str]) -> list[Entry]:
+        """The tests that only pytest would collect, other than those of mixins."""
+        loaded = {entry.node for path in paths for entry in self.list_tests(path)}
+        return [entry for path in paths for entry in Suite.list_tests(self, path)
+                if entry.node not in loaded and entry.is_certain and entry.path == path and not self._is_base(entry)]
+
+    def list_class_decorators(self, path: str, entry: Entry) -> list[ast.expr]:
+        """For a test of the module at `path`."""
+        lineage, _ = self._trace(self._names_of(path)[entry.name.partition("::")[0]])
+        return [decorator for each in lineage for decorator in each.node.decorator_list]
+
+    def generates(self, paths: list[str]) -> bool:
+        """Whether the modules at `paths` may have more tests than list_tests() finds. In doubt, they may."""
+        classes = {name: self._trace(each) for path in paths if path in self.files
+                   for name, each in self._names_of(path).items() if isinstance(each.node, ast.ClassDef)}
+        classes = {name: (lineage, bases) for name, (lineage, bases) in classes.items()
+                   if bases - EMPTY_BASES - {"Exception", "NamedTuple", "Enum"}}
+        nodes = [each.node for lineage, _ in classes.values() for each in lineage]
+        names = {*classes, *(node.name for node in nodes)}
+        return (not set(paths) <= set(self.files)
+                or any(bases - CASES - EMPTY_BASES for _, bases in classes.values())
+                or any(getattr(node, "keywords", None) or any(WRAPPERS.isdisjoint(dotted(part))
+                                                              for part in node.decorator_list) for node in nodes)
+                or any(makes_tests(module, names) for module in self.own.values()))
+
+    @functools.cached_property
+    def own(self) -> dict[str, ast.Module]:
+        """The files, without a copy of gradescope-utils."""
+        return {path: module for path, module in self.files.items() if not is_library(path)}
+
+    def _is_base(self, entry: Entry) -> bool:
+        return any(dotted(base)[-1] == entry.name.partition("::")[0] for module in self.own.values()
+                   for node in ast.walk(module) for base in getattr(node, "bases", ()))
+
+    def _trace(self, of: Definition, depth: int = 0) -> tuple[list[Definition], set[str]]:
+        """A class behind all of its known bases, each behind those that it overrides; and the names of other bases."""
+        lineage: list[Definition] = []
+        others: set[str] = set()
+        for *modules, name in map(dotted, reversed(getattr(of.node, "bases", []))):
+            base = (self._names_in(modules[-1], of.path) if modules else self._names_of(of.path)).get(name)
+            if base and isinstance(base.node, ast.ClassDef) and base.node is not of.node and depth < DEPTH_MAX:
+                inherited, more = self._trace(base, depth + 1)
+                lineage += [each for each in inherited if each not in lineage]
+                others |= more
+            else:
+                others.add(name)
+        return [*lineage, of], others
+
+    def _list_cases(self, path: str) -> Iterator[Entry]:
+        named = {node.asname or node.name for node in ast.walk(self.files[path]) if isinstance(node, ast.alias)}
+        for title, found in self._names_of(path).items():
+            lineage, bases = self._trace(found)
+            members: Names = {}
+            for each in lineage if bases - EMPTY_BASES else ():
+                self._bind(each.node, each.path, members, not getattr(each.node, "keywords", None))
+            is_bound = found.path == path or title in named or not (  # by `import *`
+                title.startswith("_") or b"__all__" in self.tree.read(found.path))
+            is_certain = found.is_certain and is_bound and any(name.endswith("TestCase") for name in bases)
+            for name in [name for name in members if name.startswith("test")] or {"runTest"} & set(members):
+                home, node, is_fixed = members[name]
+                if isinstance(node, FUNCTIONS):
+                    yield Entry("%s::%s" % (title, name), home, node, is_certain and is_fixed)
+
+
+def makes_tests(module: ast.Module, classes: set[str]) -> bool:
+    """Whether a file may make tests other than by `def` in one of `classes`, or hands such a class to other code."""
+    plain = {part for node in ast.walk(module) for part in (
+        node.bases if isinstance(node, ast.ClassDef) and node.name in classes else
+        node.args if isinstance(node, ast.Call) and dotted(node) == ["super"] else
+        [node.value] if isinstance(node, ast.Attribute) else ())}
+    for node in ast.walk(module):
+        name = getattr(node, "id", None) or getattr(node, "attr", None) or getattr(node, "name", None) or ""
+        if name in MAKERS or (isinstance(node, ast.Call) and dotted(node) == ["type"] and len(node.args) == 3):
+            return True
+        if isinstance(node, (ast.Name, ast.Attribute)) and name in classes | CASES and node not in plain:
+            return True
+        if isinstance(node, FUNCTIONS) and not is_wrapped_only(node):
+            return True
+        if isinstance(node, ast.alias) and "Test" in name and name not in {"JSONTestRunner", *classes, *CASES}:
+            return True
+        if isinstance(node, ast.Attribute) and isinstance(node.ctx, ast.Store) and dotted(node.value) != ["self"] \
+                and name.startswith("test"):
+            return True
+        if isinstance(node, ast.ClassDef) and any(
+                getattr(part, "id", "").startswith("test") for each in node.body if not isinstance(each, FUNCTIONS)
+                for part in ast.walk(each)):
+            return True
+    return False

@@ -1,0 +1,136 @@
+"""Scores unittest's tests with the installed JSONTestResult of gradescope-utils.
+
+That class reads weights and scores from attributes of the test's function, which a submission can set, too. Here it gets
+only the values of the instructor's code.
+"""
+from __future__ import annotations
+
+import importlib
+import io
+import numbers
+import sys
+import unittest
+from typing import Any, Callable, Sequence
+
+from ._decorators import Claim
+
+RUNNER = "gradescope_utils.autograder_utils.json_test_runner"
+
+
+class Events:
+    """The reports of unittest during one test, or during the fixtures before or after it."""
+
+    def __init__(self) -> None:
+        self.errors: list[BaseException] = []
+        self.subtests: list[str] = []  # a line for each failed one
+        self.skip: BaseException | None = None
+        self.is_expected_failure = False
+        self.output = ["", ""]  # the buffers of stdout and stderr
+
+
+class Listener(unittest.TestResult):
+    """Stands before JSONTestResult among the bases of the result."""
+    events: Events
+
+    def addError(self, test: Any, err: Any) -> None:
+        self.events.errors.append(err[1])
+        if isinstance(test, unittest.TestCase):  # JSONTestResult raises for an error in setUpClass() and the like
+            super().addError(test, err)
+
+    def addFailure(self, test: Any, err: Any) -> None:
+        self.events.errors.append(err[1])
+        super().addFailure(test, err)
+
+    def addSubTest(self, test: Any, subtest: Any, err: Any) -> None:
+        if err:
+            self.events.errors.append(err[1])
+            self.events.subtests.append("failed subTest %s: %s\n" % (subtest._subDescription(), err[1]))
+        super().addSubTest(test, subtest, err)
+
+    def addSkip(self, test: Any, reason: str) -> None:
+        raised = sys.exc_info()[1]  # its traceback tells whether the submission skips the test
+        self.events.skip = raised if isinstance(raised, unittest.SkipTest) else unittest.SkipTest(reason)
+        super().addSkip(test, reason)
+
+    def addExpectedFailure(self, test: Any, err: Any) -> None:
+        self.events.is_expected_failure = True
+        super().addExpectedFailure(test, err)
+
+    def addUnexpectedSuccess(self, test: Any) -> None:
+        self.events.errors.append(AssertionError("unexpected success"))
+        super().addUnexpectedSuccess(test)
+
+    def _restoreStdout(self: Any) -> None:
+        """Takes the text out of the buffers. A buffer that the test has closed must not fail later tests."""
+        for at, name in enumerate(("_stdout_buffer", "_stderr_buffer") if self.buffer else ()):
+            if getattr(self, name).closed:
+                setattr(self, name, io.StringIO())
+            self.events.output[at] += getattr(self, name).getvalue()
+        self._mirrorOutput = False
+        super()._restoreStdout()  # type: ignore[misc]
+
+
+def function_of(test: Any) -> Any:
+    method = getattr(test, test._testMethodName)
+    return getattr(method, "__func__", method)
+
+
+class Scorer:
+    """Is created before any code of the submission runs. `is_submitted` takes the path of a file. `sets` has the
+    attributes that the instructor's code sets without a decorator: they count as they are."""
+
+    def __init__(self, is_submitted: Callable[[str], bool], sets: Sequence[str], note: Callable[[str], None]) -> None:
+        self.is_submitted, self.sets, self.note = is_submitted, sets, note
+        self.claims: dict[int, Claim] = {}  # by id() of the test
+        self.scores: dict[Any, Any] = {}    # by function with @partial_credit: the last argument of its set_score()
+        self.runner = importlib.import_module(RUNNER).JSONTestRunner(stream=io.StringIO())
+        installed = self.runner.resultclass
+        self.copy: Any = type("Copy", (installed,), dict(vars(installed)))  # the submission may patch the original
+        self.runner.resultclass = type("Result", (Listener, self.copy), {
+            "getWeight": self._get_weight, "getScore": self._get_score})
+        self.result = self.runner._makeResult()
+
+    def adopt(self, test: Any, claim: Claim) -> None:
+        """Fixes the weight of a test that has just been loaded, and watches its set_score()."""
+        weight = self.copy.getWeight(self.result, test) if claim.weight is None else claim.weight
+        self.claims[id(test)] = claim._replace(weight=weight)
+        function = function_of(test)
+        names = getattr(getattr(function, "__code__", None), "co_freevars", ())
+        if "set_score" not in names or function in self.scores:
+            return
+        cell = function.__closure__[names.index("set_score")]
+        original = cell.cell_contents
+
+        def set_score(*arguments: Any, **words: Any) -> None:
+            original(*arguments, **words)
+            if not self.is_submitted(sys._getframe(1).f_code.co_filename):
+                self.scores[function] = getattr(function, "__score__", None)
+
+        self.scores[function], cell.cell_contents = None, set_score
+
+    def weight_of(self, test: Any) -> Any:
+        return 0 if getattr(function_of(test), "__leaderboard_column__", None) else self._get_weight(test)
+
+    def take_points(self, test: Any) -> tuple[Any, Any]:
+        """The weight and the score of the test that has just run. A repeated entry of results.json counts once, and a
+        test without an entry earns 0. The values may be no numbers, in which case JSONTestResult has raised."""
+        entries = self.runner.json_data["tests"]
+        entry = entries[-1] if entries else {}
+        entries.clear()
+        asked = self._get_score(test)
+        return (entry.get("max_score", self.weight_of(test)),
+                entry.get("score", 0 if asked is None or isinstance(asked, numbers.Number) else asked))
+
+    def _get_weight(self, test: Any) -> Any:
+        if "__weight__" in self.sets or id(test) not in self.claims:
+            return self.copy.getWeight(self.result, test)
+        return self.claims[id(test)].weight
+
+    def _get_score(self, test: Any) -> Any:
+        found = self.copy.getScore(self.result, test)
+        if "__score__" in self.sets:
+            return found
+        score = self.scores.get(function_of(test), found if self.claims.get(id(test), Claim()).may_score else None)
+        if score is not found:
+            self.note("a score that the instructor's code did not set is ignored")
+        return score
