@@ -47,7 +47,7 @@ import json
 import os
 import sys
 
-from describe_asked import add_asked, asked_python, read_asked
+from describe_asked import add_asked, asked_python, read_asked, take_project
 from describe_backend import find_metadata
 from describe_better import find_better
 from describe_build import find_build
@@ -172,6 +172,7 @@ def describe_folder(project, asked, packages, ini_files):
     run = tox.start_run(project) if tox else find_run(project, settings, candidates, asked.given)
     if tox and asked.has_own_command:
         run["tests"] = find_tests(project, settings, candidates, tox.run.is_django)
+    packages, is_installed = take_project(project, packages) if asked.has_real_runners else (packages, False)
     refusal = add_asked(project, asked, better + [requirements], packages) or tox_refusal
     services = find_services(project, testmesh.services, asked, requirements["text"])
     stated = tox.variables(project, services.env) if tox else services.env
@@ -218,7 +219,7 @@ def describe_folder(project, asked, packages, ini_files):
         "is_date_open": date.is_open,
         "is_locked": is_locked(better + [requirements]),
         "src_layout": has_src_layout(project),
-        "editable": testmesh.is_editable,
+        "editable": testmesh.is_editable or is_installed,
         "divides": testmesh.divides,
         "build": find_build(project, not testmesh.names_requirements),
         "manage": manifest_command(project) if not tox or tox.leaves_out_collectstatic else None,

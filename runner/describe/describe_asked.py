@@ -1,10 +1,10 @@
 """What a request asks for besides the project's own lists: a part of describe.py."""
 import re
-from typing import Any, Dict, List, NamedTuple, Optional, Sequence
+from typing import Any, Dict, List, NamedTuple, Optional, Sequence, Tuple
 
 from describe_local import find_parts
 from describe_project import Project, normalise, table
-from describe_reader import choose_python
+from describe_reader import choose_python, project_itself
 from describe_requirements import Lines, dependency_groups, expand_group, own_dependencies
 from describe_tools import entries, poetry_extras
 
@@ -66,6 +66,18 @@ def groups_of(project: Project) -> Dict[str, List[str]]:
 def extras_of(project: Project) -> Dict[str, List[str]]:
     own = own_dependencies(project)
     return {**poetry_extras(project), **{name: own.expand(name) for name in own.extras}}
+
+
+def take_project(project: Project, packages: List[str]) -> Tuple[List[str], bool]:
+    """Replaces the lines such as `-e .[extra]` among the `packages` of the tests' formats by the project's
+    dependencies. Also returns whether the project must be built for them. Like pip, it ignores an unknown extra."""
+    others = [line for line in packages if project_itself(line) is None]
+    if others == packages or project.folder or not any(map(project.exists, ("pyproject.toml", "setup.py"))):
+        return others, False
+    extras = [line for each in packages for name in project_itself(each) or ()
+              for line in extras_of(project).get(normalise(name), ())]
+    poetry = entries(project, table(project.pyproject, "tool", "poetry", "dependencies"))
+    return (own_dependencies(project).base or poetry) + extras + others, True
 
 
 def add_asked(project: Project, asked: Asked, lists: List[Dict[str, Any]], packages: List[str]) -> Optional[str]:

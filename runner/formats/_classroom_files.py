@@ -11,7 +11,7 @@ import re
 import shlex
 from typing import Any, Dict, NamedTuple
 
-from . import Refusal, Tree
+from . import Refusal, Tree, _installation
 
 # Graders: the action education/autograding, the actions classroom-resources/autograding-*-grader, and Classroom 50.
 JSON, ACTION, FIFTY = "autograding.json", "classroom.yml", "Classroom 50"
@@ -20,7 +20,9 @@ PREPARE, RUN, IO, PYTEST = "prepare", "run", "io", "python"
 
 GRADER = re.compile(r"(?i)(?:classroom-resources|education)/autograding"
                     r"(?:-(command|io|python)-grader|-(grading-reporter))?@")
+OTHER_GRADER = re.compile(r"(?i)(?!.*(gradescope|reporter))[^@]*(autograd|(?<![a-z])grad(e|er|ing)(?![a-z]))")
 NEEDLESS = re.compile(r"actions/(checkout|cache|upload-artifact|setup-\w+)@")
+WORKSPACE = "/github/workspace"
 JS_SPACE = " \t\n\v\f\r\xa0\u1680\u2028\u2029\u202f\u205f\u3000\ufeff" + "".join(map(chr, range(0x2000, 0x200b)))
 
 Table = Dict[str, Any]
@@ -40,6 +42,12 @@ class Step(NamedTuple):
     pattern: str = ""  # for regex: `expected` in Python's syntax
     exit_code: int = 0
     details: str = "full"  # what a failure shows: full, actual-only or none
+    folder: str = "."  # of a preparation: its working directory
+    variables: Table = {}  # of a test of the action python-grader
+
+    @property
+    def is_python_grader(self) -> bool:
+        return (self.grader, self.kind) == (ACTION, PYTEST)
 
 
 class Fields:
@@ -172,6 +180,30 @@ def load_workflow(tree: Tree, path: str) -> Table:
             path, "line %d: %s" % (mark.line + 1, getattr(error, "problem", "")) if mark else error)) from None
 
 
+def refuse_other_graders(tree: Tree, path: str) -> None:
+    """Raises Refusal if a workflow uses an unknown action or workflow that grades, to judge by its name or inputs."""
+    try:
+        jobs = [table(job) for job in table(load_workflow(tree, path).get("jobs")).values()]
+    except Refusal:  # GitHub does not run it either
+        return
+    for row in jobs + [table(row) for job in jobs for row in job.get("steps", ())]:
+        uses = str(row.get("uses", ""))
+        if not GRADER.match(uses) and (OTHER_GRADER.match(uses) or "max-score" in table(row.get("with"))):
+            raise Refusal('%s: the step "%s" gives points with %s, which testmesh cannot run; use the command grader '
+                          "for it, remove it, or set classroom = no in testmesh.ini to run your test modules" % (
+                              path, row.get("name") or row.get("id") or uses, uses))
+
+
+def read_variables(place: str, variables: Table, warnings: list[str]) -> Table:
+    """In the values, WORKSPACE stands for the project's folder."""
+    values = {key: re.sub(r"\$\{\{\s*github\.workspace\s*\}\}", WORKSPACE, str(value))
+              for key, value in variables.items()}
+    unknown = [key for key, value in values.items() if re.search(r"\$\{\{|\0", value) or not re.fullmatch(r"\w+", key)]
+    if unknown:
+        warnings.append("%s: these variables are not set: %s" % (place, ", ".join(unknown)))
+    return {key: value for key, value in values.items() if key not in unknown}
+
+
 def read_action(test: Fields, grader: str, warnings: list[str]) -> Step:
     for key, value in test.table.items():
         if "${{" in test.text(key):
@@ -209,7 +241,8 @@ def read_preparation(step: Table, name: str, variables: Table) -> Step | None:
             step.get("shell", "bash") not in ("bash", "sh"):
         return None
     return Step(ACTION, PREPARE, name, "bash -ec %s%s" % (
-        shlex.quote(script), " || true" * (step.get("continue-on-error") == "true")), setup=str(step["run"]))
+        shlex.quote(script), " || true" * (step.get("continue-on-error") == "true")), setup=str(step["run"]),
+        folder=str(step.get("working-directory", ".")))
 
 
 def read_job(tree: Tree, path: str, job: Table, variables: Table, classic: list[Step],
@@ -229,6 +262,9 @@ def read_job(tree: Tree, path: str, job: Table, variables: Table, classic: list[
         if grader and grader.group(1):
             test = Fields(path, number, {"test-name": name, **inputs}, "test-name")
             steps.append(read_action(test, grader.group(1).lower(), warnings))
+            if steps[-1].kind == PYTEST and tree.has_real_runners:
+                steps[-1] = steps[-1]._replace(variables=read_variables(
+                    test.place, {**variables, **table(job.get("env")), **table(row.get("env"))}, warnings))
             if reported and not is_reported:
                 steps[-1] = steps[-1]._replace(points=0)
                 warnings.append("%s: it has no points, because the reporter does not list it" % test.place)
@@ -242,6 +278,11 @@ def read_job(tree: Tree, path: str, job: Table, variables: Table, classic: list[
             raise Refusal('%s: the step "%s" gives points, but is no grader of GitHub Classroom' % (path, name))
         elif "run" in row:
             step = read_preparation(row, name, {**variables, **table(job.get("env"))})
+            place = '%s, step "%s"' % (path, name)
+            if tree.has_real_runners and not step and any(GRADER.match(str(each.get("uses"))) for each in rows[number:]) \
+                    and _installation.read_script(tree, place, str(row["run"])):
+                raise Refusal(place + ": it installs the project, but depends on GitHub Actions; move the installation "
+                              "to a step without `if`, `shell`, expressions and GitHub's variables")
             steps += [step] if step else []
             skipped += [] if step else [name]
         elif not grader and not NEEDLESS.match(uses):

@@ -10,7 +10,7 @@ import signal
 import subprocess
 import sys
 import tempfile
-from typing import Iterator, Mapping, NamedTuple, Sequence
+from typing import Callable, Iterator, Mapping, NamedTuple, Sequence
 
 from . import Failure, Tree
 
@@ -22,6 +22,8 @@ PIP = re.compile(r"(?:pip[\d.]*|python[\d.]* -m pip|uv pip)(?: -\S+)* install (.
 PIP_VALUES = ("-i", "-f", "-c", "-t", "-e", "--index-url", "--extra-index-url", "--find-links", "--constraint",
               "--target", "--editable", "--timeout", "--trusted-host", "--upgrade-strategy", "--only-binary",
               "--no-binary")
+# Options that choose what is installed or where, and that list_installs() does not follow.
+PIP_SKIPPED = re.compile(r"-[efctr]|--(editable|find-links|constraint|target|requirement|group)")
 REQUIREMENT = re.compile(r"(?!.*\.(whl|zip|gz|txt)$)[A-Za-z0-9][\w.-]*(\[[\w,. -]*\])?\s*([<>=!~;].*)?")
 SYSTEM = re.compile(r"apt(?:-get)?(?: -\S+)* install (.*)")
 
@@ -90,7 +92,7 @@ def list_commands(tree: Tree, scripts: Sequence[str], base: str = "") -> list[li
 class Installs(NamedTuple):
     packages: list[str]  # requirement lines
     files: list[str]     # of `pip install -r`
-    skipped: list[str]   # system packages, URLs and the like
+    skipped: list[str]   # system packages, folders, URLs and the like
 
     def add(self, line: str) -> None:
         if line not in ("", "pip", "pytest") and not line.startswith("#"):  # every environment has pytest
@@ -112,7 +114,9 @@ def list_installs(commands: Sequence[Sequence[str]]) -> Installs:
             for before, word in zip(arguments, arguments[1:]):
                 if before in ("-r", "--requirement"):
                     found.files.append(posixpath.normpath(word))
-                elif before not in PIP_VALUES and not word.startswith(("-", ".")):
+                elif before in PIP_VALUES:
+                    found.skipped.extend([before + " " + word] if PIP_SKIPPED.match(before) else [])
+                elif word[:1] != "-" or (PIP_SKIPPED.match(word) and word not in (*PIP_VALUES, "-r", "--requirement")):
                     found.add(word)
     return found
 
@@ -144,9 +148,10 @@ def make_environment(root: str) -> dict[str, str]:
                 PYTHONPATH=os.pathsep.join([os.path.join(tools, "modules"), *paths]))
 
 
-def run(arguments: Sequence[str], folder: str, text: str = "", env: Mapping[str, str] | None = None) -> Result:
+def run(arguments: Sequence[str], folder: str, text: str = "", env: Mapping[str, str] | None = None,
+        poll: Callable[[], None] = lambda: None) -> Result:
     """Runs a program with `text` as its input. The node keeps the time. The streams are files, so a server that the
-    program leaves behind neither blocks the test nor dies."""
+    program leaves behind neither blocks the test nor dies. `poll` is called every 50 ms."""
     with tempfile.TemporaryFile() as given, tempfile.TemporaryFile() as out, tempfile.TemporaryFile() as err:
         given.write(text.encode("utf-8", "replace"))
         given.seek(0)
@@ -155,6 +160,7 @@ def run(arguments: Sequence[str], folder: str, text: str = "", env: Mapping[str,
         while process.returncode is None:
             with contextlib.suppress(subprocess.TimeoutExpired):
                 process.wait(0.05)
+            poll()
             if max(os.fstat(file.fileno()).st_size for file in (out, err)) > OUTPUT_MAX:
                 with contextlib.suppress(ProcessLookupError):
                     os.killpg(process.pid, signal.SIGKILL)

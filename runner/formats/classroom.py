@@ -7,15 +7,18 @@ from __future__ import annotations
 import fnmatch
 import functools
 import itertools
+import json
 import os
+import pkgutil
 import posixpath
 import re
 import shlex
 import shutil
+import sys
 import tempfile
 from typing import Any, Sequence
 
-from . import Case, Failure, Found, Job, Module, Refusal, Test, Tree, _shell
+from . import PACKAGE, Case, Failure, Found, Job, Module, Refusal, Test, Tree, _installation, _shell
 from . import _classroom_files as files
 from ._classroom_files import ACTION, FIFTY, IO, JSON, PREPARE, PYTEST, RUN, Step
 
@@ -31,17 +34,26 @@ TOOLS = frozenset("cargo cc clang clang++ cmake docker dotnet g++ gcc go gradle 
 ONLINE = re.compile(r"(curl|wget|git|gh|check50|mvn|gradle|\./gradlew|\./mvnw|conda|npm (ci|i|install)|"
                     r"(poetry|pipenv) install|uv sync)( |$)")
 BUILDS = re.compile(r"(gcc|g\+\+|cc|clang\+*|javac|rustc|cmake|chmod) [^;&|\n]*|make( all| build)?")
+# The packages in the image of the action python-grader. Its pytest does not support Python 3.12.
+IMAGE = {"pytest": ['~=7.2.2; python_version < "3.12"', '<9; python_version >= "3.12"'],
+         "pytest-subtests": ["~=0.11.0"], "timeout-decorator": ["~=0.5.0"], "black": ["<=22.3.0"]}
+IMITATED_FIELDS = Step._fields.index("folder")  # nodes with the earlier rules know only the fields before this one
 
 
 # The survey
 
 def survey(tree: Tree) -> Found | None:
     classic = [path for path in tree.paths if posixpath.basename(path).lower() == "autograding.json"]
-    workflows = [path for path in tree.paths
-                 if re.search(r"(?i)(^|/)(workflows/[^/]+|classroom)\.ya?ml$", path)
-                 and files.GRADER.search(tree.text(path))]
+    workflows = [path for path in tree.paths if re.search(r"(?i)(^|/)(workflows/[^/]+|classroom)\.ya?ml$", path)]
     fifty = [path for path in tree.paths if is_fifty(tree, path)]
-    if not (classic or workflows or fifty) or _shell.read_flag(tree, "classroom") is False:
+    if not (classic or workflows or fifty):
+        return None
+    if _shell.read_flag(tree, "classroom") is False:
+        return Found("")
+    for path in workflows if tree.has_real_runners and not fifty else ():
+        files.refuse_other_graders(tree, path)
+    workflows = [path for path in workflows if files.GRADER.search(tree.text(path))]
+    if not (classic or workflows or fifty):
         return None
     fifty = [path for path in fifty if path.endswith("assignments.json")] or fifty
     for paths in (classic, workflows, fifty):
@@ -133,11 +145,30 @@ def list_packages(tree: Tree, commands: list[list[str]], base: str, warnings: li
                 installs.add(line.split(" #")[0].strip())
         elif name != "requirements.txt":
             installs.skipped.append(name)
-    if installs.skipped:
+    skipped = [each for each in installs.skipped if not (tree.has_real_runners and _installation.PROJECT.fullmatch(each))]
+    if skipped:
         warnings.append("the commands would install these, which testmesh does not: " +
-                        _shell.name_some(list(dict.fromkeys(installs.skipped))))
+                        _shell.name_some(list(dict.fromkeys(skipped))))
     reports = ["pytest-json-report" for words in commands if "--json-report" in words]
     return list(dict.fromkeys(installs.packages + reports))
+
+
+def list_image(packages: list[str], commands: list[list[str]]) -> list[str]:
+    """The requirement lines of IMAGE. A command that chooses another version wins."""
+    pinned = [line for line in packages if re.match(r"[^;]*[<>=]", line)]
+    upgraded = [word for words in commands if {"-U", "--upgrade"} & set(words) for word in words]
+    chosen = {re.split(r"[^\w-]", line)[0].lower().replace("_", "-") for line in pinned + upgraded}
+    return [name + version for name in IMAGE if name not in chosen for version in IMAGE[name]]
+
+
+def list_builds(tree: Tree, path: str, steps: Sequence[Step], base: str, warnings: list[str]) -> list[str]:
+    """The requirement lines for the project itself."""
+    targets = [target for step in steps for script in (step.setup, step.command * (step.kind != PREPARE))
+               for target in _installation.read_script(tree, '%s, "%s"' % (path, step.name), script, base, step.folder)]
+    if not all(map(_installation.EDITABLE.match, targets)):
+        warnings.append("`pip install .` installs the project in editable form, so the tests also find files that its "
+                        "package would leave out")
+    return sorted(set(map(_installation.to_requirement, targets)))
 
 
 def check_commands(tree: Tree, path: str, steps: Sequence[Step], commands: list[list[str]],
@@ -180,6 +211,10 @@ def describe(tree: Tree, path: str, steps: Sequence[Step], base: str, warnings: 
     commands = list_commands(tree, steps, base)
     check_commands(tree, path, steps, commands, warnings)
     packages = list_packages(tree, commands, base, warnings)
+    builds = list_builds(tree, path, steps, base, warnings) if tree.has_real_runners else []
+    if tree.has_real_runners and any(step.is_python_grader for step in steps):
+        packages += list_image(packages, commands)
+    packages[:0] = builds
     steps = name_tests(steps)
     if not any(step.points for step in steps):
         steps = [step._replace(points=None) for step in steps]
@@ -195,7 +230,9 @@ def describe(tree: Tree, path: str, steps: Sequence[Step], base: str, warnings: 
     title = FIFTY if steps[0].grader == FIFTY else "GitHub Classroom, " + posixpath.basename(path)
     modules = [module[len(base):] for module in tree.paths if module.startswith(base) and (
         module in tree.modules or module.endswith("_test.py"))]
-    module = Module(posixpath.basename(path), tests, data={"steps": steps, "last": last, "modules": modules})
+    module = Module(posixpath.basename(path), tests, data={
+        "steps": [step if tree.has_real_runners else step[:IMITATED_FIELDS] for step in steps], "last": last,
+        "modules": modules, "builds": builds})
     return Found(title, [module], not_modules=tree.modules, packages=packages, seconds=min(seconds, SECONDS_MAX),
                  warnings=warnings, is_exclusive=True, is_isolated=True)
 
@@ -248,11 +285,13 @@ def count_cases(report: str, counts_skips: bool) -> tuple[int, int]:
 class Runner:
     """The steps of a module in one process. After a timeout, a new process continues in a new copy of the tree."""
 
-    def __init__(self, job: Job, steps: list[Step], modules: list[str]) -> None:
+    def __init__(self, job: Job, steps: list[Step], modules: list[str], builds: list[str]) -> None:
         self.job, self.steps, self.modules = job, steps, modules
         self.begun: set[int] = set()
         self.broken: Failure | None = None  # GitHub runs nothing after a step that fails
         self.env = _shell.make_environment(job.root)
+        self.own_path = self.env["PYTHONPATH"]
+        self.installation = _installation.Installation(job.root, self.env, builds) if job.has_real_runners else None
         self.folder = tempfile.mkdtemp(prefix="classroom-")
         bundle = os.path.join(self.folder, "bundle")
         if steps[0].grader != FIFTY:
@@ -288,12 +327,26 @@ class Runner:
             raise self.broken
 
     def run(self, at: int, item: Any) -> None:
+        """A failure after an installation that was not made may not be the student's, so it gives no mark."""
+        try:
+            self.run_step(at, item)
+        except Failure as failure:
+            dropped = self.installation and self.installation.explain_dropped()
+            if not dropped:
+                raise
+            self.job.withhold(item)
+            raise Failure("%s\n%s" % (dropped, failure)) from None
+
+    def run_step(self, at: int, item: Any) -> None:
         step = self.steps[at]
         self.catch_up(at, item)
         self.begun.add(at)
+        if step.is_python_grader and self.job.has_real_runners:
+            self.run_python_grader(step, item)
+            return
         if step.setup:
             result = self.call(step.setup)
-            if result.code and (step.grader, step.kind) != (ACTION, PYTEST):
+            if result.code and not step.is_python_grader:
                 raise explain(step._replace(command=step.setup, input="", expected=""), "the setup failed",
                               _shell.say_crash("the setup", result), result)
             if step.grader != JSON:  # there both share the limit
@@ -309,6 +362,40 @@ class Runner:
         if difference:
             raise explain(step, "wrong output", difference, result)
 
+    def run_python_grader(self, step: Step, item: Any) -> None:
+        """As bin/run.sh of the action: one shell runs the setup, ignores its exit code, and starts the tests with the
+        whole time limit. PYTHONPATH ends in a colon unless the workflow sets it, which adds the current folder."""
+        root, folder = self.job.root, tempfile.mkdtemp(dir=self.folder)
+        script, report = os.path.join(folder, "run.py"), os.path.join(folder, "report.json")
+        with open(script, "wb") as file:
+            file.write(pkgutil.get_data(PACKAGE, "_python_grader.py") or b"")
+        variables = {key: value.replace(files.WORKSPACE, root) for key, value in step.variables.items()}
+        env = {key: value for key, value in self.env.items() if key != "FORCE_COLOR"}
+        env.update({"CI": "true", "GITHUB_ACTIONS": "true", "GITHUB_WORKSPACE": root, **variables},
+                   PYTHONPATH=env["PYTHONPATH"] + os.pathsep + variables.get("PYTHONPATH", ""))
+        command = 'eval %s\nPYTHONPATH=%s %s "$PYTHONPATH" %s' % (
+            shlex.quote(step.setup.replace(files.WORKSPACE, root)), shlex.quote(self.own_path),
+            shlex.join([sys.executable, script, report]), shlex.join(os.path.join(root, path) for path in self.modules))
+        has_begun = False
+
+        def poll() -> None:
+            nonlocal has_begun
+            if not has_begun and os.path.exists(report):
+                has_begun = True
+                self.job.restart_clock(item)
+
+        result = _shell.run(["/bin/sh", "-c", command], root, env=env, poll=poll)
+        try:
+            with open(report, "rb") as file:
+                counts = json.load(file)
+        except (OSError, ValueError):
+            raise explain(step, "", _shell.say_crash("no result: " + ("pytest" if has_begun else "the setup"), result),
+                          result) from None
+        if counts["ignored"]:
+            self.job.note("only the instructor's test files give points, so these were not run: " +
+                          _shell.name_some([os.path.relpath(path, root) for path in counts["ignored"]]))
+        self.share_points(step, item, counts["passed"], counts["total"], result)
+
     def run_pytest(self, step: Step, item: Any) -> None:
         """The points are shared by pytest's cases. The action runs the files *_test.py if there are any."""
         chosen = [path for path in self.modules if path.endswith("_test.py")] or [
@@ -317,9 +404,11 @@ class Runner:
         report = os.path.join(tempfile.mkdtemp(dir=self.folder), "report.xml")
         result = self.call("%s --junitxml=%s" % (step.command, shlex.quote(report)))
         passed, total = count_cases(report, counts_skips=step.grader == ACTION)
-        if passed == total and not result.code:
-            return
-        fraction = passed / total if total else 0
+        if passed < total or result.code:
+            self.share_points(step, item, passed, total, result)
+
+    def share_points(self, step: Step, item: Any, passed: int, total: int, result: _shell.Result) -> None:
+        fraction = min(passed / total, 1) if total else 0
         if step.grader == FIFTY and step.points and fraction < 1:  # whole points, and never all
             fraction = max(min(round(step.points * fraction), step.points - 1), 0) / step.points
         self.job.tell(item, fraction=fraction)
@@ -330,6 +419,6 @@ class Runner:
 
 def cases(job: Job, module: Module) -> list[Case]:
     steps = [Step(*step) for step in module.data["steps"]]
-    runner = Runner(job, steps, module.data["modules"])
+    runner = Runner(job, steps, module.data["modules"], module.data.get("builds", []))
     found = [(step.name, functools.partial(runner.run, at)) for at, step in enumerate(steps) if step.kind != PREPARE]
     return sorted(found, key=lambda case: case[0] in module.data["last"])

@@ -34,7 +34,7 @@ def grade(node: Node, tmp_path: pathlib.Path) -> Grade:
         for name, files in students.items():
             formats.write(tmp_path / "class" / name, files)
         document = json.loads(client("run", "class", "--tests", "given", "--layout", "class", "--json"))
-        marks = {name: project["nota"] for name, project in document["projects"].items()}
+        marks = {name: project.get("nota") for name, project in document["projects"].items()}
         name = str(document["id"])
         client("export", name, "--as", "feedback")
         return marks, client("show", name, "--notes") + client("tests", name, "--failed", "--detail")
@@ -54,6 +54,49 @@ def test_a_template_repository_grades_repositories_and_single_files(grade: Grade
     marks, said = grade(starter, {"repo": {**starter, "lab/add.py": ADD}, "file": {"add.py": ADD}, "idle": starter})
     assert marks == {"repo": 15, "file": 15, "idle": 0}, said
     assert "line 1: expected '8', got '0'" in said
+
+
+PYPROJECT = """[project]
+name = "calc-homework"
+version = "1"
+scripts = {calc = "calc:main"}
+optional-dependencies = {course = ["six"]}
+"""
+INSTALLED_TEST = """import subprocess, unittest
+import calc, six, timeout_decorator
+
+class CalcTest(unittest.TestCase):
+    @timeout_decorator.timeout(30)
+    def test_command(self):
+        self.assertEqual(subprocess.check_output(["calc"]), b"4\\n")
+
+    def test_double(self):
+        for x in (1, 2, 3):
+            with self.subTest(f"variation #{x}"):
+                self.assertEqual(calc.double(x), 2 * x)
+"""
+
+
+def test_the_python_grader_has_the_installed_project_and_its_image(grade: Grade) -> None:
+    """For rui the action counts four tests: the two functions, and the two subtests that fail."""
+    def student(body: str, pyproject: str = PYPROJECT) -> Files:
+        return {"src/calc/__init__.py": f"def double(x): return {body}\ndef main(): print(double(2))\n",
+                "pyproject.toml": pyproject}
+
+    tests = {**student("0"), "tests/calc_test.py": INSTALLED_TEST,
+             **classrooms.python_grader("pip install -e '.[course]'")}
+    marks, said = grade(tests, {"ana": student("2 * x"), "rui": student("x * x"),
+                                "eva": student("2 * x", PYPROJECT + "readme = 1\n")})
+    assert marks == {"ana": 20, "rui": 5, "eva": None}, said
+    assert "did not install `-e .[course]`: the project could not be built" in said
+
+
+@pytest.mark.soak
+def test_the_setup_of_the_python_grader_takes_no_time_from_the_tests(grade: Grade) -> None:
+    tests = {"a_test.py": "import time, calc\ndef test_a():\n    time.sleep(20)\n",
+             **classrooms.python_grader("sleep 20", minutes=0.5)}
+    marks, said = grade(tests, {"ana": {"calc.py": "x = 1"}})
+    assert marks == {"ana": 20}, said
 
 
 def test_the_keys_place_and_rename_files_for_ordinary_tests(grade: Grade) -> None:

@@ -12,7 +12,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(
 
 import classrooms  # noqa: E402
 import formats  # noqa: E402
-from classrooms import SUBMISSIONS, autograding  # noqa: E402
+from classrooms import SUBMISSIONS, autograding, python_grader, workflow  # noqa: E402
 
 pytestmark = pytest.mark.ci
 
@@ -32,6 +32,63 @@ def test_each_test_has_the_points_of_the_original(tmp_path, assignment, student,
     surveyed = formats.survey(tmp_path, getattr(classrooms, assignment))
     assert len(surveyed.report["modules"]) == 1 and surveyed.report["warnings"] == []
     assert [result.earned for result in surveyed.run(SUBMISSIONS[student]).values()] == pytest.approx(points)
+
+
+@pytest.mark.parametrize("case", classrooms.PYTHON_GRADER)
+def test_the_python_grader_has_the_points_of_the_action(tmp_path, case):
+    """Unlike the action, it uses neither a student's pytest.py nor a student's tests."""
+    setup, tests, points = classrooms.PYTHON_GRADER[case]
+    surveyed = formats.survey(tmp_path, {**tests, **python_grader(setup)})
+    result, = surveyed.run({**SUBMISSIONS["crlf"], "pytest.py": "", "a/mine_test.py": "1 / 0"}).values()
+    assert result.earned == points, result.text
+    assert ("these were not run: a/mine_test.py" in str(surveyed.notes)) == bool(points)
+
+
+def test_the_python_grader_gets_the_variables_of_the_workflow(tmp_path):
+    grader = python_grader(env={"PYTHONPATH": "${{ github.workspace }}/lib", "KEY": "${{ secrets.KEY }}"})
+    surveyed = formats.survey(tmp_path, {"tests/calc_test.py": classrooms.CALC_TEST, **grader})
+    assert surveyed.run({"lib/calc.py": SUBMISSIONS["good"]["calc.py"]})["classroom.yml::calc"].earned == 60
+    assert "these variables are not set: KEY" in str(surveyed.report["warnings"])
+
+
+def test_the_earlier_rules_keep_their_marks(tmp_path):
+    tests = {"tests/calc_test.py": classrooms.CALC_TEST, **python_grader("pip install -e . ./lib")}
+    surveyed = formats.survey(tmp_path, tests, has_real_runners=False)
+    result, = surveyed.run(SUBMISSIONS["good"]).values()
+    assert (result.earned, result.is_withheld, surveyed.packages) == (0, False, [])
+
+
+LISTS = {"a.txt": "-r b.txt", "b.txt": "-r a.txt\r\n-e .[x]  # mine\r\n", "c.txt": "-e lib", "go.sh": "pip install ."}
+
+
+@pytest.mark.parametrize("setup, lines", [
+    ("python3 -m pip install --editable=./", ["-e ."]), ("cd a; cd ..; pip3 install -q '.[a,b]'", ["-e .[a,b]"]),
+    ("pip install -r a.txt", ["-e .[x]"]), ("sh go.sh", ["-e ."]), ("pip install git+https://a.invalid/b.git", []),
+    ("pip install pytest==8.1", ["pytest==8.1"])])
+def test_the_setup_and_the_image_give_the_packages(tmp_path, setup, lines):
+    root = formats.survey(tmp_path, {**LISTS, **python_grader(setup)}).lay_out({})
+    image = ['pytest~=7.2.2; python_version < "3.12"', 'pytest<9; python_version >= "3.12"'] * ("pytest" not in setup)
+    assert formats.load("_survey").survey_project(str(root))[1] == [
+        *lines, *image, "pytest-subtests~=0.11.0", "timeout-decorator~=0.5.0", "black<=22.3.0"]
+
+
+@pytest.mark.parametrize("setup", [
+    "pip install -e git+https://a.invalid/b.git", "pip install ./sub", "pip install sub/", "pip install -e sub",
+    "pip install dist/*.whl", "pip install -r c.txt", "pip install -t lib .", "cd sub && pip install -e .",
+    "python setup.py -q install", "python3 setup.py develop", "poetry install", "python -m pipenv install --dev",
+    "uv sync", "uv pip install -e .", "pipx install .", "tox -e py"])
+def test_other_installations_are_refused_by_name(tmp_path, setup):
+    for tests in (python_grader(setup), autograding({"name": "a", "run": setup})):
+        assert "`%s`" % setup.rpartition("&& ")[2] in formats.survey(tmp_path, {**LISTS, **tests}).report["refusal"]
+
+
+@pytest.mark.parametrize("setup, project, words, is_withheld", [
+    ("sh -c 'pip install -e .'", {"setup.py": ""}, "`pip install -e .` did not install", True),
+    ("pip install -e .", {"setup.py": ""}, "a build needs a node with a sandbox", True),
+    ("pip install -e .", {}, "neither pyproject.toml nor setup.py", False)])
+def test_an_installation_that_was_not_made_costs_no_points(tmp_path, setup, project, words, is_withheld):
+    result, = formats.survey(tmp_path, autograding({"name": "a", "setup": setup, "run": "false"})).run(project).values()
+    assert words in result.text and result.is_withheld == is_withheld
 
 
 # As `new RegExp(pattern).test(text)` of Node.js.
@@ -54,8 +111,8 @@ def test_installers_become_requirements_and_do_nothing(tmp_path):
         **autograding({"name": "a", "run": ". .venv/bin/activate && .venv/bin/python -c 'import pytest'",
                        "setup": "sudo apt-get install -y python3-pip cowsay && sudo -H python3 -m pip install -U pip "
                                 "numpy==2.1 && ./setup.sh && python3 -m venv .venv && .venv/bin/pip install attrs"})})
-    assert surveyed.run({})["autograding.json::a"].outcome == "passed"
-    assert sorted(surveyed.packages) == ["attrs", "numpy==2.1", "rich>=13", "six"]
+    assert surveyed.run({"setup.py": ""})["autograding.json::a"].outcome == "passed"
+    assert sorted(surveyed.packages) == ["-e .", "attrs", "numpy==2.1", "rich>=13", "six"]
     assert "the commands would install these, which testmesh does not: cowsay, -e git+x" in surveyed.report["warnings"]
 
 
@@ -79,8 +136,8 @@ def test_names_are_unique_and_hidden_tests_run_last(tmp_path):
 
 
 def test_a_preparation_that_fails_fails_all_later_tests(tmp_path):
-    workflow = classrooms.WORKFLOW[YML].replace("echo 7 > seven.txt", "ls missing.c\n        true")
-    results = formats.survey(tmp_path, {YML: workflow}).run(SUBMISSIONS["good"])
+    text = classrooms.WORKFLOW[YML].replace("echo 7 > seven.txt", "ls missing.c\n        true")
+    results = formats.survey(tmp_path, {YML: text}).run(SUBMISSIONS["good"])
     assert len(results) == 4
     assert all(each.text.startswith('the step "Prepare" exits with 2') for each in results.values())
 
@@ -111,6 +168,11 @@ def changed(old, new):
     (changed("input: 1 2", "input: '${{ secrets.X }}'"), "input has an expression of GitHub Actions"),
     (changed("classroom-resources/autograding-python-grader", "other/grader"), 'the step "python" gives points'),
     ({YML: "jobs: {a: {steps: [{uses: education/autograding@v1}]}}"}, "autograding.json, which is missing"),
+    (workflow({"uses": "school/autograding@v2"}), "with school/autograding@v2, which testmesh cannot run"),
+    (python_grader(before=({"uses": "a/b@v1", "with": {"max-score": 1}},)), "gives points with a/b@v1"),
+    ({YML: "jobs: {a: {uses: a/b/.github/workflows/grade.yml@v1}}"}, "workflows/grade.yml@v1, which"),
+    (python_grader(before=({"run": "pip install .", "working-directory": "sub"},)), "`pip install .` in sub is not"),
+    (python_grader(before=({"run": "pip install .", "if": "x"},)), 'step "step 1": it installs the project'),
     ({**classrooms.FIFTY, "autograder.py": ""}, "autograder.py is a grader of its own"),
     ({"tests.json": classrooms.FIFTY["tests.json"]}, "input-file names in.txt, which is missing"),
 ])
@@ -131,6 +193,9 @@ def test_a_missing_compiler_gives_no_marks(tmp_path, monkeypatch):
     ({**classrooms.AUTOGRADING, **classrooms.WORKFLOW}, "autograding.json is ignored"),
     (autograding({"name": "a", "run": "pytest"}), "each student's own copy counts"),
     ({"test_a.py": "", **autograding({"name": "a", "run": "true"})}, "none names test_a.py"),
+    (python_grader(before=({"uses": "gradle/upgrade@v1"},)), "these steps are not run: gradle/upgrade@v1"),
+    (python_grader("pip install ."), "installs the project in editable form"),
+    (python_grader("pip install -c pins.txt six"), "which testmesh does not: -c pins.txt"),
     (autograding({"name": "a", "run": "curl x", "hint": ""}), "may fail for everybody: curl"),
     (autograding({"name": "a", "run": "true", "hint": ""}), "unknown fields are ignored: hint"),
 ])

@@ -123,3 +123,31 @@ while pid > 0:
         break
 print("found", sorted(set(found)))
 """
+
+
+def workflow(*steps: dict) -> dict[str, str]:
+    return {".github/workflows/classroom.yml": json.dumps({"jobs": {"grade": {"steps": steps}}})}
+
+
+def python_grader(setup: str = "", before: tuple[dict, ...] = (), minutes: float = 1, **more: object) -> dict[str, str]:
+    return workflow(*before, {"name": "calc", "uses": "classroom-resources/autograding-python-grader@v1", **more,
+                              "with": {"timeout": minutes, "max-score": 60, "setup-command": setup}})
+
+
+# The setup, the tests, and the points of 60 that bin/run.sh of the action (commit 6599fc9) gives the submission "crlf".
+PYTHON_GRADER = {
+    "folder": ("", {"tests/calc_test.py": CALC_TEST}, 45),
+    "shell": ("export N=2 PYTHONPATH=$PYTHONPATH:lib; umask 077; false", {"lib/more.py": "", "tests/a_test.py": """
+import os, subprocess, more
+def test_shell():
+    assert os.environ["N"] == "2" and os.umask(0) == 0o77
+def test_child():
+    subprocess.run(["python3", "tests/child.py"], check=True)
+""", "tests/child.py": "import calc"}, 60),
+    "setup exits": ("exit 0", {"calc_test.py": CALC_TEST}, 0),
+    "test exits": ("", {"a_test.py": "import os\ndef test_a():\n    os._exit(0)\n"}, 0),
+    "testpaths": ("", {"pytest.ini": "[pytest]\ntestpaths = a", "a/test_a.py": CALC_TEST, "b/test_b.py": "1 / 0"}, 45),
+    "equal names": ("", {"a_test.py": CALC_TEST, "b_test.py": "def test_two():\n    assert False\n"}, 30),
+    "order": ("", {"a_test.py": "import calc\n\n\ndef test_get():\n    assert calc.x\n",
+                   "b_test.py": "import calc\ndef test_set():\n    calc.x = 1\n"}, 60),
+}

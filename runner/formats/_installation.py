@@ -1,0 +1,127 @@
+"""Commands of a course that install the student's project, such as `pip install -e .`.
+
+The survey turns them into the requirement line "-e .", for which the node builds the project before the tests
+(runner/describe/describe_asked.py). It refuses every other form. A job gives the build to the commands, and notices
+installations that the survey could not see, such as those of a Makefile.
+"""
+from __future__ import annotations
+
+import os
+import posixpath
+import re
+import shlex
+from typing import Iterator, Sequence
+
+from . import Refusal, Tree, _gradescope, _shell
+
+BUILT = ".testmesh"  # as PLACE in runner/harness/installer.py
+SITE = "/work/.site"  # as in runner/harness/payload.py
+PROJECT = re.compile(r"(?:(?:-e|--editable)[ =]*)?(?:file:)?\./?(\[[\w,. -]*\])?")
+EDITABLE = re.compile(r"-[A-Za-z]?e|--editable")
+LOCAL = re.compile(r"(?:-e|--editable)(?!.*(://|git\+))|[./~]|(.*@ *)?file:|[^-:][^:]*(/[^:]*|\.(whl|zip|gz))$")
+PIP = re.compile(r"(pip3?|python[\d.]* -m pip) (?!(.* )?(-t|--target|--prefix|--root)\b)")
+OTHER_TOOL = re.compile(r"(python[\d.]* (-m )?|pipx run )?((\S*/)?setup\.py (.* )?(install|develop)|tox|nox|"
+                        r"(poetry|pipenv|pdm|flit|rye|pixi|uv)( -\S+)* (install|sync)|uv run|hatch (run|test|env)|"
+                        r"conda develop)( |$)")
+ADVICE = ("testmesh installs a project only for `pip install -e .` or `pip install .` at the top of the repository, "
+          "and packages only by their names")
+# Replaces the stand-in of _shell.py. It logs its calls, and fails like pip if the project cannot be installed.
+STAND_IN = """import os, sys
+with open(%a, "ab") as log:
+    log.write(os.fsencode("\\0".join([os.getcwd(), "pip", *sys.argv[1:]]).replace("\\n", " ") + "\\n"))
+problem = %a
+if "install" not in sys.argv:
+    print("pip is off", file=sys.stderr)
+elif problem and any(word.partition("[")[0] in (".", "./") for word in sys.argv):
+    sys.exit(problem)
+"""
+
+
+def list_targets(tree: Tree, words: Sequence[str], folder: str) -> list[str]:
+    """The folders and files that a command in `folder` installs, also through lists of requirements."""
+    installs = _shell.list_installs([words])
+    targets = [each for each in installs.skipped if EDITABLE.match(each) or LOCAL.match(each)]
+    lists = [posixpath.normpath(posixpath.join(folder, name)) for name in installs.files]
+    for path in lists:  # grows
+        for line in re.sub(r"(?m)(^|\s)#.*", "", tree.text(path) if path in tree.paths else "").split("\n"):
+            line = re.sub("[\"']", "", line).strip()
+            include = re.fullmatch(r"(?:-r|--requirement)[ =]*(.+)", line)
+            if include:
+                lists += {posixpath.normpath(posixpath.join(posixpath.dirname(path), include.group(1)))} - set(lists)
+            elif LOCAL.match(line):
+                targets.append(line)
+    return targets
+
+
+def follow(tree: Tree, script: str, base: str, folder: str, read: set[str]) -> Iterator[tuple[str, list[str]]]:
+    """Each command with its folder, also those of the shell scripts below `base` that are not in `read` yet."""
+    for words in _shell.split_commands(re.sub(r"\$\{?CLASSROOM50_BUNDLE_DIR\}?/(?=\S+\.(sh|txt))", "", script)):
+        yield folder, words
+        if words[0] in ("cd", "pushd"):
+            folder = posixpath.normpath(posixpath.join(folder, words[-1]))
+        for path in (posixpath.normpath(posixpath.join(base, folder, word)) for word in words[:2]):
+            if path.endswith(".sh") and path in tree.paths and path not in read:
+                read.add(path)
+                yield from follow(tree, tree.text(path), base, folder, read)
+
+
+def read_script(tree: Tree, place: str, script: str, base: str = "", start: str = ".") -> list[str]:
+    """The words with which a script that starts in the folder `start` installs the project; each matches PROJECT.
+    Raises Refusal, which names `place`, for an installation that the node cannot make."""
+    found = []
+    for folder, words in follow(tree, script, base, posixpath.normpath(start), set()):
+        line = " ".join([posixpath.basename(words[0]), *words[1:]])
+        targets = list_targets(tree, words, base + folder)
+        odd = [each for each in targets if not (PROJECT.fullmatch(each) and folder == "." and PIP.match(line))]
+        if odd or OTHER_TOOL.match(line):
+            listed = " (%s)" % odd[0] if odd and odd[0] not in line else ""
+            raise Refusal("%s: `%.200s`%s%s is not supported; %s" % (
+                place, " ".join(words), listed, " in " + folder if folder != "." else "", ADVICE))
+        found += targets
+    return found
+
+
+def to_requirement(target: str) -> str:
+    return "-e ." + "".join(target.partition("[")[1:])
+
+
+class Installation:
+    """The project as the commands of one job have it."""
+
+    def __init__(self, root: str, env: dict[str, str], lines: Sequence[str]) -> None:
+        """Changes `env`, which is that of _shell.make_environment(). `lines` are the requirement lines for which the
+        node was asked to build the project."""
+        modules, site = env["PYTHONPATH"].split(os.pathsep)[0], os.path.join(root, BUILT, "site")
+        self.root, self.log = root, os.path.join(modules, "pip.log")
+        self.honoured = {"-e .", *lines}
+        self.why, problem = "a command of the tests must state it directly. " + ADVICE, ""
+        if not any(os.path.exists(os.path.join(root, name)) for name in ("pyproject.toml", "setup.py")):
+            problem = "the project cannot be installed: it has neither pyproject.toml nor setup.py"
+        elif not lines:
+            self.honoured.clear()
+        elif os.path.isdir(site):
+            os.makedirs(SITE, exist_ok=True)
+            with open(SITE + "/project.pth", "a", encoding="ascii") as file:
+                file.write("import site; site.addsitedir(%a)\n" % site)
+            env["PATH"] = env["PATH"].replace(os.pathsep, ":%s/%s/bin:" % (root, BUILT), 1)
+        elif _gradescope.has_home():  # a sandbox
+            self.honoured.clear()
+            self.why = problem = "the project could not be built; its notes have the reason"
+        else:
+            self.honoured.clear()
+            self.why = "a build needs a node with a sandbox"
+            env["PYTHONPATH"] += os.pathsep + os.path.join(root, "src")
+        with open(os.path.join(modules, "pip.py"), "w", encoding="ascii") as file:
+            file.write(STAND_IN % (self.log, problem))
+
+    def explain_dropped(self) -> str:
+        """A sentence on the first local installation that pip was asked for and the node has not made; else ""."""
+        if not os.path.isfile(self.log):
+            return ""
+        tree = Tree(self.root)
+        for line in tree.text(self.log).split("\n"):
+            folder, *words = line.split("\0")
+            for target in list_targets(tree, words, os.path.relpath(folder, self.root)) if words else ():
+                if not (folder == self.root and PROJECT.fullmatch(target) and to_requirement(target) in self.honoured):
+                    return "`%.200s` did not install `%.100s`: %s" % (shlex.join(words), target, self.why)
+        return ""
