@@ -3,6 +3,7 @@
 #include "node/doc/doc_view.h"
 #include "node/marks/second.h"
 #include "node/report/reviews.h"
+#include "node/request/classes.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 
@@ -38,7 +39,7 @@ void *reader_new(const struct request *request, const struct doc *doc,
     self->kind = kind;
     self->doc = doc_view_new(doc);
     self->review = reviews_snapshot(request->backend, doc);
-    self->gaps = gaps_of_evaluation(backend_gap_causes(request->backend), doc);
+    self->gaps = classes_gaps(request->backend, doc);
     self->fd = -1;
     return self;
 }

@@ -6,6 +6,7 @@
 #include "node/marks/result.h"
 #include "node/marks/second.h"
 #include "node/marks/told.h"
+#include "node/score/doubts.h"
 #include "node/score/no_sandbox.h"
 #include "proto/base/mem.h"
 
@@ -213,6 +214,8 @@ void view_init(struct view *out, const struct doc *doc, const struct doc *review
                          .audience = audience,
                          .recipient = audience};
     summary_init(&out->full, doc, live);
+    if (gaps.is_withheld)
+        doubts_withhold_attempt(&out->full);
     review_apply(&out->review, review, &out->full);
     choose_runs(out);
     *shown = out->full;
