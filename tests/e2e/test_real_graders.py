@@ -51,13 +51,18 @@ def otter(tmp_path_factory: pytest.TempPathFactory) -> str:
     return install(tmp_path_factory, ipynb.OTTER, "ipykernel")
 
 
+def short_name(name: str) -> str:
+    """Turns unittest's `METHOD (MODULE.CLASS…)` into CLASS::METHOD."""
+    return re.sub(r"(\w+) \(\w+\.(\w+).*", r"\2::\1", name)
+
+
 def run_autograder(python: str, folder: pathlib.Path, tests: Files, files: Files) -> dict[str, Any]:
     """The scored entries of results.json, by CLASS::METHOD. A repeated entry counts once, unlike on Gradescope."""
     for name, content in (("source", tests), ("submission", files), ("results", {})):
         formats.write(folder / name, content)
     subprocess.run(["bash", "-c", tests["run_autograder"].replace("/autograder", '"$HOME"')], stdin=subprocess.DEVNULL,
                    env={"PATH": f"{os.path.dirname(python)}:/usr/bin:/bin", "HOME": str(folder)}, check=True)
-    return {re.sub(r"(\w+) \(\w+\.(\w+).*", r"\2::\1", entry["name"]): entry
+    return {short_name(entry["name"]): entry
             for entry in json.loads((folder / "results/results.json").read_text())["tests"] if "score" in entry}
 
 
@@ -72,16 +77,17 @@ def compare(document: dict[str, Any], ours: ipynb.Points, real: ipynb.Points, ma
         {name: max(0, 20 * sum(points.values()) / maximum) for name, points in real.items()}, abs=0.01)
 
 
-@pytest.mark.parametrize("seed", range(16 if FULL else 2))
-def test_gradescope(node: Node, gradescope: str, tmp_path: pathlib.Path, seed: int) -> None:
+@pytest.mark.parametrize("seed", range(12 if FULL else 1))
+@pytest.mark.parametrize("mode", ["tests", "run_autograder"])
+def test_gradescope(node: Node, gradescope: str, tmp_path: pathlib.Path, mode: str, seed: int) -> None:
     tests, students = generated_classes.for_gradescope(seed)
     entries = {name: run_autograder(gradescope, tmp_path / name, tests, files) for name, files in students.items()}
     real = {name: {test: entry["score"] for test, entry in own.items()} for name, own in entries.items()}
     maximum = sum(entry["max_score"] for entry in entries["right"].values())
-    document = node.wait_done(ipynb.submit(node, students, tests))
+    document = node.wait_done(ipynb.submit(node, students, {**tests, "testmesh.ini": f"[testmesh]\ngradescope = {mode}\n"}))
     ours: ipynb.Points = {name: {} for name in students}
     for test in node.tests(document["id"], detail=0):
-        own, name = ours[test["project"]], test["test"].partition("::")[2]
+        own, name = ours[test["project"]], short_name(test["test"].partition("::")[2])
         own[name] = own.get(name, 0) + test.get("earned", 0)
     compare(document, ours, real, maximum)
 

@@ -106,11 +106,8 @@ def method(rng: random.Random, kind: str) -> str:
 def for_gradescope(seed: int) -> GeneratedClass:
     """The runner reports every test of the student `right`."""
     rng = random.Random(seed)
-    script = gradescope_course.SCRIPT
-    if seed % 2:
-        script = script.replace("calc.py /autograder/source/calc.py", "*.py /autograder/source/")
-    tests = {"run_autograder": script, "requirements.txt": GRADESCOPE_UTILS + "\n", "data.txt": "7\n",
-             "run_tests.py": gradescope_course.RUNNER, "history.py": "TESTS = []\n"}
+    tests = {"run_autograder": gradescope_course.SCRIPT, "run_tests.py": gradescope_course.RUNNER,
+             "requirements.txt": GRADESCOPE_UTILS + "\n", "data.txt": "7\n", "history.py": "TESTS = []\n"}
     kinds = shuffled(rng, METHODS)
     for at, (name, shape) in enumerate(zip(shuffled(rng, ("Ash", "Elm", "Oak", "TestFir", "Yew")), CLASSES)):
         body = "\n".join([SET_UP, *(method(rng, kind) for kind in kinds[at::len(CLASSES)])])
