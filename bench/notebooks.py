@@ -18,7 +18,7 @@ import ipynb  # isort: skip  # made puts tests/lib on the path
 from node import Node  # isort: skip
 
 ABOUT = "100 small notebooks with visible and hidden tests, two thirds lose points / nbgrader autograde"
-GOAL = 0.5
+GOAL = 1.0
 
 KINDS = ("right", "partly", "untouched")
 

@@ -1,19 +1,17 @@
 """Runs the cells of a notebook in this process, with IPython and without a kernel.
 
-The code of a cell has the file name "PATH, cell N", so every traceback names the cell and the line.
+It serves `import notebook`, and tests that were stored without `has_real_runners`, whose marks must not change.
 """
 from __future__ import annotations
 
 import contextlib
-import linecache
 import os
 import signal
 import subprocess
 import sys
-import traceback
 import warnings
-from types import FrameType, ModuleType
-from typing import Any, Iterator, NamedTuple, TextIO
+from types import ModuleType
+from typing import Any, Iterator, TextIO
 
 from IPython.core.compilerop import CachingCompiler
 from IPython.core.displayhook import DisplayHook
@@ -21,22 +19,10 @@ from IPython.core.displaypub import DisplayPublisher
 from IPython.core.interactiveshell import InteractiveShell
 from traitlets.config import Config
 
-from . import Job
+from . import Job, _cells
+from ._cells import CELL, Outcome, remember
 
-AGAIN_S = 0.05  # a bare `except` in a loop catches the first interruptions
-CELL = ", cell "
 STDERR_KEPT = 2000
-
-
-class TimeLimit(KeyboardInterrupt):
-    """Jupyter, too, interrupts a cell with a KeyboardInterrupt."""
-
-
-class Outcome(NamedTuple):
-    """Of one cell."""
-    error: BaseException | None
-    value: str | None  # the text of its last expression
-    stderr: str        # the beginning of what it wrote there, warnings included
 
 
 class Compiler(CachingCompiler):
@@ -135,8 +121,8 @@ class Session:
         self.stderr = Tee()
         self.warned: set[str] = set()
 
-    def run(self, number: int, source: str) -> Outcome:
-        """Raises nothing that the cell raises."""
+    def run(self, number: int, source: str) -> BaseException | None:
+        """Returns the exception that the cell raised."""
         shell: Any = self.shell  # its parts are of our classes
         shell.error = shell.displayhook.text = None
         shell.compile.name, shell.compile.source = "%s%s%d" % (self.path, CELL, number), source
@@ -148,8 +134,7 @@ class Session:
             result = shell.run_cell(source, store_history=True)
             self.filters = list(warnings.filters)
         errors = (result.error_before_exec, result.error_in_exec, shell.error)
-        return Outcome(next((error for error in errors if error is not None), None), shell.displayhook.text,
-                       self.stderr.text)
+        return next((error for error in errors if error is not None), None)
 
     def warn(self, message: Warning | str, category: type[Warning], filename: str, lineno: int,
              file: TextIO | None = None, line: str | None = None) -> None:
@@ -160,67 +145,34 @@ class Session:
             sys.stderr.write(text)
 
 
-def start_main(path: str) -> Session:
-    """A notebook that runs as a program, in its own folder."""
-    os.chdir(os.path.dirname(path))
-    sys.path.insert(0, os.getcwd())
-    return Session(ModuleType("__main__"), path)
+class Imitation:
+    """Takes the place of _kernel.Kernel for stored tests: the notebook runs as a program, in its own folder."""
+    death = ""
 
+    def __init__(self, job: Job, path: str) -> None:
+        self.job, self.path = job, path
+        os.chdir(os.path.dirname(os.path.join(job.root, path)))
+        sys.path.insert(0, os.getcwd())
+        self.session: Any = Session(ModuleType("__main__"), os.path.join(job.root, path))
+        self.item = None
+        self.generators: list[tuple[Any, Any]] = []
 
-def remember(name: str, source: str) -> None:
-    """Lets tracebacks and `inspect` find the lines of code that has no file."""
-    linecache.cache[name] = (len(source), None, [line + "\n" for line in source.split("\n")], name)
+    @contextlib.contextmanager
+    def limit(self, item: Any) -> Iterator[None]:
+        """Gives the block the whole time of a test. The node keeps that time (runner/job/job_time.c)."""
+        with _cells.time_limit(self.job.root, signal.SIGURG):
+            self.job.restart_clock(item, may_interrupt=True)
+            yield
 
-
-@contextlib.contextmanager
-def time_limit(job: Job, item: Any) -> Iterator[None]:
-    """Gives the block the whole time of a test. The node keeps that time and sends SIGURG (runner/job/job_time.c).
-    Then the code of the tree gets a TimeLimit, again and again until the block ends."""
-    def ring(number: int, frame: FrameType | None) -> None:
-        if number == signal.SIGURG:
-            before.setdefault(signal.SIGALRM, signal.signal(signal.SIGALRM, ring))
-            signal.setitimer(signal.ITIMER_REAL, AGAIN_S, AGAIN_S)
-        while frame:
-            if frame.f_code.co_filename.startswith((job.root + os.sep, "<doctest ")):
-                raise TimeLimit("interrupted at the time limit")
-            frame = frame.f_back
-
-    before = {signal.SIGURG: signal.signal(signal.SIGURG, ring)}
-    job.restart_clock(item, may_interrupt=True)
-    try:
-        yield
-    finally:
-        if signal.SIGALRM in before:
-            signal.setitimer(signal.ITIMER_REAL, 0)
-        for number, handler in before.items():
-            signal.signal(number, handler)
-
-
-def summarise(error: BaseException, root: str, otherwise: str) -> str:
-    """One line: "hw1.ipynb, cell 3, line 2: KeyError: 'a'". `otherwise` is the place if no cell was running."""
-    frames = [frame for frame in traceback.extract_tb(error.__traceback__) if CELL in frame.filename]
-    if isinstance(error, SyntaxError) and CELL in (error.filename or ""):
-        place, text = "%s, line %s" % (error.filename, error.lineno), error.msg
-    else:
-        place = "%s, line %s" % (frames[-1].filename, frames[-1].lineno) if frames else otherwise
-        try:
-            text = str(error).strip() or (frames[-1].line or "" if frames else "")
-        except Exception:  # the project's exception may fail to describe itself
-            text = ""
-    kind = type(error).__name__.replace("_IncompleteInputError", "SyntaxError")  # a private subclass since 3.13
-    line = ": ".join(filter(None, (place, kind, text.split("\n")[0][:200])))
-    return line.replace(root + os.sep, "")
-
-
-def explain(error: BaseException, root: str, otherwise: str) -> str:
-    """The summary, and the traceback from the first code below `root` on."""
-    trace = error.__traceback__
-    while trace and not trace.tb_frame.f_code.co_filename.startswith(root + os.sep):
-        trace = trace.tb_next
-    details = "".join(traceback.format_exception(type(error), error, trace))
-    return "%s\n\n%s" % (summarise(error, root, otherwise), details.replace(root + os.sep, ""))
-
-
-def recall(errors: list[str]) -> str:
-    """For the end of a message: earlier cells that raised are often the cause."""
-    return "\n\nOther cells that raised an exception:\n  " + "\n  ".join(errors[-5:]) if errors else ""
+    def run(self, item: Any, number: int, source: str, scope: str = "") -> Outcome:
+        """The harness seeds each test, but here a notebook has one random sequence, whatever the `scope`."""
+        for restore, state in self.generators if item is not self.item else ():
+            restore(state)
+        self.item = item
+        with self.limit(item):
+            error = self.session.run(number, source)
+        libraries = (("random", "getstate", "setstate"), ("numpy.random", "get_state", "set_state"))
+        self.generators = [(getattr(sys.modules[library], put), getattr(sys.modules[library], get)())
+                           for library, get, put in libraries if hasattr(sys.modules.get(library), get)]
+        text = "" if error is None else _cells.explain(error, self.job.root, "%s%s%d" % (self.path, CELL, number))
+        return Outcome(text, self.session.shell.displayhook.text, self.session.stderr.text)

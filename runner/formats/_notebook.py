@@ -11,6 +11,7 @@ from typing import Any, Iterable, NamedTuple
 from . import Failure, Tree, decode
 
 IPYTHON = "ipython"
+KERNEL = ("ipykernel", "nbclient")
 # Courses that use notebooks rarely list their packages. Only these are installed for an import: any other name on
 # an index may be a stranger's package.
 USUAL = {**{name: name for name in "datascience ipywidgets matplotlib networkx numpy openpyxl pandas plotchecker "
@@ -27,6 +28,11 @@ class Cell(NamedTuple):
     kind: str    # "code", "markdown" or "raw"
     source: str
     metadata: dict[str, Any]
+
+    @property
+    def is_skipped(self) -> bool:
+        """By nbclient."""
+        return "skip-execution" in listed(self.metadata.get("tags"))
 
 
 class Notebook(NamedTuple):
@@ -48,6 +54,10 @@ def table(value: object, *keys: str) -> dict[str, Any]:
     for key in keys:
         value = value.get(key) if isinstance(value, dict) else None
     return value if isinstance(value, dict) else {}
+
+
+def listed(value: object) -> list[Any]:
+    return value if isinstance(value, list) else []
 
 
 def parse(data: bytes, name: str) -> Notebook:
@@ -81,6 +91,14 @@ def read(root: str, path: str) -> Notebook:
         raise Failure("%s cannot be read: %s" % (path, error.strerror)) from None
 
 
+def dump(notebook: Notebook) -> str:
+    """The text of a file without outputs and attachments. Of the notebook's metadata, only the language stays."""
+    cells = [{"cell_type": cell.kind, "source": cell.source.splitlines(True), "metadata": cell.metadata,
+              **({"outputs": [], "execution_count": None} if cell.kind == "code" else {})} for cell in notebook.cells]
+    metadata = {key: value for key, value in notebook.metadata.items() if key in ("kernelspec", "language_info")}
+    return json.dumps({"cells": cells, "metadata": metadata, "nbformat": 4, "nbformat_minor": 4})
+
+
 def is_notebook(path: str) -> bool:
     return path.lower().endswith(".ipynb")
 
@@ -111,6 +129,11 @@ def has_requirements(tree: Tree) -> bool:
     return any(posixpath.basename(path).lower() == "requirements.txt" for path in tree.paths)
 
 
+def list_runners(tree: Tree) -> list[str]:
+    """The packages that run the cells."""
+    return [IPYTHON, *KERNEL] if tree.has_real_runners else [IPYTHON]
+
+
 def find_packages(sources: Iterable[str]) -> list[str]:
     """The usual packages that this code imports."""
     packages = {USUAL[name] for name in list_imports(sources) if name in USUAL}
@@ -120,7 +143,7 @@ def find_packages(sources: Iterable[str]) -> list[str]:
 def warn_of_unknown(tree: Tree, sources: Iterable[str]) -> list[str]:
     """For tests without a list of packages. Python before 3.10 cannot name its own modules."""
     own = {posixpath.splitext(part)[0] for path in tree.paths for part in path.split("/")}
-    unknown = list_imports(sources) - own - {*USUAL, "IPython", "otter", "pytest"}
+    unknown = list_imports(sources) - own - {*USUAL, *list_runners(tree), "IPython", "otter", "pytest"}
     names = sorted(unknown.difference(getattr(sys, "stdlib_module_names", unknown)))
     return ["the tests import %s; unless the students send these, name their packages in a requirements.txt, with "
             "all others" % ", ".join(names)] if names else []

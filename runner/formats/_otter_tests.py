@@ -32,6 +32,12 @@ class Question(NamedTuple):
         return self._replace(checks=[check for check in self.checks if not check.is_hidden], source=source)
 
 
+def load_questions(stored: dict[str, Any]) -> dict[str, Question]:
+    """From their form in JSON."""
+    return {key: Question(name, [Check(*check) for check in checks], *rest)
+            for key, (name, checks, *rest) in stored.items()}
+
+
 def share_points(total: Any, own: list[Any]) -> list[float]:
     """The points of each case, by otter's rules, from those of the question and of the cases. None: not given."""
     if isinstance(total, list):

@@ -3,26 +3,20 @@
 Each notebook is a module, and each of its test cells a test. The student's notebook of that name runs cell by cell,
 with the instructor's text in the locked cells. The rules for cells and points are those of `nbgrader autograde` 0.9.
 
-A cell with hidden tests belongs to the hidden part of the module. Its other lines also run in the visible part, as a
-test without points, so that students get messages for them.
+A cell with hidden tests belongs to the hidden part of the module. Its other lines are a test without points in the
+visible part, so that students get messages for them from the second run.
 """
 from __future__ import annotations
 
-import functools
-import os
 import posixpath
 import re
-import shutil
-import sys
-from typing import TYPE_CHECKING, Any, Iterator
+from typing import Any, Iterator
 
 from . import NO_MESSAGES, VISIBLE, Case, Failure, Found, Job, Module, Refusal, Test, Tree, _notebook
 from ._notebook import Cell, Notebook
 
-if TYPE_CHECKING:
-    from ._ipython import Outcome
-
 VISIBLE_PART = " (visible part)"
+HIDDEN_TESTS = "HIDDEN TESTS"
 STUB = re.compile(r"# YOUR CODE HERE\s+raise NotImplementedError")
 AUTOTEST = re.compile(r"(?m)^[ \t]*#+[ \t]*(HASHED[ \t]+)?AUTOTEST\b")
 
@@ -65,20 +59,34 @@ def points_of(path: str, cell: Cell) -> float:
         raise refuse(path, cell, "its points are not a number: %r" % (value,)) from None
 
 
-def without_hidden(path: str, cell: Cell) -> str:
+def list_outside(path: str, cell: Cell, region: str, stub: str = "") -> list[tuple[int, str]]:
+    """The lines outside of "BEGIN region" and "END region", with their numbers. `stub` replaces each region."""
     lines, is_inside = [], False
-    for line in cell.source.split("\n"):
-        if "BEGIN HIDDEN TESTS" in line:
+    for number, line in enumerate(cell.source.split("\n"), 1):
+        if "BEGIN " + region in line:
             if is_inside:
                 break
             is_inside = True
-        elif "END HIDDEN TESTS" in line:
+            lines += [(number, line[:-len(line.lstrip())] + text) for text in stub.splitlines()]
+        elif "END " + region in line:
             is_inside = False
         elif not is_inside:
-            lines.append(line)
+            lines.append((number, line))
     if is_inside:
-        raise refuse(path, cell, "BEGIN HIDDEN TESTS has no END HIDDEN TESTS")
-    return "\n".join(lines)
+        raise refuse(path, cell, "BEGIN %s has no END %s" % (region, region))
+    return lines
+
+
+def without(path: str, cell: Cell, region: str, stub: str = "") -> Cell:
+    return cell._replace(source="\n".join(line for _, line in list_outside(path, cell, region, stub)))
+
+
+def release(path: str, cell: Cell) -> Cell:
+    """The students' version of a cell, as `nbgrader generate_assignment` writes it."""
+    stub = "# YOUR CODE HERE\nraise NotImplementedError()" if cell.kind == "code" else "YOUR ANSWER HERE"
+    if marks_of(cell).get("solution") and "BEGIN SOLUTION" not in cell.source:
+        return cell._replace(source=stub)
+    return without(path, without(path, without(path, cell, "SOLUTION", stub), HIDDEN_TESTS), "MARK SCHEME")
 
 
 def check_cells(path: str, notebook: Notebook) -> None:
@@ -99,11 +107,12 @@ def check_cells(path: str, notebook: Notebook) -> None:
             raise refuse(path, cell, "BEGIN SOLUTION is in a locked cell, which would run in every student's notebook")
 
 
-def list_modules(path: str, notebook: Notebook) -> Iterator[Module]:
-    """`data` has "cells": by id, whether it is code, and its text if it is locked; and "ids": by test, its cell."""
+def list_modules(path: str, notebook: Notebook, has_real_runners: bool) -> Iterator[Module]:
+    """`data` has "cells": by id, whether it is code, and its text if it is locked; and "ids": by test, its cell. For a
+    complete run it has "shown", too: by id of a cell with hidden tests, the numbers of its visible lines."""
     managed = [cell for cell in notebook.cells if id_of(cell)]
     whole = {id_of(cell): cell.source for cell in managed if cell.kind == "code" and is_locked(cell)}
-    shown = {id_of(cell): without_hidden(path, cell) for cell in managed if id_of(cell) in whole}
+    shown = {id_of(cell): without(path, cell, HIDDEN_TESTS).source for cell in managed if id_of(cell) in whole}
     visible: list[tuple[Test, str]] = []
     hidden: list[tuple[Test, str]] = []
     for cell in filter(is_test, managed):
@@ -116,9 +125,31 @@ def list_modules(path: str, notebook: Notebook) -> Iterator[Module]:
             visible.append((Test(name + VISIBLE_PART, 0), name))
     for tests, sources, visibility in ((visible, shown, VISIBLE), (hidden, whole, NO_MESSAGES)):
         cells = {id_of(cell): (cell.kind == "code", sources.get(id_of(cell))) for cell in managed}
+        data: dict[str, Any] = {"cells": cells, "ids": {test.name: name for test, name in tests}}
+        if has_real_runners and tests is hidden:
+            data["shown"] = {id_of(cell): [number for number, _ in list_outside(path, cell, HIDDEN_TESTS)]
+                             for cell in managed if id_of(cell) in data["ids"]}
+            data["ids"].update((test.name, name) for test, name in visible)
         if tests:
-            yield Module(posixpath.basename(path), [test for test, _ in tests], visibility=visibility,
-                         data={"cells": cells, "ids": {test.name: name for test, name in tests}})
+            yield Module(posixpath.basename(path), [test for test, _ in tests], data, visibility=visibility,
+                         run=path if has_real_runners else "")
+
+
+def find_usable(notebooks: dict[str, Notebook], folder: str, code: list[str]) -> dict[str, str]:
+    """The paths of the notebooks that a cell may use, by their path from `folder`. nbgrader gives students all
+    notebooks of the folder itself. A notebook further down must be named in `code`."""
+    names = {posixpath.relpath(path, folder or "."): path for path in notebooks}
+    return {name: path for name, path in names.items()
+            if "/" not in name or not name.startswith("../") and any(name in source for source in code)}
+
+
+def describe_usable(tree: Tree, path: str, notebook: Notebook) -> dict[str, Any]:
+    """For place_usable(): the visible text of the locked cells by id, and the students' version of a helper notebook.
+    [hidden] may name any test cell, so then their text stays out."""
+    locked = {id_of(cell): release(path, cell).source for cell in notebook.cells
+              if id_of(cell) and cell.kind == "code" and is_locked(cell) and not (tree.hidden and is_test(cell))}
+    return {"locked": locked, "text": None if any(map(is_test, notebook.cells)) else
+            _notebook.dump(notebook._replace(cells=[release(path, cell) for cell in notebook.cells]))}
 
 
 def is_release(notebook: Notebook) -> bool:
@@ -159,6 +190,8 @@ def survey(tree: Tree) -> Found | None:
     for path, notebook in tested.items():
         check_cells(path, notebook)
     code = [source for notebook in tested.values() for source in notebook.code]
+    usable = find_usable(readable, folder, code) if tree.has_real_runners else {}
+    code += [source for path in usable.values() if path not in tested for source in readable[path].code]
     imported = _notebook.list_imports(code)
     helpers = [path for path in tree.modules if posixpath.basename(path)[:-len(".py")] in imported]
     removed = [path for path in tree.paths if _notebook.is_notebook(path) or path.endswith("gradebook.db")]
@@ -170,19 +203,21 @@ def survey(tree: Tree) -> Found | None:
     warnings += [] if has_list else _notebook.warn_of_unknown(tree, code)
     warnings += ["%s is not read: nbgrader's default settings apply" % path
                  for path in tree.paths if posixpath.basename(path) == "nbgrader_config.py"]
-    return Found("nbgrader", [module for path in tested for module in list_modules(path, tested[path])],
-                 not_modules=helpers, removed=removed, moved=moved, warnings=warnings,
-                 data={"has_list": has_list, "support": [*moved.values()] if folder else support},
-                 packages=[_notebook.IPYTHON, *([] if has_list else _notebook.find_packages(code))],
+    modules = [module for path in tested for module in list_modules(path, tested[path], tree.has_real_runners)]
+    solved = {**usable, **{posixpath.basename(path): path for path in tested}}
+    return Found("nbgrader", modules, not_modules=helpers, removed=removed, moved=moved, warnings=warnings,
+                 data={"has_list": has_list, "support": [*moved.values()] if folder else support,
+                       "usable": {name: describe_usable(tree, path, readable[path]) for name, path in usable.items()}},
+                 packages=[*_notebook.list_runners(tree), *([] if has_list else _notebook.find_packages(code))],
                  solution={} if any(map(is_release, tested.values())) else
-                 {posixpath.basename(path): tree.read(path) for path in tested})
+                 {name: tree.read(path) for name, path in solved.items()}, is_isolated=tree.has_real_runners)
 
 
 def survey_project(tree: Tree, data: Any) -> Found | None:
     return Found("nbgrader", packages=_notebook.find_project_packages(tree)) if data and not data["has_list"] else None
 
 
-# ---------------------------------------------------------------- the run
+# ---------------------------------------------------------------- rules for _nbgrader_run.py
 
 def find_notebook(root: str, name: str) -> str:
     """The student's notebook of this name: at the top, or the only one below. Raises Failure."""
@@ -207,69 +242,6 @@ def merge(student: Notebook, cells: dict[str, Any]) -> list[tuple[int, str, str]
     return merged
 
 
-class Run:
-    """The student's notebook, which runs as far as the tests have asked for."""
-
-    def __init__(self, job: Job, module: Module) -> None:
-        from . import _ipython
-
-        self.job = job
-        self.path = find_notebook(job.root, module.path)
-        self.pending = merge(_notebook.read(job.root, self.path), module.data["cells"])
-        self.numbers = {name: number for number, name, _ in self.pending}
-        self.tested = set(module.data["ids"].values())
-        self.outcomes: dict[str, Outcome] = {}
-        self.errors: list[str] = []  # of cells that are not tests
-        self.generators: list[tuple[Any, Any]] = []
-        folder = os.path.dirname(self.path)
-        for path in job.data["support"] if folder else ():
-            os.makedirs(os.path.dirname(os.path.join(job.root, folder, path)), exist_ok=True)
-            shutil.copy(os.path.join(job.root, path), os.path.join(job.root, folder, path))
-        os.environ["NBGRADER_EXECUTION"] = "autograde"
-        self.session = _ipython.start_main(os.path.join(job.root, self.path))
-
-    def place(self, number: int) -> str:
-        return "%s, cell %d" % (self.path, number)
-
-    def reach(self, name: str, item: Any) -> Outcome:
-        """Runs the cells up to that of this id. The harness seeds each test, but a notebook has one random sequence."""
-        from . import _ipython
-
-        for restore, state in self.generators:
-            restore(state)
-        while name not in self.outcomes:
-            number, other, source = self.pending.pop(0)
-            with _ipython.time_limit(self.job, item):
-                outcome = self.outcomes[other] = self.session.run(number, source)
-            if outcome.error is not None and other not in self.tested:
-                self.errors.append(_ipython.summarise(outcome.error, self.job.root, self.place(number)))
-        libraries = (("random", "getstate", "setstate"), ("numpy.random", "get_state", "set_state"))
-        self.generators = [(getattr(sys.modules[library], put), getattr(sys.modules[library], get)())
-                           for library, get, put in libraries if hasattr(sys.modules.get(library), get)]
-        return self.outcomes[name]
-
-    def judge(self, name: str, test: Test, item: Any) -> None:
-        from . import _ipython
-
-        if name not in self.numbers:
-            text = '%s has no test cell "%s": it was deleted, or has lost its metadata' % (self.path, name)
-            self.job.note(text)
-            raise Failure(text)
-        outcome, place = self.reach(name, item), self.place(self.numbers[name])
-        if outcome.error is not None:
-            raise Failure(_ipython.explain(outcome.error, self.job.root, place) + _ipython.recall(self.errors))
-        if outcome.stderr:
-            raise Failure("%s: nbgrader gives no points to a test cell that writes to standard error\n\n%s"
-                          % (place, outcome.stderr.replace(self.job.root + os.sep, "")))
-        score = read_score(outcome.value)
-        if score is None or test.name != name:
-            return
-        if score > (test.points or 0):
-            raise Failure("%s: its value, %g, is partial credit, but it has only %g points"
-                          % (place, score, test.points or 0))
-        self.job.tell(item, points=test.points, score=score)
-
-
 def read_score(value: str | None) -> float | None:
     """A test cell that ends in a number which is not negative earns that many points."""
     try:
@@ -280,10 +252,6 @@ def read_score(value: str | None) -> float | None:
 
 
 def cases(job: Job, module: Module) -> Iterator[Case]:
-    start = functools.lru_cache(maxsize=None)(lambda: Run(job, module))
+    from . import _nbgrader_run
 
-    def run(test: Test, item: Any) -> None:
-        start().judge(module.data["ids"][test.name], test, item)
-
-    for test in module.tests:
-        yield test.name, functools.partial(run, test)
+    return _nbgrader_run.cases(job, module)

@@ -57,7 +57,7 @@ class Importer:
         return None
 
     def exec_module(self, module: ModuleType) -> None:
-        from . import _ipython
+        from . import _cells, _ipython
 
         root, file = self.job.root, str(module.__file__)
         path = os.path.relpath(file, root)
@@ -67,9 +67,9 @@ class Importer:
             raise ImportError(str(failure)) from None
         session = _ipython.Session(module, file)
         for cell in cells:
-            error = session.run(cell.number, cell.source).error if cell.kind == "code" else None
+            error = session.run(cell.number, cell.source) if cell.kind == "code" else None
             if isinstance(error, (Exception, SystemExit)):
-                self.job.note(_ipython.summarise(error, root, "%s, cell %d" % (path, cell.number)) +
+                self.job.note(_cells.summarise(error, root, "%s, cell %d" % (path, cell.number)) +
                               "; the rest of this cell did not run")
             elif error is not None:  # the time limit of the import
                 raise error

@@ -1,6 +1,6 @@
 """otter-grader: its test files, the tests in a notebook's metadata, or its autograder zip.
 
-All questions form one module, so that the submission runs once for the visible cases and once for the hidden ones. The
+All questions form one module, so that the submission runs once for all cases and once for the visible ones. The
 cases of question q1 are the tests "q1[1]" and "q1 hidden[2]". _otter_run.py runs them.
 """
 from __future__ import annotations
@@ -18,6 +18,7 @@ MODULE = "otter.tests"
 CONFIG, RUNNER = "otter_config.json", "run_otter.py"
 MARKED = re.compile(r"(?m)^OK_FORMAT\s*=\s*(True|False)\b")
 OK_TEST = re.compile(r"""(?ms)^test\s*=\s*\{.*["']suites["']""")  # before version 4, files have no OK_FORMAT
+ANSWERS = re.compile(r"#+ ?(?i:(BEGIN )?SOLUTION|HIDDEN|BEGIN (HIDDEN )?TESTS)\b")  # the markers of `otter assign`
 # Of the environment that otter writes: only its own machinery needs these.
 MACHINERY = re.compile(r"(?i)(python|pip|otter-grader|jupyter\S*|nb_conda_kernels|nbconvert|nbformat|ipykernel|"
                        r"gspread|pypdf2?|dill|jinja2|tornado)($|[^\w-])")
@@ -94,16 +95,19 @@ def list_tests(question: Question, is_hidden: bool) -> Iterator[tuple[Test, dict
         yield test, {"%s[%d]" % (test.name, check.number): [check.number] for check in own}
 
 
-def list_modules(questions: dict[str, Question]) -> Iterator[Module]:
+def list_modules(questions: dict[str, Question], has_real_runners: bool) -> Iterator[Module]:
     """`data` has "questions", by the name that check() gets, and "tests": by name, the question and its cases."""
+    cases: dict[str, tuple[str, list[int]]] = {}
     for is_hidden in (False, True):
         found = [(key, *row) for key, question in questions.items() for row in list_tests(question, is_hidden)]
         if len({test.name for _, test, _ in found}) < len(found):
             raise Refusal("two tests of otter-grader have the same name")
+        cases = {**{name: (key, numbers) for key, _, tests in found for name, numbers in tests.items()},
+                 **(cases if has_real_runners else {})}
         if found:
             yield Module(MODULE, [test for _, test, _ in found], visibility=HIDDEN if is_hidden else VISIBLE, data={
                 "questions": {key: each if is_hidden else each.without_hidden() for key, each in questions.items()},
-                "tests": {name: (key, numbers) for key, _, tests in found for name, numbers in tests.items()}})
+                "tests": cases}, run=MODULE if has_real_runners else "")
 
 
 def tests_in(notebook: Notebook) -> dict[str, Any]:
@@ -143,6 +147,24 @@ def survey(tree: Tree) -> Found | None:
     return describe(tree, folder, files, questions, notebooks)
 
 
+def find_helpers(notebooks: dict[str, Notebook], folder: str, is_zip: bool, warnings: list[str]) -> dict[str, str]:
+    """The paths of the notebooks that a submission may use, by their path from `folder`, which has the support files.
+    Outside of a zip, another notebook must `%run` them."""
+    runs = re.findall(r"(?m)^\s*%run\b.*", "\n".join(source for each in notebooks.values() for source in each.code))
+    helpers = {}
+    for path, notebook in notebooks.items():
+        name = posixpath.relpath(path, folder or ".")
+        named = re.compile(r"""[\s"'](\./)?""" + re.escape(name))
+        if name.startswith("../") or not (is_zip or any(map(named.search, runs))):
+            continue
+        if tests_in(notebook) or any(ANSWERS.search(cell.source) for cell in notebook.cells):
+            warnings.append("%s has solutions or tests, so submissions cannot use it; send its version for students"
+                            % path)
+        else:
+            helpers[name] = path
+    return helpers
+
+
 def describe(tree: Tree, folder: str, files: list[str], questions: dict[str, Question],
              notebooks: dict[str, Notebook]) -> Found:
     """`folder` is the autograder's. Its configuration is removed, too: it may hold a token for Gradescope."""
@@ -157,21 +179,25 @@ def describe(tree: Tree, folder: str, files: list[str], questions: dict[str, Que
                re.search(r"\.pyc$|autograder[^/]*\.zip$", path) or path == inside(CONFIG) or
                is_zip and posixpath.dirname(path) == folder and path != tree.settings_path]
     support = [path for path in tree.paths if path not in removed and (is_zip or path not in tree.modules)]
-    own = [path for path in notebooks if posixpath.dirname(path) == folder]
+    beside = inside("files") if is_zip else folder
+    helpers = find_helpers(notebooks, beside, is_zip, warnings) if tree.has_real_runners else {}
+    own = [path for path in notebooks if posixpath.dirname(path) == folder and path not in helpers.values()]
     solved = [path for path in own if re.search(r"(?i)# ?(BEGIN )?SOLUTION", "\n".join(notebooks[path].code))]
     has_list = not is_zip and _notebook.has_requirements(tree)
     code = [text for each in questions.values() for text in (each.source or "", *(one.code for one in each.checks))]
     code += [tree.text(path) for path in support if path.endswith(".py")]
     warnings += [] if has_list or is_zip else _notebook.warn_of_unknown(tree, code)
     warnings += ["%s has no test cases" % key for key, question in questions.items() if not question.checks]
-    return Found("otter-grader", list(list_modules(questions)), not_modules=tree.modules if is_zip else (),
-                 removed=removed, moved=_notebook.move_to_top(support, inside("files") if is_zip else folder),
+    return Found("otter-grader", list(list_modules(questions, tree.has_real_runners)),
+                 not_modules=tree.modules if is_zip else (), removed=removed,
+                 moved=_notebook.move_to_top(support, beside),
+                 written={name: _notebook.dump(notebooks[path]).encode() for name, path in helpers.items()},
                  data={"has_list": has_list, "notebooks": [posixpath.basename(path) for path in own],
                        **{key: config.get(key) for key in ("seed", "seed_variable", "assignment_name")}},
-                 packages=[_notebook.IPYTHON, *(read_packages(tree, folder, warnings) if is_zip else ()),
+                 packages=[*_notebook.list_runners(tree), *(read_packages(tree, folder, warnings) if is_zip else ()),
                            *(() if has_list else _notebook.find_packages(code))],
                  solution={posixpath.basename(path): tree.read(path) for path in solved if len(solved) == 1},
-                 warnings=warnings, is_exclusive=True)
+                 warnings=warnings, is_exclusive=True, is_isolated=tree.has_real_runners)
 
 
 def survey_project(tree: Tree, data: Any) -> Found | None:

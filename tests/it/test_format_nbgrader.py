@@ -98,8 +98,7 @@ def test_the_version_for_students_is_no_solution(tmp_path: pathlib.Path) -> None
     assert not surveyed.solution and "is the version for students" in surveyed.report["warnings"][0]
 
 
-@pytest.mark.parametrize("more, packages", [({}, ["ipython", "numpy", "pynose", "scipy"]),
-                                            ({"tests/requirements.txt": ""}, ["ipython"])])
+@pytest.mark.parametrize("more, packages", [({}, ["numpy", "pynose", "scipy"]), ({"tests/requirements.txt": ""}, [])])
 def test_usual_packages_are_installed_without_a_list(tmp_path: pathlib.Path, more: dict[str, str],
                                                      packages: list[str]) -> None:
     source = notebook(code("import os, numpy as np, unheard_of\nimport tests"),
@@ -108,7 +107,7 @@ def test_usual_packages_are_installed_without_a_list(tmp_path: pathlib.Path, mor
     assert surveyed.report["modules"] == ["a.ipynb"] and "tests.py" in surveyed.tests
     assert [text.split(";")[0] for text in surveyed.report["warnings"]] == ["the tests import unheard_of"] * (not more)
     root = surveyed.lay_out({"a.ipynb": notebook(code("from scipy import stats"))})
-    assert formats.load("_survey").survey_project(str(root))[1] == packages
+    assert formats.load("_survey").survey_project(str(root))[1] == ["ipython", "ipykernel", "nbclient", *packages]
 
 
 def damage(value: object, chance: random.Random) -> object:

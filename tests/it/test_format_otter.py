@@ -75,7 +75,7 @@ def test_packages_and_settings_of_a_zip(tmp_path: pathlib.Path) -> None:
         ["points_possible"], ["gdal"]]
     root = surveyed.lay_out({"hw1.ipynb": notebook(code("import sympy"))})
     assert formats.load("_survey").survey_project(str(root))[1] == [
-        "ipython", "numpy", "datascience==0.18", "sympy"]
+        "ipython", "ipykernel", "nbclient", "numpy", "datascience==0.18", "sympy"]
 
 
 @pytest.mark.parametrize("tests, refusal", [

@@ -1,0 +1,89 @@
+"""Outcomes, time limits and error messages of cells. Needs neither IPython nor pytest.
+
+The code of a cell has the file name "PATH, cell N", so every traceback names the cell and the line.
+"""
+from __future__ import annotations
+
+import contextlib
+import linecache
+import os
+import signal
+import traceback
+from types import FrameType
+from typing import Iterator, NamedTuple
+
+AGAIN_S = 0.05  # a bare `except` in a loop catches the first interruptions
+CELL = ", cell "
+INTERRUPTED = "interrupted at the time limit"
+OURS = "testmesh"  # our key in the metadata of requests to a kernel, and the type of its messages to us
+
+
+class TimeLimit(KeyboardInterrupt):
+    """Jupyter, too, interrupts a cell with a KeyboardInterrupt."""
+
+
+class Outcome(NamedTuple):
+    """The result of one cell."""
+    error: str = ""           # as from explain()
+    value: str | None = None  # the text of its last expression
+    stderr: str = ""          # the beginning of this stream, warnings included
+    stdout: str = ""          # likewise, unless the cell has printed it in this process
+
+
+def remember(name: str, source: str) -> None:
+    """Lets tracebacks and `inspect` find the lines of code that has no file."""
+    linecache.cache[name] = (len(source), None, [line + "\n" for line in source.split("\n")], name)
+
+
+@contextlib.contextmanager
+def time_limit(root: str, first: signal.Signals) -> Iterator[None]:
+    """From the signal `first` on, the code below `root` gets a TimeLimit, again and again until the block ends. SIGINT
+    itself interrupts any code, as in Jupyter."""
+    def ring(number: int, frame: FrameType | None) -> None:
+        if number == first:
+            before.setdefault(signal.SIGALRM, signal.signal(signal.SIGALRM, ring))
+            signal.setitimer(signal.ITIMER_REAL, AGAIN_S, AGAIN_S)
+        while frame:
+            if number == signal.SIGINT or frame.f_code.co_filename.startswith((root + os.sep, "<doctest ")):
+                raise TimeLimit(INTERRUPTED)
+            frame = frame.f_back
+
+    before = {first: signal.signal(first, ring)}
+    try:
+        yield
+    finally:
+        if signal.SIGALRM in before:
+            signal.setitimer(signal.ITIMER_REAL, 0)
+        for number, handler in before.items():
+            signal.signal(number, handler)
+
+
+def summarise(error: BaseException, root: str, otherwise: str) -> str:
+    """One line: "hw1.ipynb, cell 3, line 2: KeyError: 'a'". `otherwise` is the place if no cell was running."""
+    frames = [frame for frame in traceback.extract_tb(error.__traceback__) if CELL in frame.filename]
+    if isinstance(error, SyntaxError) and CELL in (error.filename or ""):
+        place, text = "%s, line %s" % (error.filename, error.lineno), error.msg
+    else:
+        place = "%s, line %s" % (frames[-1].filename, frames[-1].lineno) if frames else otherwise
+        try:
+            text = str(error).strip() or (frames[-1].line or "" if frames else "")
+        except Exception:  # the project's exception may fail to describe itself
+            text = ""
+    kind = type(error).__name__.replace("_IncompleteInputError", "SyntaxError")  # a private subclass since 3.13
+    line = ": ".join(filter(None, (place, kind, text.split("\n")[0][:200])))
+    return line.replace(root + os.sep, "")
+
+
+def explain(error: BaseException, root: str, otherwise: str) -> str:
+    """The summary, and the traceback from the first code below `root` on."""
+    trace = error.__traceback__
+    while trace and not trace.tb_frame.f_code.co_filename.startswith(root + os.sep):
+        trace = trace.tb_next
+    details = "".join(traceback.format_exception(type(error), error, trace))
+    return "%s\n\n%s" % (summarise(error, root, otherwise), details.replace(root + os.sep, ""))
+
+
+def recall(errors: list[str]) -> str:
+    """For the end of a message: earlier cells that raised are often the cause."""
+    summaries = [error.partition("\n")[0] for error in errors[-5:]]
+    return "\n\nOther cells that raised an exception:\n  " + "\n  ".join(summaries) if errors else ""

@@ -1,0 +1,119 @@
+"""The process of a notebook's kernel: ipykernel, with seeds, names for cells, and repeated interruptions.
+
+Its objects keep their classes, by whose names libraries recognise Jupyter.
+"""
+from __future__ import annotations
+
+import contextlib
+import gc
+import os
+import signal
+import sys
+import traceback
+from importlib.machinery import SourceFileLoader
+from types import SimpleNamespace
+from typing import Any, Iterator
+
+from . import _cells, _generators
+from ._cells import CELL, OURS
+
+hooks: Hooks  # main() sets it
+
+
+class Libraries(_generators.Libraries):
+    def name_caller(self, path: str) -> str:
+        """The number and the folder of a cell differ between students."""
+        return CELL if CELL in path else os.path.basename(path)
+
+
+class Hooks:
+    """Runs around each request of _kernel_client.py, whose metadata has the place and the scope of the cell."""
+
+    def __init__(self, kernel: Any, root: str, seed: int) -> None:
+        self.kernel, self.root, self.seed = kernel, root, seed
+        self.stdout = sys.stdout
+        self.request: Any = None
+        self.place = ""
+        self.running = contextlib.ExitStack()
+        self.scopes = _generators.Scopes(seed)
+        # A seed in any cell counts as the instructor's: exercises often tell students to set it.
+        owner = SimpleNamespace(root=root + os.sep, is_given=lambda path: path.startswith((root + os.sep, "<")))
+        Libraries(self.scopes, owner).watch_imports([SourceFileLoader], lambda file: lambda: None)
+        shell = kernel.shell
+        self.show, shell._showtraceback = shell._showtraceback, self._show_error
+        self.parse, shell.compile.ast_parse = shell.compile.ast_parse, self._parse
+        shell.compile.get_code_name = self._name_code
+        shell.InteractiveTB.set_mode("Minimal")  # its text is not used, and takes long to colour
+        shell.ask_exit = lambda: None  # exit() would end the kernel 0.1 s later, in whichever cell runs then
+        kernel.init_metadata, kernel.finish_metadata = self._begin, self._end
+
+    def tell(self, **content: object) -> None:
+        """See `listen` of _kernel.Kernel."""
+        with contextlib.suppress(ValueError):  # the notebook has closed it
+            self.stdout.flush()
+        self.kernel.session.send(self.kernel.iopub_socket, OURS, content, parent=self.request)
+
+    @contextlib.contextmanager
+    def limit(self, scope: str) -> Iterator[None]:
+        """Around a cell, or a test within a cell. `scope` is that of _kernel.Kernel.run()."""
+        with _cells.time_limit(self.root, signal.SIGINT):
+            if scope:
+                self.scopes.enter(_generators.derive(self.seed, scope), self.scopes.read_seeded())
+            try:
+                yield
+            finally:
+                if scope:
+                    self.scopes.leave(hands_on=True)
+
+    def _begin(self, request: Any) -> dict[str, Any]:
+        self.request = request
+        self.place, scope = request["metadata"][OURS]
+        self.running.enter_context(self.limit(scope))
+        return {}
+
+    def _end(self, request: Any, metadata: Any, reply: Any) -> Any:
+        self.running.close()
+        return metadata
+
+    def _name_code(self, source: str, transformed: str, number: int) -> str:
+        """`%run` runs the cells of another notebook, each of which needs its own name for `inspect`."""
+        is_here = CELL in self.place and self.request["content"]["code"].rstrip().endswith(source.rstrip())
+        return os.path.join(self.root, self.place if is_here else "<code %08x>" % (hash(source) % 2**32))
+
+    def _parse(self, source: str, filename: str = "<unknown>", symbol: str = "exec") -> Any:
+        """Restores the line numbers of the cell. IPython drops empty first lines and a line with `%%`."""
+        if CELL in filename:
+            cell = self.request["content"]["code"]
+            skipped = cell[:max(cell.find(source.strip()), len(cell) - len(cell.lstrip()))]
+            source = "\n" * skipped.count("\n") + source
+            _cells.remember(filename, source)
+        return self.parse(source, filename, symbol)
+
+    def _show_error(self, kind: type, error: Any, lines: list[str]) -> None:
+        if isinstance(error, BaseException):
+            lines = [_cells.explain(error, self.root, self.place)]
+        self.show(kind, error, lines)
+
+
+def main(root: str, seed: int) -> None:
+    """As `python -m ipykernel_launcher`. Only errors of the start go to the standard error of the process."""
+    global hooks
+    gc.disable()  # the imports make many objects and little garbage
+    with open(os.dup(2), "w") as errors, open(os.devnull, "wb") as null:
+        os.dup2(null.fileno(), 1)
+        os.dup2(null.fileno(), 2)
+        try:
+            import ipykernel_launcher
+            from ipykernel.kernelapp import IPKernelApp
+
+            sys.argv[0] = ipykernel_launcher.__file__
+            app = IPKernelApp.instance()
+            app.initialize()
+            hooks = Hooks(app.kernel, root, seed)
+        except BaseException:
+            traceback.print_exc(file=errors)
+            errors.flush()
+            os._exit(1)  # ipykernel's threads would keep the process alive
+    gc.freeze()
+    gc.enable()
+    app.start()

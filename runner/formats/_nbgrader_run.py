@@ -1,0 +1,124 @@
+"""Runs a student's notebook, and judges its test cells as nbgrader does."""
+from __future__ import annotations
+
+import contextlib
+import functools
+import os
+import random
+import re
+import shutil
+import sys
+from typing import Any, Iterator
+
+from . import Case, Failure, Job, Module, Test, _cells, _job, _notebook
+from ._cells import Outcome
+from ._kernel import Kernel
+from .nbgrader import find_notebook, id_of, merge, read_score
+
+
+def place_usable(folder: str, name: str, locked: dict[str, str], text: str | None) -> None:
+    """Prepares a notebook for `%run`. The student's own copy counts, with the instructor's text in its locked cells."""
+    if os.path.lexists(os.path.join(folder, name)):
+        try:
+            own = _notebook.read(folder, name)
+        except Failure:
+            return  # the cell that uses it gets the error
+        last = {id_of(cell): cell for cell in own.cells if id_of(cell) in locked}
+        cells = [cell._replace(kind="code", source=locked[id_of(cell)]) if last.get(id_of(cell)) is cell else cell
+                 for cell in own.cells]
+        text = None if cells == own.cells else _notebook.dump(own._replace(cells=cells))
+    if text:
+        _job.write(os.path.join(folder, name), text.encode())
+
+
+class Run:
+    """The student's notebook, which runs as far as the tests have asked for. Raises Failure if it cannot be read."""
+
+    def __init__(self, job: Job, module: Module, seed: int) -> None:
+        self.job, self.seed, self.data = job, seed, module.data
+        self.path = find_notebook(job.root, module.path)
+        self.tested = set(module.data["ids"].values())
+        student = _notebook.read(job.root, self.path)
+        skipped = {cell.number for cell in student.cells if job.has_real_runners and cell.is_skipped}
+        self.pending = [(number, name, source) for number, name, source in merge(student, module.data["cells"])
+                        if number not in skipped or name in self.tested]
+        self.numbers = {name: number for number, name, _ in self.pending}
+        self.outcomes: dict[str, Outcome] = {}
+        self.errors: list[str] = []  # of cells that are not tests
+
+    @functools.cached_property
+    def kernel(self) -> Any:
+        """Also puts the instructor's files beside the notebook."""
+        job, (folder, own) = self.job, os.path.split(self.path)
+        for path in job.data["support"] if folder else ():
+            os.makedirs(os.path.dirname(os.path.join(job.root, folder, path)), exist_ok=True)
+            shutil.copy(os.path.join(job.root, path), os.path.join(job.root, folder, path))
+        os.environ["NBGRADER_EXECUTION"] = "autograde"
+        if not job.has_real_runners:
+            from ._ipython import Imitation
+
+            return Imitation(job, self.path)
+        for name in job.data["usable"].keys() - {own}:
+            place_usable(os.path.join(job.root, folder), name, **job.data["usable"][name])
+        return Kernel(job, self.path, self.seed)
+
+    def place(self, number: int) -> str:
+        return "%s, cell %d" % (self.path, number)
+
+    def reach(self, name: str, item: Any) -> Outcome:
+        """Runs the cells up to that of this id, which gets the seed of `item`. Other locked cells are seeded by their
+        id, so the student's cells do not shift their random numbers."""
+        while name not in self.outcomes:
+            number, other, source = self.pending[0]
+            scope = other if other and self.data["cells"][other][1] else ""
+            if other == name and self.job.has_real_runners:
+                scope += str(random.getrandbits(64))
+            outcome = self.outcomes[other] = self.kernel.run(item, number, source, scope)
+            del self.pending[0]
+            if outcome.error and other not in self.tested and not self.kernel.death:
+                self.errors.append(outcome.error)
+        return self.outcomes[name]
+
+    def is_hidden_error(self, name: str, error: str) -> bool:
+        """Whether the cell of this id raised `error` in a hidden line."""
+        lines = re.findall(r'(?m)^  File "%s", line (\d+), in <module>$' % re.escape(self.place(self.numbers[name])),
+                           error)
+        return bool(lines) and "shown" in self.data and int(lines[-1]) not in self.data["shown"][name]
+
+    def judge(self, name: str, test: Test, item: Any) -> None:
+        if name not in self.numbers:
+            text = '%s has no test cell "%s": it was deleted, or has lost its metadata' % (self.path, name)
+            self.job.note(text)
+            raise Failure(text)
+        outcome, place = self.reach(name, item), self.place(self.numbers[name])
+        print(outcome.stdout, end="")
+        if outcome.error:
+            print(outcome.stderr if self.job.has_real_runners else "", end="", file=sys.stderr)
+            if test.name == name or not self.is_hidden_error(name, outcome.error):
+                raise Failure(outcome.error + _cells.recall(self.errors))
+        if outcome.stderr:
+            raise Failure("%s: nbgrader gives no points to a test cell that writes to standard error\n\n%s"
+                          % (place, outcome.stderr.replace(self.job.root + os.sep, "")))
+        score = read_score(outcome.value)
+        if score is None or test.name != name:
+            return
+        if score > (test.points or 0):
+            raise Failure("%s: its value, %g, is partial credit, but it has only %g points"
+                          % (place, score, test.points or 0))
+        self.job.tell(item, points=test.points, score=score)
+
+
+def cases(job: Job, module: Module) -> Iterator[Case]:
+    """In the order of the student's cells. A hidden test precedes its visible part, so its seed is the hidden one."""
+    seed, ids, tests = random.getrandbits(64) if job.has_real_runners else 0, module.data["ids"], list(module.tests)
+    start = functools.lru_cache(maxsize=None)(lambda: Run(job, module, seed))
+    if job.has_real_runners:
+        with contextlib.suppress(Failure):  # each test fails with it
+            numbers = start().numbers
+            tests.sort(key=lambda test: (numbers.get(ids[test.name], 0), test.name))
+
+    def run(test: Test, item: Any) -> None:
+        start().judge(ids[test.name], test, item)
+
+    for test in tests:
+        yield test.name, functools.partial(run, test)

@@ -1,0 +1,114 @@
+"""Runs the cases of otter-grader in the process that has the submission's variables.
+
+The library itself is not used, because it reads hidden cases from files that the submission could read, too. A
+stand-in takes its name.
+"""
+from __future__ import annotations
+
+import contextlib
+import doctest
+import inspect
+import io
+import os
+import random
+import re
+import sys
+from types import ModuleType
+from typing import Any, Callable, ContextManager
+
+from . import _cells
+from ._otter_tests import Check, Question, load_questions
+
+VERSION = "7.0.0"  # of otter-grader, whose rules these are
+
+checker: Checker  # of a kernel; start_in_kernel() sets it
+
+
+def install_stand_in(check: Callable[[str, dict[str, Any]], None]) -> None:
+    """The parts of the package `otter` that notebooks and tests use. While grading, only check() does anything."""
+    class Notebook:
+        def __init__(self, *args: Any, **words: Any) -> None:
+            pass
+
+        def check(self, question: str, global_env: dict[str, Any] | None = None) -> None:
+            check(question, sys._getframe(1).f_globals if global_env is None else global_env)
+
+        check_all = export = to_pdf = run_plugin = add_plugin_files = __init__
+
+    package, files = ModuleType("otter"), ModuleType("otter.test_files")
+    vars(files).update(test_case=lambda *args, **words: lambda function: function)
+    vars(package).update(Notebook=Notebook, test_files=files, __path__=[])
+    sys.modules.update({"otter": package, "otter.test_files": files})
+
+
+def run_doctest(name: str, code: str, variables: dict[str, Any]) -> str | None:
+    """Returns the message of a failure."""
+    test = doctest.DocTest(doctest.DocTestParser().get_examples(code, name), variables, name, None, None, code)
+    report = io.StringIO()
+    with contextlib.redirect_stderr(io.StringIO()):
+        if not doctest.DocTestRunner(verbose=False).run(test, out=report.write, clear_globs=False).failed:
+            return None
+    text = re.sub(r"(?m)^\*{70}\n.*\n", "", report.getvalue())
+    text = re.sub(r'(?m)^ +File "[^"]*/doctest\.py", .*\n(?: {8}.*\n)*', "", text)
+    first = text.split("\nFailed example:")[0].strip().split("\n")
+    return "%s: %s\n\n%s" % (first[1].strip()[:100], " ".join(
+        first[-1].split() if "Exception raised:" in first else ["wrong output"])[:200], text)
+
+
+class Checker:
+    """Each case runs within `limit(key, check)`. `tell` gets its `key`, `number` and `message` before and after it.
+    The message is "" before, and None after a pass."""
+
+    def __init__(self, root: str, questions: dict[str, Question], variables: dict[str, Any],
+                 limit: Callable[[str, Check], ContextManager[None]], tell: Callable[..., None]) -> None:
+        self.root, self.questions, self.variables, self.limit, self.tell = root, questions, variables, limit, tell
+        install_stand_in(self.check)
+
+    def seed(self, seed: int, name: str | None) -> None:
+        if name:
+            self.variables[name] = seed
+            return
+        random.seed(seed)
+        with contextlib.suppress(ImportError):  # then the submission cannot use it either
+            import numpy  # type: ignore[import-not-found]
+
+            numpy.random.seed(seed)
+
+    def check(self, key: str, variables: dict[str, Any] | None = None) -> None:
+        if key not in self.questions:
+            raise FileNotFoundError("Test %s does not exist" % key)
+        functions: dict[str, Any] = {}
+        for check in self.questions[key].checks:
+            self.tell(key=key, number=check.number, message="")
+            try:
+                with self.limit(key, check):
+                    message = self._run(key, check, functions, self.variables if variables is None else variables)
+            except BaseException as error:  # the submission may exit, or be interrupted
+                message = _cells.explain(error, self.root, self.questions[key].name)
+            self.tell(key=key, number=check.number, message=message)
+
+    def _run(self, key: str, check: Check, functions: dict[str, Any], variables: dict[str, Any]) -> str | None:
+        question, path = self.questions[key], os.path.join(self.root, "tests", key + ".py")
+        if question.source is None:
+            return run_doctest(question.name, check.code, variables)
+        if check.code not in functions:
+            _cells.remember(path, question.source)
+            exec(compile(question.source, path, "exec", dont_inherit=True), functions)
+        function = functions[check.code]
+        function(**{name: variables if name == "env" else variables.get(name)
+                    for name in inspect.signature(function).parameters})
+        return None
+
+
+def start_in_kernel(questions: Any, secret: int) -> None:
+    """`secret` enters the seeds of the hidden cases."""
+    global checker
+    from ._kernel_main import hooks
+
+    def limit(key: str, check: Check) -> ContextManager[None]:
+        return hooks.limit(ascii((key, check.number, check.is_hidden and secret)))
+
+    checker = Checker(hooks.root, load_questions(questions), hooks.kernel.shell.user_ns, limit, hooks.tell)
+    vars(sys.modules["otter"])["__version__"] = VERSION
+    checker.variables["sys"] = sys  # as after the cells that otter puts first
+    sys.path.append(os.getcwd())
