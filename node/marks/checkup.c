@@ -41,8 +41,13 @@ static void put_verdict(struct json_out *out, const struct weights *weights)
     const struct summary *summary = weights->summary;
     const struct summary_project *empty = summary_control(summary, DOC_CONTROL_EMPTY);
     const struct summary_project *solution = summary_control(summary, DOC_CONTROL_SOLUTION);
-    const char *problems[3];
+    const char *problems[4];
     size_t count = 0;
+    if (summary->hand_in.assignment && doc_has_real_runners(weights->grading) &&
+        weights_lack_maximum(weights))
+        problems[count++] = "The tests state no maximum, so each attempt would be measured against "
+                            "its own sum of points. Set \"maximum\" in testmesh.ini, or name a "
+                            "solution.";
     if (!mark_is_known(empty) || (solution && !mark_is_known(solution))) {
         problems[count++] = "The control runs have not finished.";
     } else if (summary->withheld) {

@@ -396,6 +396,13 @@ static void set_maximum(const struct weights *self, const struct group *group)
     module->pool_setter = NULL;
 }
 
+/* A row has only thousandths, so the pool's own sum is the more exact form of the same maximum. */
+static bool is_rounded_sum(const struct weights *self, const struct group *group)
+{
+    return doc_has_real_runners(self->grading) &&
+           (group->modules[0]->pool_points + MILLI / 2) / MILLI * MILLI == left_of(self, group);
+}
+
 /* Weighs a module as if testmesh.ini gave it no points. */
 static void weigh_functions(struct weights *self, uint32_t index)
 {
@@ -409,12 +416,12 @@ static void weigh_functions(struct weights *self, uint32_t index)
         take_own_points(self, &self->functions[module->first + i]);
     }
     find_pool(self, module);
-    if (self->maximum > 0)
+    if (self->maximum > 0 || group.points)
         module->pool_setter = NULL;
-    if (group.points && module->has_pool)
-        set_maximum(self, &group);
-    else if (group.points)
+    if (group.points && !module->has_pool)
         share_out(self, &group);
+    else if (group.points && !is_rounded_sum(self, &group))
+        set_maximum(self, &group);
 }
 
 static void apply_settings(struct weights *self, uint32_t index)
@@ -624,4 +631,23 @@ void weights_put_excused(const struct weights_function *function, struct buf *ou
             buf_append(out, line, len);
         line += is_skip(sample->cases[k]) ? len : 0;
     }
+}
+
+bool weights_lack_maximum(const struct weights *self)
+{
+    const struct doc_grading *grading = self->grading;
+    bool has_weights = false;
+    if (self->maximum > 0 || grading->control_count > DOC_CONTROL_SOLUTION)
+        return false;
+    for (size_t i = 0; i < grading->point_count; i++)
+        has_weights |= grading->points[i].is_of_format && grading->points[i].milli > 0;
+    for (size_t i = 0; i < self->function_count; i++) {
+        const struct weights_function *function = &self->functions[i];
+        /* A test that nobody could import has not told its points yet. */
+        bool may_tell = has_weights && doc_run_of(grading, grading->modules[function->module]) != 0;
+        if (function->rule == 0 && (function->source == WEIGHTS_BY_POOL || may_tell) &&
+            !module_points(grading, function->module, true))
+            return true;
+    }
+    return false;
 }

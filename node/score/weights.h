@@ -117,6 +117,9 @@ bool weights_has_credit(const struct weights_function *function, const struct we
 int64_t weights_earned(const struct weights *self, const struct weights_function *function,
                        const struct weights_row *row);
 
+/* Whether tests state their points as they run, and neither a row nor a solution gives the sum. */
+bool weights_lack_maximum(const struct weights *self);
+
 /* These return borrowed, NULL where there is none. */
 const struct weights_function *weights_find(const struct weights *self, uint32_t module,
                                             uint64_t id);

@@ -14,6 +14,11 @@ static struct intake_project *tests_of(struct submit *self)
     return tests->project_count > 0 && tests->projects[0].given ? &tests->projects[0] : NULL;
 }
 
+static bool has_own_solution(const struct submit *self, const struct given *given)
+{
+    return self->input.has_archive[SUBMIT_SOLUTION] || doc_hash_is_set(&given->solution.bundle);
+}
+
 /* ---- the question ---------------------------------------------------------------------------- */
 
 struct question {
@@ -41,6 +46,7 @@ static void put_question(const struct submit *self, const struct given *given, s
     json_out_init(json, out);
     json_out_open_object(json);
     json_out_key_bool(json, "has_real_runners", self->rules >= DOC_MARKING_REAL_RUNNERS);
+    json_out_key_bool(json, "has_solution", has_own_solution(self, given));
     json_out_key(json, "modules");
     json_out_open_array(json);
     for (size_t i = 0; i < given->module_count; i++)
@@ -109,8 +115,7 @@ static int unpack_solution(struct submit *self, const struct submit_facts *facts
     (void)facts;
     (void)err;
     if (tests && json_in_bool(tests->given->survey, "has_solution", false) &&
-        !self->input.has_archive[SUBMIT_SOLUTION] &&
-        !doc_hash_is_set(&tests->given->solution.bundle))
+        !has_own_solution(self, tests->given))
         *out = unpack(SUBMIT_SOLUTION);
     return 0;
 }

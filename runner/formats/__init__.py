@@ -96,10 +96,12 @@ class Tree:
     """The files that a survey reads."""
 
     def __init__(self, root: str, modules: Sequence[str] = (), rows: Sequence[Sequence[Any]] = (),
-                 settings_path: str = "", test_timeout: float | None = None, has_real_runners: bool = True) -> None:
+                 settings_path: str = "", test_timeout: float | None = None, has_real_runners: bool = True,
+                 has_solution: bool = False) -> None:
         """`rows` are those of testmesh.ini: see ini_put_row() in proto/base/ini.h."""
         self.root = root
         self.has_real_runners = has_real_runners  # false for the earlier rules, whose marks must not change
+        self.has_solution = has_solution  # the instructor has sent or named a model solution
         self.modules = list(modules)  # the ordinary test modules, by their names
         self.settings_path = settings_path
         self.test_timeout = test_timeout  # seconds, if the instructor set it; 0: no limit

@@ -4,14 +4,15 @@ from __future__ import annotations
 import json
 import math
 import re
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, Sequence
 
-from . import VISIBLE, decode
+from . import AFTER_PUBLISHED, VISIBLE, decode
 from ._gradescope import explain_visibility, to_visibility
 
 POINTS_MAX = 10**6  # as in runner/harness/grades.py
 ID_MAX = 100
 TOTAL = "whole submission"
+UNREPORTED = "tests without a result"
 
 
 class Result(NamedTuple):
@@ -61,6 +62,30 @@ def read(data: bytes) -> list[Result]:
                               str(top.get("output") or "the autograder sets the score to %g" % (total or 0)), default,
                               note=explain_visibility(top.get("visibility"))))
     return results
+
+
+def merge_repeated(results: Sequence[Result], names: Sequence[str]) -> list[Result]:
+    """JSONTestRunner lists a test again if its tearDown fails too. Its points then count once, and the scores add up as
+    on Gradescope. Different tests may have equal names, so only those that match a pattern of `names` are merged."""
+    merged: list[Result] = []
+    for result in results:
+        last = merged[-1] if merged else None
+        if (last and (last.name, last.points, last.visibility) == (result.name, result.points, result.visibility)
+                and not (last.has_passed or result.has_passed) and any(re.fullmatch(each, last.name) for each in names)):
+            merged[-1] = last._replace(score=last.score + result.score, output=last.output + result.output)
+        else:
+            merged.append(result)
+    return merged
+
+
+def add_unreported(results: Sequence[Result], maximum: float) -> list[Result]:
+    """Adds one failed test with the points by which the results fall short of the weights' sum `maximum`."""
+    rest = maximum - math.fsum(result.points for result in results)
+    if round(rest, 6) <= 0 or any(result.id == UNREPORTED for result in results):
+        return list(results)
+    text = ("tests worth %g points have no result, and earn 0. Gradescope does not report a test that cannot be "
+            "imported, is skipped, or fails in a subtest" % rest)
+    return [*results, Result(UNREPORTED, UNREPORTED, rest, 0, False, text, AFTER_PUBLISHED)]
 
 
 def read_number(of: dict[str, Any], key: str) -> float | None:

@@ -14,6 +14,7 @@ from typing import Any, Iterator, NoReturn
 
 from . import AFTER_PUBLISHED, HIDDEN, Case, Failure, Found, Job, Module, Tree, decode
 from . import _gradescope, _results, _shell, gradescope
+from ._expected import Expected
 from ._gradescope import HOME, SCRIPT
 
 KEYS = (_gradescope.KEY, "maximum")
@@ -23,6 +24,8 @@ SECONDS = 270  # within the default of --module-timeout
 PYTHONS = re.compile(r"(?<![\w/])python3\.\d+\b")
 NOT_FOUND = re.compile(r"([\w+-][\w.+-]*): (?:command not found|not found|No such file or directory)$"
                        r"|No such file or directory: '([\w.+-]+)'", re.MULTILINE)
+ERROR = re.compile(r"(?i)(error|exception|fatal)(:|$)|\b(cannot|can't|no such file|not found|permission denied|"
+                   r"undefined reference|segmentation fault)\b|: \*\*\* ")
 
 
 def survey(tree: Tree) -> Found | None:
@@ -30,9 +33,9 @@ def survey(tree: Tree) -> Found | None:
     if not route.why:
         is_left = route.script and not gradescope.is_used(tree)
         return Found("Python tests (run_autograder is not run)", data={}) if is_left else None
-    maximum = tree.options.get("maximum")
-    if maximum is not None and not re.fullmatch(r"(?=.*[1-9])\d+([.,]\d+)?", maximum):
-        tree.refuse("maximum", "must be a positive number of points")
+    maximum = _gradescope.read_maximum(tree)
+    expected = Expected(tree) if tree.has_real_runners and gradescope.is_used(tree) else None
+    weights = expected.find_maximum(route.script) if expected and not (maximum or tree.has_solution) else None
     text = tree.text(route.script)
     packages, warnings = _gradescope.read_setup(tree, route.script)
     pythons = sorted(set(PYTHONS.findall(text)))
@@ -47,8 +50,8 @@ def survey(tree: Tree) -> Found | None:
     installed = _shell.list_installs(list(_shell.split_commands(setup))).skipped
     return Found(
         "Gradescope autograder", not_modules=tree.modules, packages=packages, submission=SUBMISSION, seconds=SECONDS,
-        modules=[Module(route.script, visibility=AFTER_PUBLISHED,
-                        points=float(maximum.replace(",", ".")) if maximum else None)],
+        modules=[Module(route.script, visibility=AFTER_PUBLISHED, points=maximum or weights,
+                        data={"weights": weights, "repeatable": expected.list_repeatable()} if expected else None)],
         data={"pythons": pythons, "programs": sorted({*commands, *installed, *_gradescope.list_compilers(tree)})},
         warnings=["run_autograder runs as it is, because %s. A submission can read the answers and forge results.json, "
                   "so students see only their points until you export the feedback" % route.why, *warnings],
@@ -67,6 +70,9 @@ def cases(job: Job, module: Module) -> Iterator[Case]:
         results = read_results(done)
         if any(result.score < result.points for result in results) or sum(result.score for result in results) <= 0:
             check_programs(job, "\n".join([log, *(result.output for result in results)]))
+        if module.data:
+            results = _results.merge_repeated(results, module.data["repeatable"])
+            results = _results.add_unreported(results, module.data["weights"] or 0)
     except Failure as failure:  # a limit
         results = [_results.Result(_results.TOTAL, _results.TOTAL, 0, 0, False, str(failure), AFTER_PUBLISHED)]
     except ValueError as error:
@@ -149,9 +155,19 @@ def run_script(job: Job) -> _shell.Result:
         signal.signal(signal.SIGURG, before)
 
 
+def find_first_error(done: _shell.Result) -> str:
+    """One line, or "". Indented lines quote source code."""
+    lines = _shell.plain(done.err + "\n" + done.out).splitlines()
+    return next((line.strip()[:_shell.SHOWN_WIDTH] for line in lines if line[:1].strip() and ERROR.search(line)
+                 and "warning:" not in line.lower()), "")
+
+
 def read_results(done: _shell.Result) -> list[_results.Result]:
-    if not os.path.isfile(RESULTS):
-        raise ValueError(_shell.say_crash("run_autograder writes no results.json, and", done))
+    """run_tests.py leaves an empty file if it crashes."""
+    if not os.path.isfile(RESULTS) or not os.path.getsize(RESULTS):
+        end = _shell.say_crash("run_autograder writes no results.json, and", done)
+        first = find_first_error(done)
+        raise ValueError(end if first in end else "%s; its first error: %s" % (end, first))
     try:
         with open(RESULTS, "rb") as file:
             return _results.read(file.read(2 * _shell.OUTPUT_MAX))
