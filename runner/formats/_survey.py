@@ -51,7 +51,13 @@ def ask_formats(tree: Tree) -> dict[str, Found]:
     if refusals:
         raise refusals[0]
     has_modules = any(each.modules and not each.is_fallback for each in found.values())
-    return {name: each for name, each in found.items() if not (each.is_fallback and has_modules)}
+    return {name: name_unused(each) if each.is_fallback and has_modules else each for name, each in found.items()}
+
+
+def name_unused(fallback: Found) -> Found:
+    paths = sorted({module.path for module in fallback.modules})
+    return Found("", warnings=["there are other tests, so these files are not run as %s: %s%s" % (
+        fallback.title, ", ".join(paths[:10]), " and others" * (len(paths) > 10))])
 
 
 def list_titles(found: Mapping[str, Found]) -> list[str]:

@@ -31,7 +31,9 @@ def fields_of(tests: dict[str, str]) -> list[tuple[str, str | None, str, bytes]]
     {"tests/test_add.py": ADD, "tests/test_examples.py": LOADS, "tests/mul.txt": MUL},
     {"tests/calc.py": DOCSTRINGS},
     {"calc.py": DOCSTRINGS, "testmesh.ini": "[hidden]\ncalc.py::calc.mul = name\n"},
-], ids=["text", "load_tests", "docstrings", "hidden"])
+    {"test_add.py": ADD, "examples.py": repr(MUL), "pytest.ini": "[pytest]\naddopts = --doctest-modules"},
+    {"test_add.py": f"{MUL!r}\n{ADD}if __name__ == '__main__':\n    import doctest\n    doctest.testmod()"},
+], ids=["text", "load_tests", "docstrings", "hidden", "settings", "testmod"])
 def test_marks(node: Node, tests: dict[str, str]) -> None:
     document = node.wait_done(node.submit(zips.of_files(CLASS), fields=fields_of(tests)))
     assert {name: project["nota"] for name, project in document["projects"].items()} == {

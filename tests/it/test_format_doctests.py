@@ -136,7 +136,7 @@ def test_which_files_are_tests(tmp_path: Path) -> None:
         return report["modules"], [warning.split()[0] for warning in report["warnings"]]
 
     beside = {"test_add.py": ADD, "notes.txt": MUL, "README.rst": MUL, "helper.py": CALC, "test_data.txt": "1 2"}
-    assert look(beside) == (["test_add.py"], ["README.rst", "notes.txt"])
+    assert look(beside) == (["test_add.py"], ["README.rst", "helper.py", "notes.txt"])
     assert look(beside, doctests="none") == (["test_add.py"], [])
     assert look(beside, doctests="n*.txt, helper.py") == (["helper.py", "notes.txt", "test_add.py"], [])
     assert look({"hw.py": "import util\n" + CALC, "util.py": CALC, "1.txt": MUL}) == (["1.txt", "hw.py"], ["util.py"])
@@ -171,6 +171,68 @@ def test_flags(tmp_path: Path) -> None:
     assert is_passed("a.txt", {}, doctest_flags="number, ellipsis")
 
 
+EXAMPLES = f'"""\n{MUL}"""\n'
+TESTMOD = "if __name__ == '__main__':\n    import doctest\n    doctest.testmod(%s)\n"
+
+
+@pytest.mark.parametrize("name, settings", [
+    ("pytest.ini", "[pytest]\naddopts = --doctest-modules --ignore=docs/b.py --ignore-glob *old*"),
+    ("tox.ini", "[pytest]\r\naddopts = --doctest-glob='*.rst'\r\n  --doctest-glob *.ex\r\nnorecursedirs = old"),
+    ("pytest.toml", '[pytest]\naddopts = ["--doctest-modules"]\ntestpaths = ["test_add.py", "docs", "a.rst"]'),
+], ids=["modules", "globs", "testpaths"])
+def test_settings_choose_the_files_that_pytest_collects(tmp_path: Path, name: str, settings: str) -> None:
+    examples = {**dict.fromkeys(["a.py", "docs/b.py", "docs/old/c.py", "build/d.py", "__main__.py", "e.py"], EXAMPLES),
+                **dict.fromkeys(["test_a.txt", "a.rst", "README.rst", "docs/old/test_c.txt", "docs/old/c.rst"], MUL)}
+    tests = {**examples, "docs/b.ex": MUL, "test_add.py": ADD, "conftest.py": "collect_ignore = ['e.py']", name: settings}
+    said = python(formats.write(tmp_path / "own", {**tests, "calc.py": ""}), "-m", "pytest", "--collect-only", "-q")
+    wanted = set(re.findall(r"(?m)^(\S+)::", said))
+    report = formats.survey(tmp_path, tests).report
+    assert set(report["modules"]) == wanted and len(wanted) > 2
+    assert {warning.split()[0] for warning in report["warnings"]} == set(examples) - wanted
+
+
+def test_collected_doctests_give_what_pytest_gives(tmp_path: Path) -> None:
+    tests: dict[str, str | bytes] = {
+        "pytest.ini": "[pytest]\naddopts = --doctest-modules\ndoctest_encoding = koi8-r",
+        "conftest.py": "import pytest\n@pytest.fixture(autouse=True)\ndef two(doctest_namespace):\n"
+                       "    doctest_namespace['two'] = 2",
+        "test_text.txt": ">>> ord('ж') + two\n1080".encode("koi8-r"),
+        "test_sum.py": EXAMPLES + "import helper\n" + ADD,
+        "helper.py": EXAMPLES + "import calc, pytest\ndef twice(a):\n    '>>> twice(two * 100)\\n4...'\n"
+                                "    return calc.add(a, a)\ndef test_later():\n    '>>> pytest.skip()'"}
+    project = {"calc.py": "add = mul = lambda a, b: a + b"}
+    said = python(formats.write(tmp_path / "own", {**tests, **project}), "-m", "pytest", "-v")
+    wanted = {name: outcome.lower() for name, outcome in re.findall(r"(?m)^(\S+::\S+) ([A-Z]+)", said)}
+    surveyed = formats.survey(tmp_path, tests)
+    assert {name: result.outcome for name, result in surveyed.run(project).items()} == wanted
+    assert sorted(wanted.values()) == ["failed"] * 2 + ["passed"] * 3 + ["skipped"]
+    assert "the examples of helper.py run against your own file" in surveyed.report["warnings"][0]
+
+
+def test_the_examples_of_testmod_run(tmp_path: Path) -> None:
+    tests = {"test_add.py": EXAMPLES + ADD + TESTMOD % "",
+             "script.py": "'>>> calc.add(n, n)\\n4...'\nimport calc\n"
+                          + TESTMOD % "extraglobs={'n': 200}, optionflags=doctest.ELLIPSIS",
+             "run.py": "import calc\n" + TESTMOD % "calc", "calc.py": "def mul(a, b):\n    '>>> mul(2, 3)\\n6'\n    return 6"}
+    results = formats.survey(tmp_path, tests).run({"calc.py": STUDENTS["half"]})
+    assert passes(results) == {"test_add": True, "test_add.__doc__": False, "script": True, "calc.mul": False}
+    assert formats.survey(tmp_path, tests, has_real_runners=False).report["modules"] == ["test_add.py"]
+
+
+def test_a_file_of_examples_needs_no_students_file_of_its_name(tmp_path: Path) -> None:
+    assert passes(formats.survey(tmp_path, {"examples.py": EXAMPLES}).run({"calc.py": CALC})) == {"examples": True}
+
+
+@pytest.mark.parametrize("tests, words", [
+    ({"test_add.py": EXAMPLES + ADD}, "test_add.py has doctest examples that are not run"),
+    ({"test_add.py": ADD + "# see notes.txt", "notes.txt": MUL}, "notes.txt has doctest examples that are not run"),
+    ({"test_add.py": ADD + TESTMOD % "calc"}, "test_add.py calls testmod(calc), whose examples are not run"),
+    ({"1.in": "", "1.out": "", "calc.py": CALC}, "not run as doctests: calc.py"),
+])
+def test_examples_that_do_not_run_are_named(tmp_path: Path, tests: dict[str, str], words: str) -> None:
+    assert words in str(formats.survey(tmp_path, tests, {"pairs": "yes"} if "1.in" in tests else {}).report["warnings"])
+
+
 def test_a_hidden_docstring_runs_apart(tmp_path: Path) -> None:
     surveyed = formats.survey(tmp_path, {"calc.py": CALC}, hidden={"calc.py::calc.mul": "count"})
     assert [name for name in surveyed.run({"calc.py": CALC}) if "mul" in name] == [".hidden/calc.py::calc.mul"]
@@ -186,6 +248,8 @@ def test_a_hidden_docstring_runs_apart(tmp_path: Path) -> None:
     ({".cs50.yml": "check50:\n  checks: {}\n"}, {}, "belongs to check50"),
     ({"hello/__init__.py": "import check50\n@check50.check()\ndef exists(): pass\n"}, {}, "belongs to check50"),
     ({"hw01.ok": '{"src": ["calc.py"]}', "calc.py": CALC}, {}, "hw01.ok belongs to ok"),
+    ({"hw01.ok": '{"src": ["calc.py"]}', "calc.py": CALC}, {}, "name their files in testmesh.ini, as in doctests = "),
+    ({"test_a.txt": "é\n" + MUL, "pytest.ini": "[pytest]\ndoctest_encoding = ascii"}, {}, "test_a.txt cannot be read"),
 ])
 def test_refusals(tmp_path: Path, tests: dict[str, str], options: dict[str, str], words: str) -> None:
     assert words in formats.survey(tmp_path, tests, options).report["refusal"]

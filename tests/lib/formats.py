@@ -29,6 +29,7 @@ Files = Union[Mapping[str, Union[str, bytes]], pathlib.Path]  # contents by path
 def load(name: str = "") -> Any:
     """A module of runner/formats, or the package itself."""
     if PACKAGE not in sys.modules:
+        sys.path.append(str(RUNNER / "describe"))  # beside the package in describe.zip
         spec = importlib.util.spec_from_file_location(PACKAGE, RUNNER / "formats" / "__init__.py")
         sys.modules[PACKAGE] = importlib.util.module_from_spec(spec)
         spec.loader.exec_module(sys.modules[PACKAGE])

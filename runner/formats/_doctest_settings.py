@@ -1,0 +1,80 @@
+"""The files whose doctests pytest would collect under the instructor's settings. For the survey only."""
+from __future__ import annotations
+
+import ast
+import fnmatch
+import os
+import posixpath
+
+from . import Refusal, Tree
+from ._python import Suite, dotted
+
+
+class Settings:
+    """pytest starts in the folder that has its settings: the top, or a folder directly in it."""
+
+    def __init__(self, tree: Tree, suite: Suite) -> None:
+        import describe_tests  # jobs, which import this file too, do not have these two on their path
+        from describe_project import Project
+
+        self.tree, self.matches = tree, describe_tests.matches
+        folders = sorted({path.partition("/")[0] for path in tree.modules or tree.paths if "/" in path})
+        projects = [Project(tree.root, folder) for folder in ["", *folders]]
+        project = next((each for each in projects if describe_tests.find_pytest_settings(each)[0]), projects[0])
+        settings = describe_tests.pytest_settings(project)
+        self.words = describe_tests.pytest_words(settings["addopts"])
+        self.encoding = str(describe_tests.find_pytest_settings(project)[2].get("doctest_encoding", ""))
+        self.has_modules = "--doctest-modules" in self.words
+        self.globs = self._list_values("--doctest-glob")
+        self.skipped_folders = settings["norecursedirs"]
+        self.starts = join(project.folder, describe_tests.start_points(project, settings))
+        self.ignored = join(project.folder, self._list_values("--ignore")) + list_ignored(suite, "collect_ignore")
+        self.ignored_globs = join(project.folder, self._list_values("--ignore-glob")) + list_ignored(
+            suite, "collect_ignore_glob")
+
+    def _list_values(self, option: str) -> list[str]:
+        return [word.partition("=")[2] or after for word, after in zip(self.words, self.words[1:] + [""])
+                if word.partition("=")[0] == option]
+
+    def reaches(self, path: str) -> bool:
+        """Whether pytest's search comes to the file."""
+        step = path
+        while step not in self.starts:
+            if step == "." or step in self.ignored or any(fnmatch.fnmatch(step, each) for each in self.ignored_globs):
+                return False
+            if step != path and any(self.matches(pattern, step) for pattern in self.skipped_folders):
+                return False
+            step = posixpath.dirname(step) or "."
+        return not {"no:doctest", "-pno:doctest"}.intersection(self.words)
+
+    def collects(self, path: str) -> bool:
+        name = posixpath.basename(path)
+        if name.endswith(".py"):
+            is_wanted = self.has_modules and name != "__main__.py" and not (
+                name == "setup.py" and any(tool in self.tree.text(path) for tool in ("setuptools", "distutils")))
+        else:
+            is_wanted = (name.endswith((".txt", ".rst")) and path in self.starts) or any(
+                self.matches(pattern, path) for pattern in self.globs or ["test*.txt"])
+        return is_wanted and self.reaches(path)
+
+    def read(self, path: str) -> str:
+        """The content of a text file, in doctest_encoding if that is set."""
+        if not self.encoding:
+            return self.tree.text(path)
+        try:
+            with open(os.path.join(self.tree.root, path), encoding=self.encoding) as file:
+                return file.read().lstrip("\ufeff")
+        except (LookupError, UnicodeError) as error:
+            raise Refusal("%s cannot be read with doctest_encoding = %s: %s" % (path, self.encoding, error)) from None
+
+
+def join(folder: str, paths: list[str]) -> list[str]:
+    return [posixpath.normpath(posixpath.join(folder, path)) for path in paths]
+
+
+def list_ignored(suite: Suite, variable: str) -> list[str]:
+    """The literal paths in a list at the top level of a conftest.py."""
+    return [ignored for path, module in suite.files.items() if posixpath.basename(path) == "conftest.py"
+            for node in module.body if isinstance(node, ast.Assign) and dotted(node.targets[0]) == [variable]
+            for item in getattr(node.value, "elts", ()) if isinstance(item, ast.Constant)
+            for ignored in join(posixpath.dirname(path), [str(item.value)])]
