@@ -44,6 +44,7 @@ struct repro {
     const char *module;
     const char *folder;
     char python[16]; /* "3.11"; "": not known */
+    const char *own_plugins; /* the value of that key; NULL if the module's rules lack it */
     const struct cli_parts *parts;
 };
 
@@ -87,7 +88,7 @@ static void warn_of_services(const json_t *project)
 }
 
 /* Says whether the module is an instructor's, or ERR_NOT_FOUND. */
-static int find_module(const struct repro *self, bool *is_given, struct err *err)
+static int find_module(struct repro *self, bool *is_given, struct err *err)
 {
     owned_buf path = BUF_INIT;
     buf_printf(&path, "/evaluation/%s?must_match=1&project=", self->id);
@@ -107,6 +108,8 @@ static int find_module(const struct repro *self, bool *is_given, struct err *err
                                             is_found ? json_object_iter_key(found) : self->project);
     const json_t *module = json_object_get(modules, self->module);
     *is_given = json_in_bool(module, "given", false);
+    if (*is_given && json_in_int(document, "marking_rules", 0) > 0)
+        self->own_plugins = json_in_bool(document, "own_plugins", false) ? "yes" : "no";
     if (modules == NULL)
         return err_set(err, ERR_NOT_FOUND, "evaluation %s has no project %.200s", self->id,
                        self->project);
@@ -133,7 +136,8 @@ static int put_sources(const struct repro *self, bool is_given, struct err *err)
     owned_buf above = BUF_INIT;
     if (fetch(self, sources, false, &below, err) != 0 || fetch(self, tests, true, &above, err) != 0)
         return err->code;
-    return unpack_bundle(folder, &below, above.len > 0 ? &above : NULL, is_given, err);
+    return unpack_bundle(folder, &below, above.len > 0 ? &above : NULL, is_given,
+                         self->own_plugins != NULL, err);
 }
 
 /* The list begins with "# Python 3.11.2". */
@@ -169,11 +173,11 @@ static void put_quoted(const char *text, struct buf *out)
     buf_putc(out, '\'');
 }
 
-/* Tests in a format of course tests need our code for it (runner/formats/__main__.py). */
-static bool has_format(const struct repro *self)
+/* Formats of course tests and the rule on plugins need our code (runner/formats/__main__.py). */
+static bool needs_our_code(const struct repro *self)
 {
     owned_mem char *vault = mem_printf("%s/project/.testmesh-formats", self->folder);
-    return self->parts->describe_zip != NULL && file_exists(vault);
+    return self->parts->describe_zip != NULL && (self->own_plugins != NULL || file_exists(vault));
 }
 
 static int put_formats(const struct repro *self, struct err *err)
@@ -186,7 +190,7 @@ static int put_formats(const struct repro *self, struct err *err)
 static int put_script(const struct repro *self, bool is_given, struct err *err)
 {
     bool is_known = self->python[0] != '\0';
-    bool is_of_format = is_given && has_format(self);
+    bool has_our_code = is_given && needs_our_code(self);
     const char *flags = is_known ? "--quiet --no-deps" : "--quiet";
     owned_buf text = BUF_INIT;
     buf_puts(&text,
@@ -213,10 +217,12 @@ static int put_script(const struct repro *self, bool is_given, struct err *err)
                "PYTHONPATH=\"$PWD:$PWD/src\" exec ../env/bin/python %s ",
                is_known ? self->python : "3", flags,
                is_given ? "export PYTHONHASHSEED=\"${PYTHONHASHSEED:-0}\"\n" : "",
-               is_of_format ? "../formats.zip/testmesh_formats" : "-m pytest");
+               has_our_code ? "../formats.zip/testmesh_formats" : "-m pytest");
+    if (has_our_code && self->own_plugins != NULL)
+        buf_printf(&text, "--own-plugins=%s ", self->own_plugins);
     put_quoted(self->module, &text);
     buf_puts(&text, " \"$@\"\n");
-    if (is_of_format && put_formats(self, err) != 0)
+    if (has_our_code && put_formats(self, err) != 0)
         return err->code;
     return put_file(self, "run.sh", &text, 0755, err);
 }

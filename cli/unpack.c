@@ -135,17 +135,18 @@ static int write_layer(struct layer *self, const struct buf *bytes, struct err *
 }
 
 int unpack_bundle(const char *folder, const struct buf *bundle, const struct buf *tests,
-                  bool is_given, struct err *err)
+                  bool is_given, bool reserves, struct err *err)
 {
     __attribute__((cleanup(layer_fini))) struct layer below = {0};
     __attribute__((cleanup(layer_fini))) struct layer above = {0};
     if (write_layer(&below, bundle, err) != 0 ||
         (tests != NULL && write_layer(&above, tests, err) != 0))
         return err->code;
-    const char *const argv[] = {
-        "/proc/self/exe", "--helper", "materialise", is_given ? "--replace-tests" : "--",
-        folder,           below.path, below.hash,    above.path,
-        above.hash,       NULL};
+    const char *reserve = reserves ? "--reserve" : "--no-reserve";
+    const char *replace = is_given ? "--replace-tests" : "--";
+    const char *const argv[] = {"/proc/self/exe", "--helper", "materialise", reserve,
+                                replace,          folder,     below.path,    below.hash,
+                                above.path,       above.hash, NULL};
     owned_json *done = ask(argv, err);
     return done != NULL ? 0 : err->code;
 }

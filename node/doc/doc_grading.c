@@ -188,6 +188,7 @@ void put_grading(struct json_out *json, const struct doc_grading *self)
     put_texts(json, "formats", self->formats, self->format_count);
     put_optional(json, "placement", self->placement);
     put_count(json, "rules", self->rules);
+    put_flag(json, "own_plugins", self->loads_own_plugins);
     put_flag(json, "trusts_tests", self->trusts_tests);
     json_out_close_object(json);
 }
@@ -285,6 +286,7 @@ const struct doc_grading *take_grading(struct take *in, const void *req_json)
     to->formats = take_texts(in, from, "formats", DOC_FORMATS_MAX, &to->format_count);
     to->placement = take_optional(in, from, "placement", DOC_PLACEMENT_MAX);
     to->rules = (enum doc_marking)take_uint(in, from, "rules", DOC_MARKING_NEWEST);
+    to->loads_own_plugins = take_flag(in, from, "own_plugins");
     to->trusts_tests = take_flag(in, from, "trusts_tests");
     return to;
 }

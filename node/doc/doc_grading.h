@@ -91,6 +91,7 @@ struct doc_grading {
      * Needs DOC_MARKING_REAL_RUNNERS. */
     const uint32_t *runs;
     enum doc_marking rules;
+    bool loads_own_plugins; /* the key own_plugins; needs doc_has_real_runners() */
     bool trusts_tests; /* node/score/symptoms.h withholds no marks; needs real runners */
 };
 

@@ -107,6 +107,7 @@ const struct job_given *suite_rules_init(struct suite_rules *self,
     given->import_ms = given->test_timeout_ms > IMPORT_MS ? given->test_timeout_ms : IMPORT_MS;
     given->has_settings = grading->has_settings;
     given->has_credit = doc_has_format(grading);
+    given->loads_own_plugins = grading->loads_own_plugins;
     given->has_real_runners = doc_has_real_runners(grading);
     given->seed = derive_seed(grading->seed, given->is_whole ? SUITE_VISIBLE : which);
     if (given->is_whole && which == SUITE_HIDDEN)

@@ -59,6 +59,7 @@ static int check(struct submit *self, const struct submit_facts *facts, struct s
     if (grading->doc.module_count > 0)
         grading->doc.rules = self->rules;
     grading->doc.trusts_tests = input->options.trusts_tests && doc_has_real_runners(&grading->doc);
+    grading->doc.loads_own_plugins &= doc_has_real_runners(&grading->doc);
     submit_grading_note_rules(grading, input->seed != 0);
     if (submit_run_check(&(struct doc_req){.options = input->options.doc, .grading = &grading->doc},
                          err))

@@ -228,6 +228,10 @@ static int take_row(void *arg, const struct ini_row *row, struct err *err)
         return take_test_timeout(self, row, err);
     case INI_OWN_TESTS:
         return take_own_tests(self, row, err);
+    case INI_OWN_PLUGINS:
+        if (!opt_read_bool(row->value, &self->doc.loads_own_plugins))
+            why = "must be yes or no";
+        break;
     case INI_SCALE:
         return take_scale(self, row, err);
     case INI_SERVICES:

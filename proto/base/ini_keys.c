@@ -21,6 +21,7 @@ static const struct ini_key keys[] = {
     {"testmesh", "setup", .kind = INI_SETUP},
     {"testmesh", "as_of", .kind = INI_AS_OF},
     {"testmesh", "own_tests", .kind = INI_OWN_TESTS},
+    {"testmesh", "own_plugins", .kind = INI_OWN_PLUGINS},
     {"testmesh", "solution", .kind = INI_SOLUTION},
     {"testmesh", "test_timeout", .kind = INI_TEST_TIMEOUT},
     {"testmesh", "scale", .kind = INI_SCALE},

@@ -22,6 +22,7 @@ enum ini_kind {
     INI_SETUP,
     INI_AS_OF,
     INI_OWN_TESTS,
+    INI_OWN_PLUGINS,
     INI_SOLUTION,
     INI_TEST_TIMEOUT,
     INI_SCALE,

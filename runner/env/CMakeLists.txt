@@ -48,6 +48,7 @@ bundle_library(yaml python3-yaml)
 file(GLOB modules CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/runner/describe/*.py)
 file(GLOB formats CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/runner/formats/*.py)
 set(grades ${PROJECT_SOURCE_DIR}/runner/harness/grades.py) # formats need it without the harness, too
+set(own_plugins ${PROJECT_SOURCE_DIR}/runner/harness/own_plugins.py) # likewise
 add_custom_command(OUTPUT ${describe_zip}
     COMMAND ${CMAKE_COMMAND} -E rm -rf ${staged}
     ${bundle_commands}
@@ -61,11 +62,12 @@ add_custom_command(OUTPUT ${describe_zip}
     COMMAND ${CMAKE_COMMAND} -E make_directory ${staged}/testmesh_formats
     COMMAND ${CMAKE_COMMAND} -E copy ${formats} ${staged}/testmesh_formats
     COMMAND ${CMAKE_COMMAND} -E copy ${grades} ${staged}/testmesh_formats/_grades.py
+    COMMAND ${CMAKE_COMMAND} -E copy ${own_plugins} ${staged}/testmesh_formats/_own_plugins.py
     COMMAND ${CMAKE_COMMAND} -E copy ${PROJECT_SOURCE_DIR}/runner/describe/describe.py ${staged}/__main__.py
     COMMAND python3 -m compileall -q -b --invalidation-mode unchecked-hash -s ${staged} -p describe.zip ${staged}
     COMMAND ${CMAKE_COMMAND} -E chdir ${staged} ${CMAKE_COMMAND} -E tar cf ${describe_zip} --format=zip
             --mtime=2000-01-01 .
-    DEPENDS ${modules} ${formats} ${grades} ${bundled_files} VERBATIM)
+    DEPENDS ${modules} ${formats} ${grades} ${own_plugins} ${bundled_files} VERBATIM)
 add_custom_target(describe_zip DEPENDS ${describe_zip})
 testmesh_embed(env_core describe_zip ${describe_zip})
 add_dependencies(env_core describe_zip)

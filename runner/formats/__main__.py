@@ -1,7 +1,9 @@
 """Runs one module of surveyed tests under plain pytest, without a node: for `testmesh repro`, and for our own tests.
 A module of a complete run is run with all others of that run.
 
-    python describe.zip/testmesh_formats MODULE [PYTEST_ARGUMENT...]      in the project's tree
+    python describe.zip/testmesh_formats [--own-plugins=yes|no] MODULE [PYTEST_ARGUMENT...]      in the project's tree
+
+The option has the value of that key, and needs a tree with the list of runner/intake/reserved.h.
 """
 from __future__ import annotations
 
@@ -18,7 +20,7 @@ PACKAGE = "testmesh_formats"
 
 def run(module: str, arguments: Sequence[str], grades: Any, plugins: Sequence[object] = (),
         keeps_vault: bool = True, has_real_runners: bool = True,
-        left_out: Sequence[str] = ()) -> tuple[int, list[str]]:
+        left_out: Sequence[str] = (), own_plugins: str = "") -> tuple[int, list[str]]:
     """The steps of runner/harness/formats.py. Returns pytest's exit status, and the notes. A vault has its own
     value of `has_real_runners`. With the hidden modules in `left_out`, a complete run becomes its second run."""
     import pytest
@@ -46,6 +48,9 @@ def run(module: str, arguments: Sequence[str], grades: Any, plugins: Sequence[ob
 
     sys.path[:0] = [] if state["is_isolated"] else [root]
     paths = ["--continue-on-collection-errors", *state["run"]] if state["run"] else [jobs.untwin(module)]
+    if own_plugins and not state["is_isolated"]:
+        plugins = [*plugins, *importlib.import_module(PACKAGE + "._own_plugins").list_plugins(
+            root, list(map(jobs.untwin, modules)), False, own_plugins == "yes", state["notes"].append)]
     status = pytest.main(["--rootdir", root, *["--noconftest"] * state["is_isolated"], *paths, *arguments],
                          plugins=[Part(), *plugins, *frame.list_plugins()])
     return int(status), state["notes"]
@@ -56,7 +61,9 @@ def main() -> int:
     spec: Any = importlib.machinery.PathFinder.find_spec(PACKAGE, [os.path.dirname(os.path.abspath(sys.path.pop(0)))])
     sys.modules[PACKAGE] = importlib.util.module_from_spec(spec)
     exec(spec.loader.get_code(PACKAGE), vars(sys.modules[PACKAGE]))
-    status, notes = run(sys.argv[1], sys.argv[2:], importlib.import_module(PACKAGE + "._grades"))
+    own_plugins = sys.argv.pop(1).partition("=")[2] if sys.argv[1].startswith("--own-plugins=") else ""
+    status, notes = run(sys.argv[1], sys.argv[2:], importlib.import_module(PACKAGE + "._grades"),
+                        own_plugins=own_plugins)
     for note in notes:
         print("note:", note)
     return status

@@ -125,11 +125,6 @@ class Bridge:
     def is_case(self, item: Any) -> bool:
         return isinstance(item, self.plugin.Case)
 
-    def send_notes(self) -> None:
-        """In the turn of a module."""
-        while self.state["notes"]:
-            self.recorder.stream.send(r.WARNED, "", "Note", r.cut(self.state["notes"].pop(0), r.MESSAGE_MAX), "", 0)
-
     def isolate(self) -> list[str]:
         """Keeps the code and the settings of the project out of this process. Returns arguments for pytest."""
         import pytest

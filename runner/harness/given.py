@@ -16,6 +16,7 @@ import pytest
 if TYPE_CHECKING:  # server.py supplies these at run time
     import late
     import missing
+    import own_plugins
     import payload
     import plugin
     import records
@@ -48,6 +49,9 @@ def run(job: dict[str, Any], root: str, stream: Any) -> int:
     else:
         payload.pose_as_pytest(root, recorder.arguments)
         sys.path.extend(source.find_code(root, imports_of(root, job["sources"]), recorder.owner.is_given))
+        if job["given"]["has_real_runners"]:
+            recorder.helpers += own_plugins.list_plugins(root, recorder.modules, recorder.has_settings,
+                                                         job["given"]["loads_own_plugins"], recorder.notes.append)
     if not recorder.has_settings:
         recorder.arguments = own_settings() + recorder.arguments
         keep_plugins()
@@ -153,6 +157,7 @@ class Guard(plugin.Recorder):
         self.formats: Any = job["bridge"].Bridge(self, root, job["formats"]) if "formats" in job else None
         own = job["formats"]["own"] if self.formats else ()  # such a path may be that of the student's file
         self.owner = watch.Owner(root, [path for path in self.modules if path not in own], job["given"]["files"])
+        self.notes: list[str] = job["formats"]["notes"] if self.formats else []  # not sent yet
         self.has_settings = job["given"]["has_settings"]
         self.arguments = list(job["args"]) + plugin.as_arguments(self.modules)
         self.is_chosen = False  # the project's settings have options
@@ -161,6 +166,11 @@ class Guard(plugin.Recorder):
         self.foreign: list[pytest.Item] = []  # kept, so that no other object gets their ids
         self.error: BaseException | None = None  # of the phase that is reported next
         self.alarm = late.Alarm(root, job["given"]["import_ms"])
+
+    def _send_notes(self) -> None:
+        """In the turn of a module."""
+        while self.notes:
+            self.stream.send(r.WARNED, "", "Note", r.cut(self.notes.pop(0), r.MESSAGE_MAX), "", 0)
 
     def _tell_missing(self, error: BaseException | None) -> None:
         if error is not None:
@@ -185,15 +195,8 @@ class Guard(plugin.Recorder):
         result = yield
         self._tell_missing(result.excinfo and result.excinfo[1])
         self.is_chosen = not self.has_settings and list(args) != self.arguments
-        if not self.is_chosen:
-            return
-        try:
-            option = type(early_config.option)(**vars(early_config.option))
-            _, unknown = parser.parse_known_and_unknown_args(list(args), option)
-        except Exception:
-            return  # pytest says it better
-        # Of a plugin that is not there; no test may depend on it.
-        args[:] = [word for word in args if word not in unknown or word[:1] != "-"]
+        if self.is_chosen:
+            own_plugins.drop_unknown_options(early_config, parser, args)
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_cmdline_main(self, config: Any) -> None:
@@ -239,8 +242,8 @@ class Guard(plugin.Recorder):
             report.outcome = "failed"
             report.longrepr = "the code of the project skips it at %s: %s" % (where, self.collecting)
         super().pytest_collectreport(report)
-        if self.formats and report.failed and getattr(self, "collector", 0) != together.NOBODY:
-            self.formats.send_notes()
+        if report.failed and getattr(self, "collector", 0) != together.NOBODY:
+            self._send_notes()
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_itemcollected(self, item: pytest.Item) -> None:
@@ -294,8 +297,7 @@ class Guard(plugin.Recorder):
     def pytest_runtest_logreport(self, report: Any) -> None:
         if report.nodeid not in self.indexes:
             return
-        if self.formats:
-            self.formats.send_notes()
+        self._send_notes()
         excuse = self.excuses.get((report.nodeid, report.when))
         if excuse and (report.outcome == "skipped" or hasattr(report, "wasxfail")):
             report.outcome, report.longrepr = "failed", excuse

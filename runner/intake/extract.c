@@ -5,6 +5,7 @@
 #include "runner/intake/intake.h"
 #include "runner/intake/layout_internal.h"
 #include "runner/intake/name.h"
+#include "runner/intake/reserved.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -41,6 +42,7 @@ void extract_close(struct extract *self)
     for (size_t i = 0; i < self->folder_count; i++)
         free(self->folders[i]);
     free(self->folders);
+    buf_fini(&self->given);
     opt_list_fini(&self->settings);
 }
 
@@ -234,6 +236,8 @@ static int add_item(struct extract *self, struct tar_item *item, struct bundle_r
         return make_folder(self, item->path, base, err);
     if (strcmp(base, "testmesh.ini") == 0)
         opt_list_add(&self->settings, item->path);
+    if (self->replace)
+        reserved_add_given(&self->given, item->path);
     if (item->kind == ARCHIVE_LINK)
         return make_link(self, item, base, err);
     return make_file(self, item, base, reader, err);

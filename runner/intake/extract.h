@@ -23,6 +23,7 @@ struct extract {
     size_t folder_count;
     size_t folder_capacity;
     struct opt_list settings; /* the paths of the last bundle's testmesh.ini files */
+    struct buf given;         /* the overlay's files that were written, as in reserved.h */
 };
 
 /* Begins in an existing empty folder. Borrows `root`. */

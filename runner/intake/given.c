@@ -112,7 +112,9 @@ void given_patterns(const char *text, struct buf *out)
 static const struct {
     const char *name;
     const char *mark;
-} pytest_files[] = {{"pytest.ini", ""},
+} pytest_files[] = {{"pytest.toml", ""},
+                    {".pytest.toml", ""},
+                    {"pytest.ini", ""},
                     {".pytest.ini", ""},
                     {"pyproject.toml", "[tool.pytest"},
                     {"tox.ini", "[pytest]"},

@@ -9,6 +9,7 @@
 #include "runner/intake/limits.h"
 #include "runner/intake/lockin.h"
 #include "runner/intake/manifest.h"
+#include "runner/intake/reserved.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -33,6 +34,8 @@ struct task {
     struct archive_limits limits; /* of a project */
     bool replaces_tests;
     bool compares;
+    bool reserves;
+    struct opt_list notes;
     struct placement *placement; /* or NULL */
     const char *settings_dir;    /* or NULL */
     struct json_out answer;
@@ -82,24 +85,26 @@ static int see_item(void *arg, const struct tar_item *item, struct err *err)
     return 0;
 }
 
-/* Decides where the project's files go, and adds the notes about that to the answer. */
+/* Decides where the project's files go, and adds notes about that. */
 static int place(struct task *self, struct err *err)
 {
     static const struct bundle_visitor visitor = {.begin = see_item};
-    struct opt_list notes = {0};
     if (bundle_walk(self->layers[0].fd, &visitor, self->placement, err))
         return err->code;
-    placement_decide(self->placement, &notes);
-    json_out_key(&self->answer, "notes");
-    json_out_open_array(&self->answer);
-    for (size_t i = 0; i < notes.count; i++)
-        json_out_str(&self->answer, notes.items[i]);
-    json_out_close_array(&self->answer);
-    opt_list_fini(&notes);
+    placement_decide(self->placement, &self->notes);
     self->replaces_tests &= !placement_is_in_tests(self->placement);
     if (lseek(self->layers[0].fd, 0, SEEK_SET) < 0)
         return err_set(err, ERR_IO, "rewind a bundle: %m");
     return 0;
+}
+
+static void put_notes(struct task *self)
+{
+    json_out_key(&self->answer, "notes");
+    json_out_open_array(&self->answer);
+    for (size_t i = 0; i < self->notes.count; i++)
+        json_out_str(&self->answer, self->notes.items[i]);
+    json_out_close_array(&self->answer);
 }
 
 static int write_settings(const struct task *self, const struct buf *list, struct err *err)
@@ -129,6 +134,9 @@ static int write_tree(struct task *self, struct err *err)
             err_wrap(err, "%s", self->layers[i].path);
         else if (self->settings_dir)
             rc = ini_files_read(&json, self->temporary, &extract.settings, i > 0, err);
+        if (!rc && self->reserves)
+            rc = i == 0 ? reserved_clear(self->temporary, &self->notes, err)
+                        : reserved_write_given(self->temporary, &extract.given, err);
     }
     json_out_close_array(&json);
     if (!rc)
@@ -164,6 +172,8 @@ static int run(struct task *self, struct err *err)
         rc = place(self, err);
     if (!rc)
         rc = write_tree(self, err);
+    if (!rc && (self->placement || self->notes.count > 0))
+        put_notes(self);
     if (!rc && self->compares && self->layer_count == LAYERS_MAX)
         rc = clashes_write(&self->answer, self->layers[0].fd, self->layers[1].fd, self->placement,
                            err);
@@ -189,6 +199,8 @@ static bool parse_arguments(struct task *self, int argc, char **argv)
     }
     self->compares = argc > at && strcmp(argv[at], "--compare") == 0;
     at += self->compares || (argc > at && strcmp(argv[at], "--no-compare") == 0);
+    self->reserves = argc > at && strcmp(argv[at], "--reserve") == 0;
+    at += self->reserves || (argc > at && strcmp(argv[at], "--no-reserve") == 0);
     self->replaces_tests = argc > at && strcmp(argv[at], "--replace-tests") == 0;
     at += self->replaces_tests || (argc > at && strcmp(argv[at], "--") == 0);
     if (argc - at != 3 && argc - at != 1 + 2 * LAYERS_MAX)
@@ -207,7 +219,7 @@ int helper_materialise_main(int argc, char **argv)
 {
     struct task task = {.limits = ARCHIVE_LIMITS_DEFAULT};
     if (!parse_arguments(&task, argc, argv)) {
-        fputs("usage: materialise [--limits N,...] [--placement RULES] [--settings DIR] [--compare] [--replace-tests] OUT_DIR BUNDLE HASH [OVERLAY HASH]\n", stderr);
+        fputs("usage: materialise [--limits N,...] [--placement RULES] [--settings DIR] [--compare] [--reserve] [--replace-tests] OUT_DIR BUNDLE HASH [OVERLAY HASH]\n", stderr);
         return 2;
     }
     umask(022);
@@ -224,6 +236,7 @@ int helper_materialise_main(int argc, char **argv)
     for (size_t i = 0; i < task.layer_count; i++)
         mem_close_at(&task.layers[i].fd);
     free(task.temporary);
+    opt_list_fini(&task.notes);
     placement_free(task.placement);
     if (rc) {
         buf_clear(&out);

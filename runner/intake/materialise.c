@@ -66,6 +66,7 @@ struct materialise *materialise_start(struct event_base *base, const struct mate
                           "--settings",
                           spec->settings_dir ? spec->settings_dir : "",
                           spec->clashes_path ? "--compare" : "--no-compare",
+                          spec->reserves ? "--reserve" : "--no-reserve",
                           spec->replaces_tests ? "--replace-tests" : "--",
                           spec->out_dir,
                           spec->bundle_path,

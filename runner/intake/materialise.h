@@ -12,9 +12,10 @@ struct materialise_spec {
     struct hash overlay;
     bool replaces_tests; /* a folder of tests at the overlay's top takes the place of the one there,
                             whatever the case of its name */
+    bool reserves;       /* reserved.h applies; needs an overlay */
     const char *placement; /* the rules of placement.h; NULL for none */
     /* If not NULL, and the overlay clashes with the project, this file gets a JSON object that says
-     * how (clashes.h). With `placement` its key "notes" lists those of placement_decide(). */
+     * how (clashes.h). Its key "notes" has the notes of placement.h and reserved.h. */
     const char *clashes_path;
     /* If not NULL, and the tree has a testmesh.ini, this folder is made before `out_dir` appears,
      * with the file of ini_files.h in it. Both folders have the same parent. */

@@ -135,6 +135,7 @@ struct job_given {
     uint64_t hidden_seed;
     bool is_whole;   /* the suite is a complete run, or a second run (node/doc/doc_runs.h) */
     bool has_credit; /* the evaluation has a format, so its tests may be told their credit */
+    bool loads_own_plugins; /* as in struct doc_grading */
     bool has_real_runners; /* doc_has_real_runners() */
 };
 

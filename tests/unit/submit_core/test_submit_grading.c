@@ -119,6 +119,7 @@ static void test_what_is_wrong_is_named_with_its_line(void **unused)
 {
     (void)unused;
     refused("\nscale = much\n", "testmesh.ini, line 2: scale must be");
+    refused("own_plugins = some\n", "line 1: own_plugins must be yes or no");
     refused("own_tests = yes\n", "line 1: own_tests must be skip, keep or count");
     refused("test_timeout = soon\n", "must be a time");
     refused("[points]\na.py = -1\n", "line 2: a.py must be a number of points");

@@ -1,0 +1,210 @@
+"""Keeps a project's conftest.py files and plugins out of the pytest that runs an instructor's tests.
+
+Only this run of pytest is affected. The files stay, so a test that starts pytest on the project's own tests gets them.
+Plugins of installed packages are loaded as usual. describe.zip has a copy of this file, for `testmesh repro`.
+"""
+from __future__ import annotations
+
+import contextlib
+import functools
+import importlib.machinery
+import importlib.metadata
+import importlib.util
+import os
+import re
+import sys
+import types
+from _blake2 import blake2b  # the project may have a hashlib.py
+from typing import Any, Callable, Iterator, Sequence
+
+import _pytest.config
+import pytest
+
+GIVEN = ".testmesh/given"  # see runner/intake/reserved.h
+# The names of pytest's settings, and the text that makes such a file count; as in runner/intake/given.c.
+SETTINGS = {"pytest.toml": b"", ".pytest.toml": b"", "pytest.ini": b"", ".pytest.ini": b"",
+            "pyproject.toml": b"[tool.pytest", "tox.ini": b"[pytest]", "setup.cfg": b"[tool:pytest]"}
+ASIDE = ".testmesh-aside"
+NOT_LOADED = "%s is not loaded for the instructor's tests; own_plugins = yes in their testmesh.ini allows it"
+
+
+class Origins:
+    """Tells the project's files from the instructor's. Paths are absolute."""
+
+    def __init__(self, root: str) -> None:
+        self.root = os.path.realpath(root)
+        with open(os.path.join(root, GIVEN), encoding="utf-8") as file:
+            self.given = set(file.read().split())
+
+    def name(self, path: object) -> str:
+        """Returns the path from the root. A link to a file keeps its own name."""
+        folder, base = os.path.split(str(path))
+        return os.path.relpath(os.path.join(os.path.realpath(folder), base), self.root)
+
+    def is_inside(self, path: object) -> bool:
+        return self.name(path).split(os.sep)[0] != os.pardir
+
+    def is_projects(self, path: object) -> bool:
+        return bool(path) and self.is_inside(path) and \
+            blake2b(os.fsencode(self.name(path)), digest_size=32).hexdigest() not in self.given
+
+
+def list_plugins(root: str, modules: Sequence[str], has_settings: bool, is_allowed: bool,
+                 note: Callable[[str], None]) -> list[object]:
+    """Call it right before pytest.main(), and pass the result to that. `has_settings`: the instructor is known to have
+    settings for pytest. `is_allowed`: the key own_plugins."""
+    origins = Origins(root)
+    settings = list_settings(root, modules)
+    rivals = [path for path in settings if origins.is_projects(path)]
+    if rivals and (has_settings or rivals != settings):
+        note("the instructor's settings for pytest replace those in " + ", ".join(map(origins.name, rivals)))
+        hide_settings(rivals)
+    return [] if is_allowed else [Filter(origins, note)]
+
+
+def list_settings(root: str, modules: Sequence[str]) -> list[str]:
+    """The files of settings that pytest could choose for these modules."""
+    folders = {"", *(path[:at] for path in modules for at, letter in enumerate(path) if letter == "/")}
+    found = []
+    for path in sorted(os.path.join(root, folder, name) for folder in folders for name in SETTINGS):
+        with contextlib.suppress(OSError), open(path, "rb") as file:
+            if SETTINGS[os.path.basename(path)] in re.sub(rb"""[ \t"']""", b"", file.read()):
+                found.append(path)
+    return found
+
+
+def hide_settings(paths: Sequence[str]) -> None:
+    """The files are absent while the next run of pytest chooses its settings."""
+    names = vars(_pytest.config)
+    choose = names["determine_setup"]
+
+    def choose_without(*arguments: Any, **words: Any) -> Any:
+        names["determine_setup"] = choose
+        with contextlib.ExitStack() as undo:
+            for path in paths:
+                os.rename(path, path + ASIDE)
+                undo.callback(os.rename, path + ASIDE, path)
+            return choose(*arguments, **words)
+
+    names["determine_setup"] = choose_without
+
+
+def drop_unknown_options(config: Any, parser: Any, args: list[str]) -> None:
+    """The project's addopts may have options of plugins that are not loaded."""
+    try:
+        _, unknown = parser.parse_known_and_unknown_args(list(args), type(config.option)(**vars(config.option)))
+    except Exception:
+        return  # pytest reports the mistake
+    args[:] = [word for word in args if word not in unknown or word[:1] != "-"]
+
+
+def find_file(target: str) -> str:
+    """The file that importing "a.b" or "a.b:c" would run last; "" if there is none. Imports nothing."""
+    top, *inner = target.partition(":")[0].strip().split(".")
+    try:
+        spec = importlib.util.find_spec(top)
+    except (ImportError, ValueError):
+        return ""
+    for name in inner:
+        spec = spec and (importlib.machinery.PathFinder.find_spec(name, list(spec.submodule_search_locations or ()))
+                         or spec)
+    return str(spec.origin) if spec and spec.has_location else ""
+
+
+@contextlib.contextmanager
+def replaced(owner: object, name: str, value: object) -> Iterator[None]:
+    before = getattr(owner, name)
+    setattr(owner, name, value)
+    try:
+        yield
+    finally:
+        setattr(owner, name, before)
+
+
+class Filter:
+    """A pytest plugin that wraps each method by which pytest loads other plugins."""
+
+    def __init__(self, origins: Origins, note: Callable[[str], None]) -> None:
+        self.origins = origins
+        self.tell = functools.lru_cache(maxsize=None)(lambda what: note(NOT_LOADED % what))  # once for each
+        self.config: Any = None
+
+    def pytest_addoption(self, pluginmanager: Any) -> None:
+        """pytest calls this hook when it registers the plugin, before it reads any settings."""
+        self.config = pluginmanager.get_plugin("pytestconfig")
+        for owner, name, wrapper in ((pluginmanager, "_importconftest", self._import_conftest),
+                                     (pluginmanager, "import_plugin", self._import_plugin),
+                                     (pluginmanager, "load_setuptools_entrypoints", self._load_entry_points),
+                                     (self.config, "_validate_args", self._read_options)):
+            setattr(owner, name, functools.partial(wrapper, getattr(owner, name)))
+
+    @pytest.hookimpl(hookwrapper=True)
+    def pytest_load_initial_conftests(self, early_config: Any, parser: Any, args: list[str]) -> Iterator[None]:
+        """The project's settings may name the fixtures, keys and options of its plugins. They must not turn off the
+        instructor's conftest.py either."""
+        is_projects = self._has_projects_settings()
+        if is_projects:
+            early_config.getini("usefixtures").clear()
+            early_config._get_unknown_ini_keys = list
+            early_config.known_args_namespace.confcutdir = self.origins.root
+        yield
+        if is_projects:
+            drop_unknown_options(early_config, parser, args)
+
+    def _has_projects_settings(self) -> bool:
+        config = self.config
+        return self.origins.is_projects(getattr(config, "inipath", None) or getattr(config, "inifile", None))
+
+    def _import_conftest(self, load: Any, path: object, *rest: Any, **words: Any) -> Any:
+        if not self.origins.is_projects(path):
+            return load(path, *rest, **words)
+        self.tell("the project's " + self.origins.name(path))
+        return types.ModuleType("conftest")
+
+    def _import_plugin(self, load: Any, name: str, *rest: Any, **words: Any) -> None:
+        """For `pytest_plugins`, PYTEST_PLUGINS and -p."""
+        if name not in _pytest.config.builtin_plugins and self.origins.is_projects(find_file(name)):
+            self.tell("the project's plugin " + name)
+        else:
+            load(name, *rest, **words)
+
+    def _load_entry_points(self, load: Any, *rest: Any, **words: Any) -> Any:
+        packages = list(filter(self._admit, importlib.metadata.distributions()))
+        search = importlib.metadata.distributions
+
+        def search_once() -> list[Any]:
+            importlib.metadata.distributions = search  # the plugins themselves see all packages
+            return packages
+
+        with replaced(importlib.metadata, "distributions", search_once):
+            return load(*rest, **words)
+
+    def _admit(self, package: Any) -> bool:
+        """Whether the package has plugins to load. An installed one is imported now if a file of the project shadows
+        it."""
+        origins = self.origins
+        points = [point for point in package.entry_points if point.group == "pytest11"]
+        for point in points:
+            file = find_file(point.value)
+            if origins.is_inside(package.locate_file("")):
+                if not (file and origins.is_inside(file)) or origins.is_projects(file):
+                    self.tell("the project's plugin " + point.value)
+                    return False
+            elif origins.is_projects(file):
+                self.tell("the project's " + origins.name(file))
+                with replaced(sys, "path", [folder for folder in sys.path if not origins.is_inside(folder)]):
+                    point.load()
+        return bool(points)
+
+    def _read_options(self, validate: Any, args: list[str], via: str) -> Any:
+        """Removes -p NAME from the project's addopts. That module may be missing, with the project's folder of tests."""
+        if "PYTEST_ADDOPTS" in via or not self._has_projects_settings():
+            return validate(args, via)
+        kept, words = [], iter(args)
+        for word in words:
+            name = (word[2:] or next(words, "")).strip() if word.startswith("-p") else ""
+            if not name or name.startswith("no:"):
+                kept.append("-p" + name if name else word)
+            else:
+                self.tell("the project's plugin " + name)
+        return validate(kept, via)
