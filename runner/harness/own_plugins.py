@@ -11,11 +11,10 @@ import importlib.machinery
 import importlib.metadata
 import importlib.util
 import os
-import re
 import sys
 import types
 from _blake2 import blake2b  # the project may have a hashlib.py
-from typing import Any, Callable, Iterator, Sequence
+from typing import Any, Callable, Collection, Iterator, Sequence
 
 import _pytest.config
 import pytest
@@ -54,23 +53,29 @@ def list_plugins(root: str, modules: Sequence[str], has_settings: bool, is_allow
     """Call it right before pytest.main(), and pass the result to that. `has_settings`: the instructor is known to have
     settings for pytest. `is_allowed`: the key own_plugins."""
     origins = Origins(root)
-    settings = list_settings(root, modules)
+    settings = list(filter(has_section, list_above(root, modules, SETTINGS)))
     rivals = [path for path in settings if origins.is_projects(path)]
-    if rivals and (has_settings or rivals != settings):
-        note("the instructor's settings for pytest replace those in " + ", ".join(map(origins.name, rivals)))
-        hide_settings(rivals)
-    return [] if is_allowed else [Filter(origins, note)]
+    if has_settings or rivals != settings:
+        hide_settings(list(filter(origins.is_projects, list_above(root, modules, SETTINGS))))
+        if rivals:
+            note("the instructor's settings for pytest replace those in " + ", ".join(map(origins.name, rivals)))
+    if is_allowed:
+        return []
+    plugin = Filter(origins, note)
+    for path in filter(origins.is_projects, list_above(root, modules, ["conftest.py"])):  # also under --noconftest
+        plugin.tell("the project's " + origins.name(path))
+    return [plugin]
 
 
-def list_settings(root: str, modules: Sequence[str]) -> list[str]:
-    """The files of settings that pytest could choose for these modules."""
+def list_above(root: str, modules: Sequence[str], names: Collection[str]) -> list[str]:
+    """The files of these names in the folders that contain the modules."""
     folders = {"", *(path[:at] for path in modules for at, letter in enumerate(path) if letter == "/")}
-    found = []
-    for path in sorted(os.path.join(root, folder, name) for folder in folders for name in SETTINGS):
-        with contextlib.suppress(OSError), open(path, "rb") as file:
-            if SETTINGS[os.path.basename(path)] in re.sub(rb"""[ \t"']""", b"", file.read()):
-                found.append(path)
-    return found
+    return sorted(filter(os.path.isfile, (os.path.join(root, folder, name) for folder in folders for name in names)))
+
+
+def has_section(path: str) -> bool:
+    with open(path, "rb") as file:
+        return SETTINGS[os.path.basename(path)] in file.read()
 
 
 def hide_settings(paths: Sequence[str]) -> None:

@@ -20,6 +20,7 @@ MENDS = "import pytest, calc\n@pytest.fixture(autouse=True)\ndef mend():\n    ca
 MODULE = "checks/test_calc.py"
 TESTS = {MODULE: "import calc\nfrom calc import *\ndef test_add(five):\n    assert calc.add(2, 3) == five\n"
                  "def test_mul():\n    assert calc.mul(2, 3) == 6\n",
+         "testmesh.ini": "",  # an only folder would become the top
          "checks/conftest.py": "pytest_plugins = ['given_plugin']",
          "checks/given_plugin.py": "import pytest\n@pytest.fixture\ndef five():\n    return 5\n"}
 # Each of these makes a half-right project pass under plain pytest.
@@ -90,6 +91,27 @@ def test_the_students_own_tests_keep_their_conftest(node: Node) -> None:
     document = grade(node, {"ana": own, "rui": {}}, tests)
     assert {path: (module["passed"], module["failed"]) for path, module in document["module_results"]["ana"].items()} == {
         "mine/test_given.py": (1, 1), "mine/test_own.py": (1, 0)}
+
+
+@pytest.mark.parametrize("value, mark", [("no", 10), ("yes", 20)])
+def test_decorated_tests_follow_the_key(node: Node, value: str, mark: int) -> None:
+    module = "import unittest, calc\nfrom gradescope_utils.autograder_utils.decorators import weight\n" \
+             "class Calc(unittest.TestCase):\n" + "".join(
+                 f"    @weight(1)\n    def test_{name}(self):\n        self.assertEqual(calc.{name}(2, 3), {result})\n"
+                 for name, result in (("add", 5), ("mul", 6)))
+    document = grade(node, {"ivo": LOADERS["conftest"], "rui": {}},
+                     {"tests/test_calc.py": module, "testmesh.ini": "own_plugins = " + value})
+    assert column(document, "nota") == {"ivo": mark, "rui": 10}
+    assert ("conftest.py is not loaded" in str(column(document, "notes")["ivo"])) == (value == "no")
+
+
+@pytest.mark.soak
+def test_the_plugin_of_a_built_project_is_not_loaded(node: Node) -> None:
+    built = {"pyproject.toml": LOADERS["package"]["pyproject.toml"] + '\n[tool.setuptools]\npy-modules = ["calc", "mine"]'}
+    document = grade(node, {"ivo": built, "ana": {**built, "calc.py": GOOD}},
+                     {**TESTS, "testmesh.ini": "install = editable\nsetup = true"})
+    assert column(document, "nota") == {"ivo": 10, "ana": 20}
+    assert "plugin mine is not loaded" in str(column(document, "notes")["ivo"])
 
 
 def test_the_instructors_settings_win(node: Node) -> None:
