@@ -2,7 +2,6 @@
 from __future__ import annotations
 
 import ast
-import functools
 import operator
 import re
 from typing import Any, Mapping, NamedTuple
@@ -14,6 +13,8 @@ from ._python import Entry, Suite, dotted
 
 DECORATORS = {"weight", "partial_credit", "visibility", "hide_errors", "number", "tags", "leaderboard"}
 OPERATORS = {ast.Add: operator.add, ast.Sub: operator.sub, ast.Mult: operator.mul, ast.Div: operator.truediv}
+# With such code, decorators may not mean what they say.
+REDEFINES = re.compile(r"^(def|class) (weight|partial_credit|skip)\b|__weight__|__unittest_skip__", re.MULTILINE)
 POINTS_MAX = 1000  # of a row
 UNKNOWN = object()
 
@@ -95,15 +96,10 @@ class Claims(Reader):
         self.generates = loader.generates(paths)
         self.uses = {name for module in loader.own.values() for name in _blank.list_uses(module)}
         self.sets = sorted(self.uses & {"__weight__", "__score__"})  # attributes that may be set without a decorator
+        self.is_redefined = any(REDEFINES.search(loader.tree.text(path)) for path in loader.own)
         self.unreported: set[str] = set()  # tests whose weight nobody can earn
         self.by_path = {path: {entry.name: self._claim(path, entry) for entry in loader.list_tests(path)}
                         for path in paths}
-
-    @functools.cached_property
-    def is_redefined(self) -> bool:
-        """Whether the instructor sets weights by code of their own."""
-        text = "\n".join(map(self.loader.tree.text, self.loader.own))
-        return "__weight__" in self.sets or bool(re.search(r"^(def|class) (weight|partial_credit)\b", text, re.MULTILINE))
 
     def _claim(self, path: str, entry: Entry) -> Claim:
         outer = self.loader.list_class_decorators(path, entry)
@@ -120,7 +116,8 @@ class Claims(Reader):
         title = (ast.get_docstring(entry.node) or "").strip().split("\n")[0].strip()
         labels = {"title": UNKNOWN if self.uses & {"__doc__", "shortDescription"} else title,
                   **{name: values.get(name) for name in ("number", "hide_errors")}}
-        return Claim(weight if isinstance(weight, (int, float)) else None, is_open or "partial_credit" in values, is_named,
+        return Claim(weight if isinstance(weight, (int, float)) else None,
+                     is_open or "partial_credit" in values, is_named,
                      {name: value for name, value in labels.items() if value is not UNKNOWN and (value or not is_open)})
 
     def _evaluate(self, node: ast.expr | None, module: ast.Module) -> Any:

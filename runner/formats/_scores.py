@@ -1,7 +1,7 @@
 """Scores unittest's tests with the installed JSONTestResult of gradescope-utils.
 
-That class reads weights and scores from attributes of the test's function, which a submission can set, too. Here it gets
-only the values of the instructor's code.
+That class reads weights and scores from attributes of the test's function, which a submission can set, too. Here it
+gets only the values of the instructor's code.
 """
 from __future__ import annotations
 
@@ -87,12 +87,12 @@ class Scorer:
         installed = self.runner.resultclass
         self.copy: Any = type("Copy", (installed,), dict(vars(installed)))  # the submission may patch the original
         self.runner.resultclass = type("Result", (Listener, self.copy), {
-            "getWeight": self._get_weight, "getScore": self._get_score})
+            "getWeight": self.weight_of, "getScore": self._get_score})
         self.result = self.runner._makeResult()
 
     def adopt(self, test: Any, claim: Claim) -> None:
         """Fixes the weight of a test that has just been loaded, and watches its set_score()."""
-        weight = self.copy.getWeight(self.result, test) if claim.weight is None else claim.weight
+        weight = self._read_weight(test) if claim.weight is None else claim.weight
         self.claims[id(test)] = claim._replace(weight=weight)
         function = function_of(test)
         names = getattr(getattr(function, "__code__", None), "co_freevars", ())
@@ -109,7 +109,9 @@ class Scorer:
         self.scores[function], cell.cell_contents = None, set_score
 
     def weight_of(self, test: Any) -> Any:
-        return 0 if getattr(function_of(test), "__leaderboard_column__", None) else self._get_weight(test)
+        if "__weight__" in self.sets or id(test) not in self.claims:
+            return self._read_weight(test)
+        return self.claims[id(test)].weight
 
     def take_points(self, test: Any) -> tuple[Any, Any]:
         """The weight and the score of the test that has just run. A repeated entry of results.json counts once, and a
@@ -121,10 +123,9 @@ class Scorer:
         return (entry.get("max_score", self.weight_of(test)),
                 entry.get("score", 0 if asked is None or isinstance(asked, numbers.Number) else asked))
 
-    def _get_weight(self, test: Any) -> Any:
-        if "__weight__" in self.sets or id(test) not in self.claims:
-            return self.copy.getWeight(self.result, test)
-        return self.claims[id(test)].weight
+    def _read_weight(self, test: Any) -> Any:
+        is_leaderboard = getattr(function_of(test), "__leaderboard_column__", None)
+        return 0 if is_leaderboard else self.copy.getWeight(self.result, test)
 
     def _get_score(self, test: Any) -> Any:
         found = self.copy.getScore(self.result, test)

@@ -110,7 +110,8 @@ class Plugin:
     def pytest_sessionstart(self) -> None:
         data, root = self.job.data, self.job.root
         # `opened` keeps them open for code that wraps their buffers anew.
-        self.opened = [open(os.devnull), *(open(fd, "w", 1, "utf-8", "backslashreplace", closefd=False) for fd in (1, 2))]
+        self.opened = [open(os.devnull),
+                       *(open(fd, "w", 1, "utf-8", "backslashreplace", closefd=False) for fd in (1, 2))]
         self.streams: Any = self.opened
         before = list(sys.path)
         outside = [path for path in before if not (path + "/").startswith(root + "/")]
@@ -219,8 +220,9 @@ class Plugin:
             self._tell_points(item, self.scorer.weight_of(test), None)
         for owner in (function, type(test), sys.modules.get(type(test).__module__)):
             marks = getattr(owner, "pytestmark", [])
-            item.own_markers += [getattr(mark, "mark", mark) for mark in (marks if isinstance(marks, list) else [marks])
-                                 if mark.name not in ("skip", "skipif", "xfail")]
+            for mark in marks if isinstance(marks, list) else [marks]:
+                if mark.name not in ("skip", "skipif", "xfail"):  # the others serve time limits and `-m`
+                    item.own_markers.append(mark.mark if hasattr(mark, "mark") else mark)
 
     def _tell_points(self, item: Item, weight: Any, score: Any) -> None:
         if not self.job.data["has_weights"]:

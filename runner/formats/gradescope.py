@@ -62,7 +62,8 @@ def survey(tree: Tree) -> Found | None:
     route, runner = _gradescope.choose_route(tree), _gradescope.read_runner(tree)
     if route.why:
         return None
-    texts = [text for path, text in _gradescope.list_python(tree).items() if not is_library(path) and path != runner.path]
+    texts = [text for path, text in _gradescope.list_python(tree).items()
+             if not is_library(path) and path != runner.path]
     has_weights = any(map(HAS_WEIGHTS.search, texts))
     found, reader = (read_for_unittest if uses_unittest(tree) else read_for_pytest)(tree, route, runner, has_weights)
     packages, warnings = _gradescope.read_setup(tree, route.script)
