@@ -11,11 +11,6 @@
 static const char *const control_names[DOC_CONTROLS] = {"empty", "solution"};
 static const char *const earned_names[DOC_CONTROLS] = {"empty_earned", "solution_earned"};
 
-static bool has_full_marks(const struct summary_project *control)
-{
-    return control->marks.nota_e5 >= control->marks.scale * 100000;
-}
-
 static const char *outcome_of(const struct weights_row *row)
 {
     if (!row)
@@ -55,12 +50,12 @@ static void put_verdict(struct json_out *out, const struct weights *weights)
     } else {
         if (empty->outcome == OUTCOME_SETUP_FAILED)
             problems[count++] = "The tests cannot be set up.";
-        if (has_full_marks(empty))
+        if (summary_has_full_marks(empty))
             problems[count++] =
                 "An empty project gets full marks. If the model solution lies among "
                 "the tests, name it with the key \"solution\" in testmesh.ini, or "
                 "with --solution.";
-        if (solution && (!has_full_marks(solution) || loses_points(weights)))
+        if (solution && (!summary_has_full_marks(solution) || loses_points(weights)))
             problems[count++] = "The solution does not get full marks.";
     }
     json_out_key_bool(out, "ok", count == 0);

@@ -41,6 +41,12 @@ class Refusal(Exception):
 class Failure(Exception):
     """From cases() or a case: this text is the message, without a traceback. Its first line is the summary."""
 
+    def __init__(self, text: str, given_code: str = "", earlier: Sequence[str] = ()) -> None:
+        """runner/harness/missing.py looks for failed imports in `text`, and in the `earlier` tracebacks. `given_code`
+        is a pattern for the names that tracebacks have for the instructor's code outside of files, such as cells."""
+        super().__init__(text)
+        self.given_code, self.earlier = given_code, earlier
+
 
 class Test(NamedTuple):
     """A function of a module, as far as the survey knows it. testmesh.ini wins over these values."""

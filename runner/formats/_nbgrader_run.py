@@ -95,7 +95,9 @@ class Run:
         if outcome.error:
             print(outcome.stderr if self.job.has_real_runners else "", end="", file=sys.stderr)
             if test.name == name or not self.is_hidden_error(name, outcome.error):
-                raise Failure(outcome.error + _cells.recall(self.errors))
+                locked = [re.escape(self.place(number)) for other, number in self.numbers.items()
+                          if other and self.data["cells"][other][1]]
+                raise Failure(outcome.error + _cells.recall(self.errors), "|".join(locked), self.errors)
         if outcome.stderr:
             raise Failure("%s: nbgrader gives no points to a test cell that writes to standard error\n\n%s"
                           % (place, outcome.stderr.replace(self.job.root + os.sep, "")))

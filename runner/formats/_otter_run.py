@@ -114,7 +114,7 @@ class Run:
             if message is not None:
                 message = message.rstrip() or self.kernel.death or "the check was interrupted"
                 text = "\n".join(filter(None, (check.message, message))) + _cells.recall(self.errors)
-                raise Failure(text.replace(self.job.root + os.sep, ""))
+                raise Failure(text.replace(self.job.root + os.sep, ""), r"<doctest .*>|tests/[^/]+\.py", self.errors)
 
 
 def cases(job: Job, module: Module) -> Iterator[Case]:

@@ -164,6 +164,7 @@ class Guard(plugin.Recorder):
         self.watch = watch.Watch(self.owner, self.has_settings)
         self.excuses: dict[tuple[str, str], str | None] = {}  # (nodeid, when) -> what the project did to excuse it
         self.foreign: list[pytest.Item] = []  # kept, so that no other object gets their ids
+        self.tells_missing = job["given"]["has_real_runners"]
         self.error: BaseException | None = None  # of the phase that is reported next
         self.alarm = late.Alarm(root, job["given"]["import_ms"])
 
@@ -173,7 +174,7 @@ class Guard(plugin.Recorder):
             self.stream.send(r.WARNED, "", "Note", r.cut(self.notes.pop(0), r.MESSAGE_MAX), "", 0)
 
     def _tell_missing(self, error: BaseException | None) -> None:
-        if error is not None:
+        if error is not None and self.tells_missing:
             missing.tell(self.stream, self.owner, self.module, error)
 
     def _tell_problem(self, report: Any) -> None:

@@ -12,10 +12,10 @@ if TYPE_CHECKING:  # server.py supplies these at run time
     import cause
     import records
 
-AUTOGRADER = "/autograder/source/"
+AUTOGRADER = r"(?:/|/work/\.)autograder/source/(.*)"  # the link in a sandbox, or its target
 IMPORTLIB = ("<frozen importlib", os.path.join(os.path.dirname(os.__file__), "importlib", ""))
 # A frame of a printed traceback, in the styles of Python and of pytest; or its last line.
-PRINTED = (r"(?m)^(?:E? *File \"(?P<path>[^\"\n]+)\", line (?P<line>\d+)|(?P<short>\S+\.py):(?P<row>\d+): in "
+PRINTED = (r"(?m)^(?:E? *File \"(?P<path>[^\"\n]+)\", line (?P<line>\d{1,9})|(?P<short>\S+\.py):(?P<row>\d{1,9}): in "
            r"|E? *ModuleNotFoundError: No module named '(?P<name>[\w.]+)')")
 
 
@@ -26,13 +26,13 @@ def list_imports(error: BaseException) -> Iterator[tuple[str, str, int]]:
         if isinstance(each, ModuleNotFoundError) and isinstance(each.name, str):
             frames = [frame for frame in cause.walk(each.__traceback__) if not frame[0].startswith(IMPORTLIB)]
             yield from ((each.name, *frame) for frame in frames[-1:])
-        elif each.args and isinstance(each.args[0], str) and "No module named" in each.args[0]:
+        elif isinstance(each.args, tuple) and each.args and isinstance(each.args[0], str):
             yield from list_printed(each.args[0])
 
 
-def list_printed(text: str) -> Iterator[tuple[str, str, int]]:
+def list_printed(*texts: str) -> Iterator[tuple[str, str, int]]:
     frame = None
-    for found in re.finditer(PRINTED, text):
+    for found in (found for text in texts if "No module named" in text for found in re.finditer(PRINTED, text)):
         path = found["path"] or found["short"]
         if path and not path.startswith(IMPORTLIB):
             frame = path, int(found["line"] or found["row"])
@@ -44,10 +44,11 @@ def list_printed(text: str) -> Iterator[tuple[str, str, int]]:
 def tell(stream: Any, owner: Any, module: str, error: BaseException) -> None:
     """In the turn of a module that `error` has failed. `owner` is that of watch.py. An autograder's folder is the
     folder of `module`."""
-    for name, path, line in list_imports(error):
-        if path.startswith(AUTOGRADER):
-            path = os.path.join(os.path.dirname(module), path[len(AUTOGRADER):])
-        path = os.path.normpath(os.path.join(owner.root, path))
+    told = vars(error) if type(error).__module__ == "testmesh_formats" else {}  # see Failure there
+    for name, place, line in [*list_imports(error), *list_printed(*told.get("earlier", ()))]:
+        inside = re.fullmatch(AUTOGRADER, place)
+        path = os.path.normpath(os.path.join(owner.root, *(os.path.dirname(module), inside[1]) if inside else [place]))
         text = "%s %s, line %d" % (name, path[len(owner.root):], line)
-        if owner.is_given(path) and " " not in name and text.isprintable():
+        is_given = owner.is_given(path) or re.fullmatch(told.get("given_code", ""), place)
+        if is_given and " " not in name and text.isprintable():
             stream.send(records.MISSING, text.encode()[:records.BROKEN_MAX].decode(errors="ignore"))

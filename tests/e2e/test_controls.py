@@ -181,7 +181,8 @@ def test_a_late_submission_changes_no_other_mark(node: Node) -> None:
         files = {f"{name}/listing.py": f"ALL = range({count})\n" for name, count in lists.items()}
         return finish(node, post(node, f"/evaluation/{earlier['id']}/rerun", file=files))
 
-    first = grade(node, {"one/adding.py": ADD, "two/adding.py": ADD}, tests)
+    first = finish(node, post(node, "/evaluation", {"layout": "class", "trust_tests": True},  # nobody has listing.py
+                              file={"one/adding.py": ADD, "two/adding.py": ADD}, tests=tests))
     assert marks(first)["one"] == 10 and "test_each" in warnings(first)["unknown-weight"]
     second = late(first, three=3)
     assert marks(second)["one"] == 5 and second["warnings"] == []

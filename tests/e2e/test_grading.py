@@ -127,7 +127,7 @@ def test_visible_tests_can_show_nothing_of_hidden_files(node: Node) -> None:
 
 
 def test_a_hidden_file_stays_where_a_visible_one_imports_it(node: Node) -> None:
-    tests = {"tests/test_a.py": "from test_b import SIX\n\n\ndef test():\n    assert SIX == 6\n",
+    tests = {"tests/test_a.py": "import calc\nfrom test_b import SIX\n\n\ndef test():\n    assert SIX == 6\n",
              "tests/test_b.py": "import test_c\nSIX = 6\n\n\ndef test():\n    pass\n",
              "tests/test_c.py": "def test():\n    pass\n",
              "tests/testmesh.ini": "[hidden]\ntest_b.py = name\ntest_c.py = name\n"}

@@ -20,6 +20,7 @@ test_shop.py::test_env = 5
 """
 TEST = """import importlib.util
 import os
+import shop
 
 
 def test_env():

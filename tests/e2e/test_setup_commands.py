@@ -118,7 +118,7 @@ def test_data():
                          "echo '(' | tee new data helper.py helper/__init__.py test_given.py conftest.py pytest.ini"}
     row = run(node, files, tests)
     assert counts(row) == (2, 20) and any("only their key setup applies" in note for note in row["notes"]), row
-    assert counts(run(node, files, {"tests/test_given.py": PASSES})) == (1, 20)
+    assert counts(run(node, files, {"tests/test_given.py": "import value\n" + PASSES})) == (1, 20)
 
 
 @pytest.mark.ci
@@ -131,8 +131,9 @@ def test_the_expected_output_of_a_format_is_absent_for_the_command_only(node: No
 
 @pytest.mark.ci
 def test_own_tests_do_not_fail_for_lack_of_the_instructors_script(node: Node) -> None:
-    tests = {"testmesh.ini": "setup = sh given.sh\nown_tests = count", "given.sh": "", "tests/test_given.py": PASSES}
-    row = run(node, {"test_own.py": PASSES}, tests)
+    tests = {"testmesh.ini": "setup = sh given.sh\nown_tests = count", "given.sh": "",
+             "tests/test_given.py": "import value\n" + PASSES}
+    row = run(node, {"test_own.py": PASSES, "value.py": ""}, tests)
     assert counts(row) == (2, 20), row
 
 

@@ -172,7 +172,7 @@ def test_a_rerun_needs_the_secrets_again(node: Node, tmp_path: pathlib.Path) -> 
 def test_with_an_instructors_tests_only_their_section_applies(node: Node, tmp_path: pathlib.Path) -> None:
     project = write(tmp_path / "ana", {"calc.py": "", "testmesh.ini": "[env]\nLEVEL = easy\nOF_STUDENT = yes\n"})
     given = write(tmp_path / "given", {"testmesh.ini": "[env]\nLEVEL = hard\n", "test_b.py": KNOWS,
-                                       "test_a.py": expects(LEVEL="hard", OF_STUDENT=None)})
+                                       "test_a.py": "import calc\n" + expects(LEVEL="hard", OF_STUDENT=None)})
     code, said = client(node, "run", project, "--tests", given, "--env", "API_KEY", API_KEY=VALUE)
     assert code == 0 and "warning: the students' code can read the values of --env" in said, said
     assert "only their section [env] applies" in said

@@ -6,7 +6,9 @@ import subprocess
 from pathlib import Path
 from typing import Any
 
+import classrooms
 import gradescope_course
+import ipynb
 import pytest
 import zips
 from course import STAFF, Course, token_options
@@ -71,12 +73,29 @@ def test_the_client_gives_marks_only_on_trust(node: Node, tmp_path: Path, tests:
     ({"test_a.py": TESTS, "test_b.py": "import aid\ndef test_b(): aid.read()\n", "aid.py": "def read():\n import yaml\n"},
      "aid.py, line 2"),
     (DECORATED, "tests/test_calc.py, line 1"),
-    ({**DECORATED, "testmesh.ini": "gradescope = run_autograder\nmaximum = 10\n"}, "tests/test_calc.py, line 1")],
-    ids=["conftest", "helper", "decorated", "autograder"])
+    ({**DECORATED, "testmesh.ini": "gradescope = run_autograder\nmaximum = 10\n"}, "tests/test_calc.py, line 1"),
+    ({**LACKING, **classrooms.autograding({"name": "all", "run": "pytest", "points": 1})}, "test_calc.py, line 4")],
+    ids=["conftest", "helper", "decorated", "autograder", "command"])
 def test_the_import_may_stand_in_any_file_of_the_tests(node: Node, tests: Files, place: str) -> None:
     document = grade(node, CLASS, tests=tests)
     assert marks(document) == [None, None]
     assert f"yaml in {place}" in document["withheld"] and "nobody submitted that module" in document["withheld"]
+
+
+IMPORT = "import json.absent"
+NOTEBOOK = {"hw1.ipynb": ipynb.notebook(ipynb.answer("own", "import json.of_the_student"),
+                                        ipynb.managed("start", IMPORT + "\nX = 1", locked=True),
+                                        ipynb.graded("test_x", "assert X", 1))}
+
+
+@pytest.mark.soak
+@pytest.mark.parametrize("tests", [
+    NOTEBOOK, {**ipynb.AUTOGRADER, "tests/q1.py": "OK_FORMAT = True\ntest = %r" % ipynb.ok_test(
+        "q1", {"code": ">>> " + IMPORT})}, {**classrooms.WORKFLOW, "calc_test.py": IMPORT + "\n" + TESTS}],
+    ids=["nbgrader", "otter", "python grader"])
+def test_the_import_may_fail_in_another_process(node: Node, tests: Files) -> None:
+    students = {f"{name}/hw1.ipynb": NOTEBOOK["hw1.ipynb"] for name in ("ana", "rui")}
+    assert "import of json.absent in " in grade(node, {**CLASS, **students}, tests=tests)["withheld"]
 
 
 def test_projects_that_never_reach_the_import_do_not_hide_it(node: Node) -> None:
