@@ -16,6 +16,7 @@ from . import Failure, Tree
 
 OUTPUT_MAX = 16 << 20  # bytes of each stream
 SHOWN_LINES, SHOWN_WIDTH, QUOTED_WIDTH = 20, 200, 60
+SHOWN_END = 4096  # characters; as SAID_MAX in node/marks/said.h
 
 PREFIXES = ("sudo", "env", "time", "exec", "if", "then", "else", "do", "!", "{")
 PIP = re.compile(r"(?:pip[\d.]*|python[\d.]* -m pip|uv pip)(?: -\S+)* install (.*)")
@@ -178,13 +179,17 @@ def plain(text: str) -> str:
 
 
 def show(title: str, text: str, is_end: bool = False) -> str:
-    """A section of a message with the first lines of `text`, or the last; "" for an empty text."""
-    lines = plain(text).rstrip().splitlines()
-    if len(lines) > SHOWN_LINES:
-        more = ["(%d more lines)" % (len(lines) - SHOWN_LINES)]
-        lines = more + lines[-SHOWN_LINES:] if is_end else lines[:SHOWN_LINES] + more
-    return "".join(["\n%s:" % title] * bool(lines) + [
-        "\n    " + line[:SHOWN_WIDTH] + "..." * (len(line) > SHOWN_WIDTH) for line in lines])
+    """A section of a message with the first lines of `text`, or with as much of its end as feedback has room for; ""
+    for an empty text."""
+    text = plain(text).rstrip()
+    if is_end:
+        lines = ["(%d more characters)" % (len(text) - SHOWN_END)] * (len(text) > SHOWN_END)
+        lines += text[-SHOWN_END:].splitlines()
+    else:
+        every = text.splitlines()
+        lines = [line[:SHOWN_WIDTH] + "..." * (len(line) > SHOWN_WIDTH) for line in every[:SHOWN_LINES]]
+        lines += ["(%d more lines)" % (len(every) - SHOWN_LINES)] * (len(every) > SHOWN_LINES)
+    return "".join(["\n%s:" % title] * bool(lines) + ["\n    " + line for line in lines])
 
 
 def say_crash(what: str, result: Result) -> str:

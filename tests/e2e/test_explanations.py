@@ -91,3 +91,11 @@ def test_many_long_explanations_leave_room_for_all_failures(node: Node) -> None:
                                                "def test_long(n):\n    print(n, 'y' * 4000)\n    assert False\n"},
                         "feedback.txt")
     assert "test_long[59]" in feedback and "[... cut to 300 bytes ...]" in feedback
+
+
+def test_a_command(node: Node) -> None:
+    test = {"name": "check", "run": "sh grader.sh", "points": 1}
+    [feedback] = export(node, {".github/classroom/autograding.json": json.dumps({"tests": [test]}),
+                               "grader.sh": "printf '%0300d HINT-A\\n' 0; seq 40; echo HINT-B >&2; exit 1\n"},
+                        "feedback.txt")
+    assert "0" * 300 + " HINT-A" in feedback and "HINT-B" in feedback

@@ -1,7 +1,10 @@
 """The page of one student: files with the failing lines, equal errors as one card, costs, and adjusting the mark."""
 from __future__ import annotations
 
+import json
+
 import calculators
+import ipynb
 import pytest
 import zips
 from browser import Browser, check_accessible, download, press
@@ -77,4 +80,19 @@ def test_adjust_a_mark_and_rename_the_run(chromium: Browser, run: str) -> None:
     press(page, "Remove the adjustment …")
     press(page, "Remove")
     page.locator(".big").get_by_text("14.00 of 14").wait_for()
+    chromium.check_quiet()
+
+
+def test_explanations_are_whole_and_stay_text(chromium: Browser, node: Node) -> None:
+    results = {"tests": [{"name": "sorts", "score": 1, "max_score": 2, "output": f"Wrong order\n\n{HOSTILE}"},
+                         {"name": "style", "score": 1, "max_score": 1, "output": f"Well named {HOSTILE}"}]}
+    id = ipynb.submit(node, {"Rui": {"calc.py": calculators.GOOD}}, {
+        "run_autograder": "#!/bin/sh\ncat source/made.json > results/results.json\n", "made.json": json.dumps(results)})
+    node.wait_done(id)
+    page = chromium.open(f"http://{node.address}/run/{id}/Rui")
+    assert page.locator(".failures .message").inner_text() == f"Wrong order\n\n{HOSTILE}"
+    page.get_by_text("Passed tests", exact=True).click()
+    page.locator(".passes").get_by_text("Output").click()
+    page.locator(".passes").get_by_text(f"Well named {HOSTILE}").wait_for()
+    assert page.locator("main img").count() == 0
     chromium.check_quiet()
