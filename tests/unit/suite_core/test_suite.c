@@ -58,11 +58,33 @@ static void test_a_group_has_the_rules_of_its_kind(void **unused)
     suite_rules_fini(&twin);
 }
 
+static void test_only_a_complete_run_has_the_hidden_seed(void **unused)
+{
+    struct doc_grading whole = grading;
+    struct suite_rules complete, second;
+    (void)unused;
+    whole.runs = (uint32_t[countof(modules)]){0, 1, 2, 2, 0, 1, 1};
+    enum suite first = suite_of(&whole, "test_b.py"), again = suite_of(&whole, ".second/test_b.py");
+    assert_int_equal(suite_of(&whole, ".hidden/test_a.py"), first);
+    assert_int_equal(suite_of(&whole, ".second/test_a.py"), again);
+    assert_int_not_equal(suite_of(&whole, "1.in"), again);
+    assert_int_equal(suite_of(&whole, ".second/1.in"), SUITE_OWN); /* its run hides nothing */
+    suite_rules_init(&complete, &whole, first);
+    suite_rules_init(&second, &whole, again);
+    assert_true(complete.given.is_whole && second.given.is_whole);
+    assert_true(complete.given.seed == second.given.seed && second.given.hidden_seed == 0);
+    assert_true(complete.given.hidden_seed > 0 && complete.given.hidden_seed != second.given.seed);
+    assert_int_equal(second.given.hidden_count, 3);
+    suite_rules_fini(&complete);
+    suite_rules_fini(&second);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_which_modules_share_a_session),
         cmocka_unit_test(test_a_group_has_the_rules_of_its_kind),
+        cmocka_unit_test(test_only_a_complete_run_has_the_hidden_seed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
