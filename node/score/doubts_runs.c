@@ -94,6 +94,13 @@ static void check_agreement(struct doubts *self)
             warn_of_module(self, index, differs, &projects[index]);
 }
 
+/* Otherwise a deselected test is one that the tests themselves leave out, as load_tests() may. */
+static bool may_select(const struct doc_req *req)
+{
+    return req->options.pytest_arg_count > 0 || req->grading->has_settings ||
+           req->options.variables.count + req->given_variables.count + req->env.count > 0;
+}
+
 /* Whether the request leaves out a part of one of the project's complete runs. */
 static bool has_partial_run(const struct doubts *self, const struct summary_project *project)
 {
@@ -105,7 +112,7 @@ static bool has_partial_run(const struct doubts *self, const struct summary_proj
         uint32_t run = doc_run_of(grading, module->path);
         if (run == 0)
             continue;
-        if (module->tally.deselected > 0)
+        if (module->tally.deselected > 0 && may_select(self->doc->req))
             return true;
         is_chosen[run] = true;
         planned++;

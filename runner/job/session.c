@@ -426,6 +426,8 @@ static void on_shared_done(void *arg, struct job *job, struct job_result *result
         end_shared(self, outcome, result->verdict.message);
     } else {
         session_plan_shared(&self->plan, together, self->places, result->verdict.exit_code >= 0);
+        if (is_whole(self)) /* its remaining modules stay together */
+            self->plan.deaths = 0;
         for (size_t i = 0; i < self->shared; i++)
             if (self->places[i] < self->count && together->modules[i].state == TOGETHER_OVER)
                 learn(self, self->places[i], together->modules[i].us / 1000);

@@ -118,7 +118,7 @@ def test_repro_takes_the_whole_run(node: Node, graded: Any, tmp_path: Path) -> N
     assert "1 failed, 6 passed" in ran.stdout, ran
 
 
-@pytest.mark.parametrize("options, passed", [({"pytest_args": ["-k", "not test_3"]}, 5),
+@pytest.mark.parametrize("options, passed", [({"pytest_args": ["-knot test_3"]}, 5),
                                              ({"paths": ["tests/test_c.py"]}, 2)])
 def test_a_selection_is_reported(node: Node, options: dict[str, Any], passed: int) -> None:
     document = node.wait_done(submit(node, {"good": student()}, **options))
@@ -144,20 +144,52 @@ def test_a_seed_of_the_instructor_carries_through_all_modules(node: Node) -> Non
 @pytest.mark.soak
 def test_the_other_modules_continue_after_the_time_limit_of_one(node: Node) -> None:
     tests = {**TESTS, "testmesh.ini": "[testmesh]\nscale = 127\n"}
-    document = node.wait_done(submit(node, {"hangs": CLASS["hangs"][0]}, tests, timeout=3))
+    document = node.wait_done(submit(node, {"hangs": CLASS["hangs"][0]}, tests, timeout_s=3))
     said = messages(node, document, "hangs")
     assert marks(document) == {"hangs": 1 + 4 + 32 + 64} and sorted(said) == sorted(IDS)
     assert "3 s" in said[IDS[1]], said
 
 
+def chain_behind(imports: list[str]) -> dict[str, str]:
+    """A file of 3 points for each statement, and then tests of 28 points that depend on each other."""
+    return {**{f"tests/test_a{at}.py": f"{statement}\n{HEAD}{step(1)}{step(2, 0, True)}"
+               for at, statement in enumerate(imports)},
+            "tests/test_b.py": "import time\ntime.sleep(0.2)\n" + HEAD + step(3, 0, True) + step(4, 3),
+            "tests/test_c.py": HEAD + step(5, 4), "testmesh.ini": f"[testmesh]\nscale = {28 + 3 * len(imports)}\n"}
+
+
+@pytest.mark.parametrize("action, files", [("os._exit(0)", 3),
+                                           pytest.param("time.sleep(1000)", 1, marks=pytest.mark.soak)])
+def test_an_import_costs_only_its_file(node: Node, action: str, files: int) -> None:
+    tests = chain_behind(["import calc; calc.step(0, 0)"] * files)
+    document = node.wait_done(submit(node, {"ana": student("number or " + action)}, tests))
+    assert marks(document) == {"ana": 28} and len(list(node.tests(document["id"]))) == 3 + 2 * files
+
+
 @pytest.mark.soak
-def test_the_death_of_the_node_in_the_middle(own_node: Node) -> None:
+def test_more_crashes_than_a_run_has_processes(node: Node) -> None:
+    crashes = "".join(f"    @weight(0)\n    def test_0_{at}(self): calc.step(0, 0)\n" for at in range(102))
+    tests = {"tests/test_a.py": HEAD + crashes + step(1), "tests/test_b.py": HEAD + step(2)}
+    document = node.wait_done(submit(node, {"ana": student("number or os._exit(0)")}, tests))
+    assert marks(document) == {"ana": 20} and len(list(node.tests(document["id"]))) == 104
+
+
+def test_a_node_dies_between_the_records_of_a_run(own_node: Node) -> None:
+    """The second run is held, and the log is cut behind the first record, which has the tests 1 and 3."""
+    def list_lines() -> list[bytes]:
+        lines = log.read_bytes().splitlines(keepends=True)
+        return next((lines[:at + 1] for at, line in enumerate(lines[:-1]) if b'"res":[{"p":0,' in line), [])
+
     gate = Gate()
-    id = submit(own_node, {"good": student(f"while number == 6 and not {gate.is_open}: time.sleep(0.1)")},
-                {**TESTS, "testmesh.ini": "[testmesh]\nscale = 127\n"})
-    own_node.wait_until(lambda: own_node.evaluation(id)["module_results"].get("good", {}).get(
-        "tests/test_c.py", {}).get("status") == "running", "the last file runs")
+    held = student(f"while not os.path.exists('tests/test_b.py') and not {gate.is_open}: time.sleep(0.1)")
+    id = submit(own_node, {"good": held}, {**TESTS, "testmesh.ini": "[testmesh]\nscale = 127\ntest_timeout = none\n"})
+    log, = Path(own_node.data, "log").glob("*.jsonl")
+    own_node.wait_until(list_lines, "the first record")
     own_node.kill()
+    lines = list_lines()
+    assert lines[-1].count(b'"plan":') == 1
+    log.write_bytes(b"".join(lines))
+    Path(own_node.data, "log.end").unlink()
     own_node.start()
     gate.open(own_node)
     document = own_node.wait_done(id)

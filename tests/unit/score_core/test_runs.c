@@ -37,6 +37,7 @@ static void finish(uint32_t p, uint32_t m, enum outcome outcome)
     struct doc_rec rec = {.p = p,
                           .m = m,
                           .plan = doc_plan(doc, p)->hash,
+                          .ballot = {1, 1},
                           .n = 1,
                           .addr = "h:1",
                           .outcome = outcome,
@@ -70,7 +71,8 @@ static void begin(uint32_t visible_milli)
                                                  .projects = projects,
                                                  .project_count = countof(projects)}});
     for (uint32_t p = 0; p < countof(projects); p++) {
-        struct doc_plan plan = {.p = p, .modules = modules, .module_count = MODULES};
+        struct doc_plan plan = {
+            .p = p, .ballot = {1, 1}, .modules = modules, .module_count = MODULES};
         hear((struct delta){.plans = &plan, .plan_count = 1});
         finish(p, TWIN, p == 0 ? OUTCOME_PASSED : OUTCOME_FAILED);
         finish(p, VISIBLE, p == 0 ? OUTCOME_PASSED : OUTCOME_FAILED);
