@@ -26,6 +26,7 @@ from . import AFTER_PUBLISHED, HIDDEN, NO_MESSAGES, PACKAGE, TWIN, VAULT, VISIBL
 
 POINTS_MAX = 1000  # DOC_POINTS_MAX
 ALL = "the assignment"  # WEIGHTS_ALL in node/score/weights.h
+SECOND = ".second/"  # DOC_SECOND
 RUN_MODULES_MAX, RUN_BYTES_MAX = 1000, 90000  # of one process: see SESSION_PATHS_BYTES
 VISIBILITIES = VISIBLE, NO_MESSAGES, AFTER_PUBLISHED, HIDDEN
 
@@ -178,13 +179,16 @@ def answer(tree: Tree, found: Mapping[str, Found], out: int) -> dict[str, Any]:
     files = Files(tree, every)
     dropped = {path for each in every for path in each.not_modules}
     modules = {path for path in tree.modules if path in files.sources and path not in dropped}.union(named)
+    runs = {path: number for number, run in enumerate(list_runs(found, named), 1) for path in run}
+    if any(SECOND + path in modules for path in runs):
+        raise Refusal("the name %s is reserved: rename that folder of the tests" % SECOND)
     python = [path for path in files.list_given() if path.lower().endswith(".py") and path not in modules]
     parts = [(path, module) for path in named for module in named[path].values()]
     totals = [(ALL, Module(ALL, points=each.maximum)) for each in every]
     solution = {path: content for each in every for path, content in each.solution.items()}
     report = {"formats": list_titles(found),
               "modules": sorted(modules, key=os.fsencode),
-              "runs": {path: number for number, run in enumerate(list_runs(found, named), 1) for path in run},
+              "runs": runs,
               "files": sorted(python, key=os.fsencode),
               "points": [row for path, module in parts + totals for row in list_points(path, module)],
               "hidden": [row for path, module in parts for row in list_hidden(path, module)],

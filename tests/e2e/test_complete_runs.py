@@ -147,7 +147,7 @@ def test_the_other_modules_continue_after_the_time_limit_of_one(node: Node) -> N
     document = node.wait_done(submit(node, {"hangs": CLASS["hangs"][0]}, tests, timeout_s=3))
     said = messages(node, document, "hangs")
     assert marks(document) == {"hangs": 1 + 4 + 32 + 64} and sorted(said) == sorted(IDS)
-    assert "3 s" in said[IDS[1]], said
+    assert "of 3000 ms" in said[IDS[1]], said
 
 
 def chain_behind(imports: list[str]) -> dict[str, str]:
