@@ -65,14 +65,14 @@ def read(data: bytes) -> list[Result]:
 
 
 def merge_repeated(results: Sequence[Result], names: Sequence[str]) -> list[Result]:
-    """JSONTestRunner lists a test again if its tearDown fails too. Its points then count once, and the scores add up as
-    on Gradescope. Different tests may have equal names, so only those that match a pattern of `names` are merged."""
+    """JSONTestRunner lists a test again if its tearDown fails too. Its points and its score count once. Different
+    tests may have equal names, so only the names that match a pattern of `names` are merged."""
     merged: list[Result] = []
     for result in results:
         last = merged[-1] if merged else None
         if (last and (last.name, last.points, last.visibility) == (result.name, result.points, result.visibility)
                 and not (last.has_passed or result.has_passed) and any(re.fullmatch(each, last.name) for each in names)):
-            merged[-1] = last._replace(score=last.score + result.score, output=last.output + result.output)
+            merged[-1] = last._replace(output=last.output + result.output)
         else:
             merged.append(result)
     return merged

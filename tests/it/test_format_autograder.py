@@ -58,7 +58,7 @@ def test_only_entries_of_one_test_are_merged(tmp_path: pathlib.Path, name: str, 
     reader = formats.load("_results")
     results = reader.read(json.dumps({"tests": [{"name": name, "score": 1, "max_score": 3}] * 2}).encode())
     merged = reader.merge_repeated(results, formats.load("_expected").Expected(tree).list_repeatable())
-    assert (sum(each.points for each in merged), sum(each.score for each in merged)) == (points, 2)
+    assert (sum(each.points for each in merged), sum(each.score for each in merged)) == (points, points / 3)
 
 
 @pytest.mark.parametrize("before, error", [
