@@ -7,6 +7,7 @@ from __future__ import annotations
 import contextlib
 import linecache
 import os
+import re
 import signal
 import traceback
 from types import FrameType
@@ -15,6 +16,7 @@ from typing import Iterator, NamedTuple
 AGAIN_S = 0.05  # a bare `except` in a loop catches the first interruptions
 CELL = ", cell "
 INTERRUPTED = "interrupted at the time limit"
+RING = re.compile(r'  File ".*_cells\.pyc?", line \d+, in ring\n(    .*\n)*')  # our frame in a traceback
 OURS = "testmesh"  # our key in the metadata of requests to a kernel, and the type of its messages to us
 
 
@@ -80,6 +82,7 @@ def explain(error: BaseException, root: str, otherwise: str) -> str:
     while trace and not trace.tb_frame.f_code.co_filename.startswith(root + os.sep):
         trace = trace.tb_next
     details = "".join(traceback.format_exception(type(error), error, trace))
+    details = RING.sub("", details).replace(__name__ + ".", "")
     return "%s\n\n%s" % (summarise(error, root, otherwise), details.replace(root + os.sep, ""))
 
 

@@ -4,21 +4,35 @@ The kernel is a child process (_kernel_main.py) that inherits no descriptor of t
 """
 from __future__ import annotations
 
-import contextlib
+import gc
 import os
+import re
 import signal
 import warnings
-from typing import TYPE_CHECKING, Any, Callable, Iterator
+from typing import TYPE_CHECKING, Any, Callable
 
-from . import Failure, Job
+from . import Failure, Job, Tree
 from ._cells import CELL, INTERRUPTED, Outcome
 
 if TYPE_CHECKING:
     from ._kernel_client import Client
 
+LISTS = re.compile(r"(?i)(^|/)(requirements[^/]*\.txt|pyproject\.toml|Pipfile|environment\.ya?ml)$")
+
+waiting: list[Kernel] = []
+
+
+class Starter:
+    """The pytest plugin that starts the kernels. Between collection and the first test, the time is that of no import
+    and no test, and a busy machine is no reason to repeat a failure."""
+
+    def pytest_runtestloop(self, session: Any) -> None:
+        while waiting and session.items:
+            waiting.pop().start(session.config)
+
 
 class Kernel:
-    """The kernel of the notebook at `path`. It starts with the first cell, and is killed when pytest ends.
+    """The kernel of the notebook at `path`. Make it during collection, for Starter. It is killed when pytest ends.
 
     With `listen`, code in the kernel may call _kernel_main.Hooks.tell(). That restarts the clock, and `listen` gets the
     content and the text that was printed since the previous call.
@@ -31,13 +45,12 @@ class Kernel:
         self.overruns = 0  # time limits that the running cell has used up
         self.fault = ""    # why the kernel could not start
         self.death = ""    # where and why it ended; the error of all later cells
+        waiting.append(self)
 
     def run(self, item: Any, number: int, source: str, scope: str = "") -> Outcome:
         """Runs a cell on the clock of the test `item`; number 0 is for our own code. A cell with a `scope` gets its
         random numbers from that text and the seed. If no kernel starts, withholds the mark and raises Failure."""
         self.item = item
-        if not self.client and not self.fault:
-            self._start()
         if not self.client:
             self.job.withhold(item)
             raise Failure(self.fault)
@@ -45,8 +58,13 @@ class Kernel:
             return Outcome(self.death)
         place = self.path + (CELL + str(number) if number else "")
         self.overruns = 0
-        with self._timed(self._interrupt):
-            outcome = self.client.run(source, place, scope, is_ours=not number)
+        before = signal.signal(signal.SIGURG, self._interrupt)
+        self.job.restart_clock(item, may_interrupt=True)
+        try:
+            with warnings.catch_warnings(record=True):  # pytest would report Jupyter's warnings as the project's
+                outcome = self.client.run(source, place, scope, is_ours=not number)
+        finally:
+            signal.signal(signal.SIGURG, before)
         if outcome is None or self.overruns > 1:
             why = "ignored the interruption at the time limit" if self.overruns > 1 else self.client.describe_end()
             self.death = "%s: the kernel %s, so no later cell or test ran" % (place, why)
@@ -56,39 +74,30 @@ class Kernel:
             return outcome._replace(error="%s: TimeLimit: %s" % (place, INTERRUPTED))
         return outcome
 
-    def _start(self) -> None:
-        """The start counts against no test's limit, and no code of the project runs in it."""
+    def start(self, config: Any) -> None:
+        """Runs no code of the project, so a failure costs no points: the original graders would not have
+        installed the project's requirements."""
+        gc.disable()  # the imports make many objects and little garbage
         try:
-            with self._timed(lambda: None):
-                from ._kernel_client import Client
+            from ._kernel_client import Client
 
-                client = Client(self._hear)
-                self.item.config.add_cleanup(client.close)
-                client.start(self.job.root, os.path.dirname(os.path.join(self.job.root, self.path)), self.seed)
+            client = Client(self._hear)
+            config.add_cleanup(client.close)
+            client.start(self.job.root, os.path.dirname(os.path.join(self.job.root, self.path)), self.seed)
             self.client = client
         except Exception as error:
-            self.fault = "the Jupyter kernel could not be started, so there is no mark: %s" % error
+            own = [path for path in Tree(self.job.root).paths if LISTS.search(path) and path not in self.job.given]
+            self.fault = "the Jupyter kernel could not be started%s, so there is no mark: %s" % (
+                " with the packages of the project's own " + own[0] if own else "", error)
+        gc.freeze()
+        gc.enable()
 
-    @contextlib.contextmanager
-    def _timed(self, at_limit: Callable[[], None]) -> Iterator[None]:
-        """The node keeps the time, and sends SIGURG at the limit (runner/job/job_time.c)."""
-        def ring(*_: object) -> None:
-            self.job.restart_clock(self.item, may_interrupt=True)
-            at_limit()
-
-        before = signal.signal(signal.SIGURG, ring)
-        self.job.restart_clock(self.item, may_interrupt=True)
-        try:
-            with warnings.catch_warnings():
-                warnings.simplefilter("ignore")  # pytest would report Jupyter's warnings as the project's
-                yield
-        finally:
-            signal.signal(signal.SIGURG, before)
-
-    def _interrupt(self) -> None:
-        """A cell that goes on for a second time limit ends the kernel."""
+    def _interrupt(self, *_: object) -> None:
+        """The node keeps the time, and sends SIGURG at the limit (runner/job/job_time.c). A cell that goes on for a
+        second time limit ends the kernel."""
         assert self.client
         self.overruns += 1
+        self.job.restart_clock(self.item, may_interrupt=True)
         self.client.send_signal(signal.SIGINT if self.overruns == 1 else signal.SIGKILL)
 
     def _hear(self, content: Any, printed: str) -> None:

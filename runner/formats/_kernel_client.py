@@ -17,6 +17,7 @@ from jupyter_client.manager import AsyncKernelManager
 from nbclient import NotebookClient
 from nbclient.exceptions import DeadKernelError
 from nbformat import NotebookNode
+from nbformat.v4 import nbbase
 
 from . import PACKAGE
 from ._cells import OURS, Outcome
@@ -53,6 +54,7 @@ class Client(NotebookClient):
         quiet = logging.Logger(OURS, logging.CRITICAL)
         super().__init__(NotebookNode(cells=[]), allow_errors=True, iopub_timeout=NEVER_S, record_timing=False,
                          store_widget_state=False, log=quiet)
+        nbbase.validate = lambda *_, **__: None  # no output is saved, and the schema takes 60 ms to compile
         self.hear = hear
         self.printed = ""
         self.process: Any = None

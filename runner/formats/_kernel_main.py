@@ -103,12 +103,14 @@ def main(root: str, seed: int) -> None:
         os.dup2(null.fileno(), 1)
         os.dup2(null.fileno(), 2)
         try:
+            sys.modules["debugpy"] = None  # type: ignore[assignment]  # optional, and a quarter of the start
             import ipykernel_launcher
             from ipykernel.kernelapp import IPKernelApp
 
             sys.argv[0] = ipykernel_launcher.__file__
             app = IPKernelApp.instance()
             app.initialize()
+            del sys.modules["debugpy"]
             hooks = Hooks(app.kernel, root, seed)
         except BaseException:
             traceback.print_exc(file=errors)

@@ -34,8 +34,8 @@ def place_usable(folder: str, name: str, locked: dict[str, str], text: str | Non
 class Run:
     """The student's notebook, which runs as far as the tests have asked for. Raises Failure if it cannot be read."""
 
-    def __init__(self, job: Job, module: Module, seed: int) -> None:
-        self.job, self.seed, self.data = job, seed, module.data
+    def __init__(self, job: Job, module: Module) -> None:
+        self.job, self.data = job, module.data
         self.path = find_notebook(job.root, module.path)
         self.tested = set(module.data["ids"].values())
         student = _notebook.read(job.root, self.path)
@@ -45,9 +45,9 @@ class Run:
         self.numbers = {name: number for number, name, _ in self.pending}
         self.outcomes: dict[str, Outcome] = {}
         self.errors: list[str] = []  # of cells that are not tests
+        self.kernel = self.make_kernel()
 
-    @functools.cached_property
-    def kernel(self) -> Any:
+    def make_kernel(self) -> Any:
         """Also puts the instructor's files beside the notebook."""
         job, (folder, own) = self.job, os.path.split(self.path)
         for path in job.data["support"] if folder else ():
@@ -60,7 +60,7 @@ class Run:
             return Imitation(job, self.path)
         for name in job.data["usable"].keys() - {own}:
             place_usable(os.path.join(job.root, folder), name, **job.data["usable"][name])
-        return Kernel(job, self.path, self.seed)
+        return Kernel(job, self.path, random.getrandbits(64))
 
     def place(self, number: int) -> str:
         return "%s, cell %d" % (self.path, number)
@@ -112,8 +112,8 @@ class Run:
 
 def cases(job: Job, module: Module) -> Iterator[Case]:
     """In the order of the student's cells. A hidden test precedes its visible part, so its seed is the hidden one."""
-    seed, ids, tests = random.getrandbits(64) if job.has_real_runners else 0, module.data["ids"], list(module.tests)
-    start = functools.lru_cache(maxsize=None)(lambda: Run(job, module, seed))
+    ids, tests = module.data["ids"], list(module.tests)
+    start = functools.lru_cache(maxsize=None)(lambda: Run(job, module))
     if job.has_real_runners:
         with contextlib.suppress(Failure):  # each test fails with it
             numbers = start().numbers

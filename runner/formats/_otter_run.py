@@ -5,6 +5,7 @@ the end. _otter_checks.py runs the cases, in the kernel.
 """
 from __future__ import annotations
 
+import contextlib
 import functools
 import os
 import random
@@ -47,18 +48,36 @@ def read_cells(job: Job, path: str) -> list[Cell]:
 
 
 class Run:
-    """Runs the whole submission, on the clock of `item`."""
+    """The submission and its results. Raises Failure if it cannot be read."""
 
-    def __init__(self, job: Job, stored: dict[str, Any], item: Any, seed: int) -> None:
-        self.job, self.item = job, item
-        self.questions = load_questions(stored)
+    def __init__(self, job: Job, stored: dict[str, Any]) -> None:
+        self.job, self.stored, self.questions = job, stored, load_questions(stored)
+        self.item: Any = None
         self.results: dict[str, dict[int, tuple[str | None, str]]] = {}  # by question and case: message and output
         self.errors: list[str] = []
         path = find_submission(job)
-        cells = read_cells(job, path)
-        self.start(path, stored, seed)
-        for cell in cells:
-            if cell.kind == "code" and not (job.has_real_runners and cell.is_skipped):
+        self.cells = read_cells(job, path)
+        if job.has_real_runners:
+            self.kernel: Any = Kernel(job, path, random.getrandbits(64), self.hear)
+            return
+        from ._ipython import Imitation
+        from ._otter_checks import Checker
+
+        self.kernel = Imitation(job, path)
+        self.checker = Checker(job.root, self.questions, self.kernel.session.shell.user_ns,
+                               lambda *_: self.kernel.limit(self.item), lambda **told: self.hear(told, ""))
+
+    def run_all(self, item: Any) -> None:
+        """On the clock of `item`."""
+        if self.job.has_real_runners:
+            source = "%sstart_in_kernel(%a, %d)" % (CHECKS, self.stored, random.getrandbits(64))
+            error = self.kernel.run(item, 0, source).error
+            if error:
+                self.job.withhold(item)
+                raise Failure("the tests could not be loaded into the Jupyter kernel, so there is no mark: " + error)
+        self.item = item
+        for cell in self.cells:
+            if cell.kind == "code" and not (self.job.has_real_runners and cell.is_skipped):
                 self.seed(cell)
                 self.execute(cell.number, cell.source)
             for key in listed(_notebook.table(cell.metadata, "otter").get("tests")):
@@ -68,21 +87,6 @@ class Run:
         for key in self.questions:
             if key not in self.results:
                 self.call("check", key)
-
-    def start(self, path: str, stored: dict[str, Any], seed: int) -> None:
-        if not self.job.has_real_runners:
-            from ._ipython import Imitation
-            from ._otter_checks import Checker
-
-            self.kernel: Any = Imitation(self.job, path)
-            self.checker = Checker(self.job.root, self.questions, self.kernel.session.shell.user_ns,
-                                   lambda *_: self.kernel.limit(self.item), lambda **told: self.hear(told, ""))
-            return
-        self.kernel = Kernel(self.job, path, seed, self.hear)
-        error = self.kernel.run(self.item, 0, CHECKS + "start_in_kernel%a" % ((stored, random.getrandbits(64)),)).error
-        if error:
-            self.job.withhold(self.item)
-            raise Failure("the tests could not be loaded into the Jupyter kernel, so there is no mark: " + error)
 
     def execute(self, number: int, source: str) -> None:
         error = self.kernel.run(self.item, number, source).error
@@ -119,16 +123,18 @@ class Run:
 
 def cases(job: Job, module: Module) -> Iterator[Case]:
     """Hidden tests come first, so Run draws the secret of the hidden cases from the hidden seed."""
-    runs: list[Run] = []
     questions = load_questions(module.data["questions"])
-    seed = random.getrandbits(64) if job.has_real_runners else 0
+    start = functools.lru_cache(maxsize=None)(lambda: Run(job, module.data["questions"]))
+    if job.has_real_runners:
+        with contextlib.suppress(Failure):  # each test fails with it
+            start()
 
     def run(key: str, numbers: list[int], item: Any) -> None:
         if not questions[key].is_all_or_nothing:  # the case's share of its function's points
             job.tell(item, points=sum(check.points for check in questions[key].checks if check.number in numbers))
-        if not runs:
-            runs.append(Run(job, module.data["questions"], item, seed))
-        runs[0].judge(key, numbers)
+        if start().item is None:
+            start().run_all(item)
+        start().judge(key, numbers)
 
     for name, (key, numbers) in module.data["tests"].items():
         yield name, functools.partial(run, key, numbers)

@@ -251,6 +251,14 @@ def read_score(value: str | None) -> float | None:
     return score if score >= 0 else None
 
 
+def plugin(job: Job) -> object | None:
+    if not (job.has_real_runners and job.modules):
+        return None
+    from ._kernel import Starter
+
+    return Starter()
+
+
 def cases(job: Job, module: Module) -> Iterator[Case]:
     from . import _nbgrader_run
 

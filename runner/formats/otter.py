@@ -208,6 +208,14 @@ def survey_project(tree: Tree, data: Any) -> Found | None:
     return Found("otter-grader", packages=_notebook.find_project_packages(tree) + _notebook.find_packages(scripts))
 
 
+def plugin(job: Job) -> object | None:
+    if not (job.has_real_runners and job.modules):
+        return None
+    from ._kernel import Starter
+
+    return Starter()
+
+
 def cases(job: Job, module: Module) -> Iterator[Case]:
     from . import _otter_run
 

@@ -71,8 +71,10 @@ void job_end_turn(struct job *self, uint64_t limit_ms)
         return;
     struct verdict_case *test = &verdict->cases[self->timed_case];
     struct own_span span = job_since(self, &self->turn_mark);
-    /* The span also has the time that pytest took to explain the failure. */
-    uint64_t took_us = test->finished ? test->duration_us : span.wall_us;
+    /* The span also has the time that pytest took to explain the failure. After a restart of the
+     * clock, it has only a part of the test. */
+    uint64_t took_us =
+        test->finished && test->duration_us < span.wall_us ? test->duration_us : span.wall_us;
     if (limit_ms > 0 || took_us >= (uint64_t)DISTURBANCE_LEAST_MS * 1000)
         disturbance_add(&test->disturbance, own_span_judge(&span, limit_ms));
 }
@@ -112,7 +114,7 @@ static void watch_turn(struct job *self)
     job_read_records(self); /* its end may lie there */
     if (!self->verdict.running || self->turn != turn || turn_limit_ms(self) != limit_ms)
         return;
-    /* The harness raises an error in a notebook's cell (runner/formats/_ipython.py). */
+    /* The harness interrupts a notebook's cell (runner/formats/_kernel.py). */
     if (self->payload > 0 && self->timed && self->timed->is_interruptible) {
         struct verdict *verdict = self->timed;
         verdict->is_interruptible = false;

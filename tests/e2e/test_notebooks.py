@@ -91,6 +91,8 @@ def test_the_same_points_as_nbgrader(node: Node, tmp_path: pathlib.Path) -> None
     ipynb.make_course(python, tmp_path / "course", ipynb.SOURCE, {name: students[name] for name in accepted})
     assert ipynb.autograde(python, tmp_path / "course") == {name: ipynb.NBGRADER_POINTS[name] for name in accepted}
     assert grade(node, students, ipynb.SOURCE) == ipynb.NBGRADER_POINTS
+    ipynb.make_course(python, tmp_path / "kernel", ipynb.KERNEL_SOURCE, {"ana": ipynb.KERNEL_STUDENT})
+    assert ipynb.autograde(python, tmp_path / "kernel") == {"ana": ipynb.KERNEL_POINTS}
 
 
 @pytest.mark.soak

@@ -38,6 +38,39 @@ def test_points_are_those_of_nbgrader(surveyed: formats.Surveyed, name: str) -> 
             if result.points} == ipynb.NBGRADER_POINTS[name]
 
 
+def test_stored_tests_keep_the_imitation(tmp_path: pathlib.Path) -> None:
+    files = {"a.ipynb": notebook(code("import logging"),
+                                 *(graded(name, ipynb.KERNEL_CELLS[name][0], 1) for name in ("logs", "clear")))}
+    surveyed = formats.survey(tmp_path, files, has_real_runners=False)
+    assert [result.earned for result in surveyed.run(files).values()] == [1, 0] and surveyed.packages == ["ipython"]
+
+
+def test_helper_notebooks_have_no_answers(tmp_path: pathlib.Path) -> None:
+    helper = notebook(
+        {**code("TWO = 2"), "outputs": [{"output_type": "stream", "name": "stdout", "text": "SECRET"}]},
+        answer("part", "def f():\n    ### BEGIN SOLUTION\n    return 'SECRET'\n    ### END SOLUTION"),
+        managed("whole", "SECRET", 1, ipynb.text, solution=True), code(ipynb.HIDDEN),
+        ipynb.text("=== BEGIN MARK SCHEME ===\nSECRET\n=== END MARK SCHEME ==="), widgets="SECRET")
+    files = {"a.ipynb": notebook(code("%run helpers.ipynb"), graded("two", "assert TWO == 2", 1),
+                                 graded("f", "print('a hint')\nf()", 1))}
+    surveyed = formats.survey(tmp_path, {**files, "helpers.ipynb": helper, "old/b.ipynb": notebook(code("SECRET"))})
+    assert not any(b"SECRET" in content for content in surveyed.tests.values())
+    assert surveyed.solution["helpers.ipynb"] == helper.encode()
+    two, stub = surveyed.run(files).values()
+    assert two.earned == 1 and "NotImplementedError" in stub.text and stub.text.endswith("a hint\n")
+
+
+@pytest.mark.parametrize("module, more, cause", [
+    ("nbclient", {}, ""),
+    ("ipykernel", {"requirements.txt": ""}, " with the packages of the project's own requirements.txt")])
+def test_no_kernel_no_mark(surveyed: formats.Surveyed, tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch,
+                           module: str, more: dict[str, str], cause: str) -> None:
+    monkeypatch.setenv("PYTHONPATH", str(formats.write(tmp_path, {module + ".py": "raise ImportError('damaged')"})))
+    (is_withheld, line), = {(result.is_withheld, result.text.partition("\n")[0])
+                            for result in surveyed.run({**submission(), **more}).values()}
+    assert is_withheld and line.startswith(f"the Jupyter kernel could not be started{cause}, ") and "damaged" in line
+
+
 def test_deleted_duplicated_and_retyped_cells() -> None:
     """Only the last cell with an id gets the instructor's text; a cell with an unknown id is the student's."""
     cells = (graded("b", "first", 1), managed("a", "answer", kind=ipynb.text, solution=True), graded("b", "second", 1),

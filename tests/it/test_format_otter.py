@@ -41,6 +41,24 @@ def test_points_are_those_of_otter(surveyed: formats.Surveyed, name: str) -> Non
     assert by_question(surveyed.run(ipynb.OTTER_CLASS[name][0])) == ipynb.OTTER_POINTS[name]
 
 
+@pytest.mark.ci
+def test_stored_tests_keep_the_imitation(tmp_path: pathlib.Path) -> None:
+    surveyed = formats.survey(tmp_path, ipynb.AUTOGRADER, has_real_runners=False)
+    assert by_question(surveyed.run(ipynb.OTTER_CLASS["partly"][0])) == ipynb.OTTER_POINTS["partly"]
+    assert surveyed.packages == ["ipython"]
+
+
+@pytest.mark.ci
+def test_helper_notebooks_the_seed_and_the_version(tmp_path: pathlib.Path) -> None:
+    surveyed = formats.survey(tmp_path, {
+        "run_otter.py": "", "otter_config.json": '{"seed": 3}', "files/helpers.ipynb": notebook(code("TWO = 2")),
+        "files/solved.ipynb": notebook(code("SECRET # SOLUTION")), "tests/q1.py": ok_file(ok_test("q1", {
+            "code": ">>> TWO, otter.__version__, random.random() == random.Random(3).random()\n(2, '7.0.0', True)"}))})
+    assert "files/solved.ipynb has solutions" in surveyed.report["warnings"][0] and "solved.ipynb" not in surveyed.tests
+    student = notebook(code("%run helpers.ipynb\nimport otter, random"))
+    assert by_question(surveyed.run({"a.ipynb": student})) == {"q1": 1}
+
+
 def test_messages(surveyed: formats.Surveyed) -> None:
     results = surveyed.run(ipynb.handed_in(code("def mean(xs):\n    return xs[5]"), code("x = 2\nclip = abs\ny")))
     raised, wrong, asserted = (results["otter.tests::" + name].text for name in ("q1[1]", "q2[1]", "q4[1]"))

@@ -136,6 +136,34 @@ NBGRADER_CLASS = {
 NBGRADER_POINTS: Points = {name: dict(zip(("test_mean", "test_draw", "test_clip"), points))
                            for name, (_, points) in NBGRADER_CLASS.items()}
 
+# Test cells whose points depend on a real kernel, or on the files beside the notebook: their text and points.
+KERNEL_CELLS = {
+    "imports": ("import asyncio, inspect, logging, os, random, sys, time", 1),
+    "clear": ("%clear", 1),
+    "input": ("try:\n    input()\nexcept NotImplementedError:\n    pass", 1),
+    "task": ("await asyncio.create_task(asyncio.sleep(0))", 1),
+    "second_loop": ("asyncio.run(asyncio.sleep(0))", 0),
+    "logs": ("logging.warning('adding')", 0),
+    "child": ("os.system('echo x >&2'); time.sleep(0.5)", 0),
+    "shell": ("!echo x >&2", 1),
+    "unknown_magic": ("%nonsense", 0),
+    "cleared": ("print('x', file=sys.stderr)\nfrom IPython.display import clear_output\nclear_output()", 1),
+    "long": ("print('\\n' * 1000, flush=True)\nprint('x', file=sys.stderr)", 1),
+    "jupyter": ("assert type(get_ipython()).__name__ == 'ZMQInteractiveShell' and sys.argv[1] == '-f'", 1),
+    "shadowed": ("import colorsys, own\nrandom.choice, colorsys.rgb_to_hls", 1),
+    "source": ("\n\ndef f():\n    return 1\nassert inspect.getsource(f) == 'def f():\\n    return 1\\n'", 1),
+    "skipped": ("assert 'skipped' not in dir()", 1),
+    "helper": ("%run helpers.ipynb\nassert TWO == 2 and 'return 4' in inspect.getsource(four)", 1),
+}
+KERNEL_POINTS = {name: points for name, (_, points) in KERNEL_CELLS.items()}
+KERNEL_SOURCE = {
+    "p1.ipynb": notebook(code("skipped = 1", tags=["skip-execution"]),
+                         *(graded(name, source, 1) for name, (source, _) in KERNEL_CELLS.items())),
+    "helpers.ipynb": notebook(answer("four", "def four(): return 2 + 2"), managed("two", "TWO = 2", locked=True))}
+KERNEL_STUDENT = {
+    **KERNEL_SOURCE, "own.py": "", **dict.fromkeys(("random.py", "colorsys.py", "nbclient.py", "zmq.py"), "1 / 0"),
+    "helpers.ipynb": notebook(answer("four", "def four(): return 4"), managed("two", "TWO = 3", locked=True))}
+
 
 def make_course(python: str, folder: pathlib.Path, source: Mapping[str, str], students: Mapping[str, Any]) -> None:
     """A course for nbgrader, with the assignment ps1, ready for autograde()."""
