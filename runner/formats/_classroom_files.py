@@ -279,8 +279,8 @@ def read_job(tree: Tree, path: str, job: Table, variables: Table, classic: list[
         elif "run" in row:
             step = read_preparation(row, name, {**variables, **table(job.get("env"))})
             place = '%s, step "%s"' % (path, name)
-            if tree.has_real_runners and not step and any(GRADER.match(str(each.get("uses"))) for each in rows[number:]) \
-                    and _installation.read_script(tree, place, str(row["run"])):
+            is_missed = not step and any(GRADER.match(str(each.get("uses"))) for each in rows[number:])
+            if tree.has_real_runners and is_missed and _installation.read_script(tree, place, str(row["run"])):
                 raise Refusal(place + ": it installs the project, but depends on GitHub Actions; move the installation "
                               "to a step without `if`, `shell`, expressions and GitHub's variables")
             steps += [step] if step else []

@@ -71,7 +71,8 @@ def merge_repeated(results: Sequence[Result], names: Sequence[str]) -> list[Resu
     for result in results:
         last = merged[-1] if merged else None
         if (last and (last.name, last.points, last.visibility) == (result.name, result.points, result.visibility)
-                and not (last.has_passed or result.has_passed) and any(re.fullmatch(each, last.name) for each in names)):
+                and not (last.has_passed or result.has_passed)
+                and any(re.fullmatch(each, last.name) for each in names)):
             merged[-1] = last._replace(output=last.output + result.output)
         else:
             merged.append(result)

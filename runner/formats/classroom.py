@@ -145,7 +145,8 @@ def list_packages(tree: Tree, commands: list[list[str]], base: str, warnings: li
                 installs.add(line.split(" #")[0].strip())
         elif name != "requirements.txt":
             installs.skipped.append(name)
-    skipped = [each for each in installs.skipped if not (tree.has_real_runners and _installation.PROJECT.fullmatch(each))]
+    skipped = [each for each in installs.skipped
+               if not (tree.has_real_runners and _installation.PROJECT.fullmatch(each))]
     if skipped:
         warnings.append("the commands would install these, which testmesh does not: " +
                         _shell.name_some(list(dict.fromkeys(skipped))))
@@ -367,8 +368,8 @@ class Runner:
         whole time limit. PYTHONPATH ends in a colon unless the workflow sets it, which adds the current folder."""
         root, folder = self.job.root, tempfile.mkdtemp(dir=self.folder)
         script, report = os.path.join(folder, "run.py"), os.path.join(folder, "report.json")
-        with open(script, "wb") as file:
-            file.write(pkgutil.get_data(PACKAGE, "_python_grader.py") or b"")
+        with open(script, "wb") as copy:
+            copy.write(pkgutil.get_data(PACKAGE, "_python_grader.py") or b"")
         variables = {key: value.replace(files.WORKSPACE, root) for key, value in step.variables.items()}
         env = {key: value for key, value in self.env.items() if key != "FORCE_COLOR"}
         env.update({"CI": "true", "GITHUB_ACTIONS": "true", "GITHUB_WORKSPACE": root, **variables},

@@ -56,7 +56,7 @@ def test_the_setting_and_the_earlier_rules_ignore_the_weights(tmp_path: pathlib.
 def test_only_entries_of_one_test_are_merged(tmp_path: pathlib.Path, name: str, more: str, points: int) -> None:
     tree = formats.load().Tree(str(formats.write(tmp_path, {**ZIP, "tests/test_a.py": TESTS + more})))
     reader = formats.load("_results")
-    results = reader.read(json.dumps({"tests": [{"name": name, "score": 1, "max_score": 3}] * 2}).encode())
+    results = reader.read(json.dumps({"score": 2, "tests": [{"name": name, "score": 1, "max_score": 3}] * 2}).encode())
     merged = reader.merge_repeated(results, formats.load("_expected").Expected(tree).list_repeatable())
     assert (sum(each.points for each in merged), sum(each.score for each in merged)) == (points, points / 3)
 
