@@ -64,8 +64,9 @@ void doubts_check_class(struct doubts *self)
     /* An assignment is never complete, so its marked attempts decide, as in its ledger. */
     bool is_assignment = summary->hand_in.assignment != 0;
     if (!self->is_over && !is_assignment) {
-        summary->is_undecided |= !summary->grading->trusts_tests &&
-                                 (lacking || shared.free_marks || may_have_free_marks(summary, all));
+        summary->is_undecided |=
+            !summary->grading->trusts_tests &&
+            (lacking || shared.free_marks || may_have_free_marks(summary, all));
     } else if (lacking >= SYMPTOMS_CLASS_MIN) {
         owned_mem char *whom = mem_printf("all %zu projects that reach it", lacking);
         tell_import(self, summary->projects, shared.import, whom, "nobody submitted that module");

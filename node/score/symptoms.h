@@ -8,7 +8,7 @@
 
 #define SYMPTOMS_IMPORTS_MAX 8
 #define SYMPTOMS_CLASS_MIN   2 /* projects that must share a sign */
-#define SYMPTOMS_FREE_MARKS "an empty project and all submissions get full marks"
+#define SYMPTOMS_FREE_MARKS  "an empty project and all submissions get full marks"
 
 /* All zero for a project that gives no evidence. Test modules are numbered modulo 32. */
 struct symptoms {

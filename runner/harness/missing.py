@@ -14,9 +14,11 @@ if TYPE_CHECKING:  # server.py supplies these at run time
 
 AUTOGRADER = r"(?:/|/work/\.)autograder/source/(.*)"  # the link in a sandbox, or its target
 IMPORTLIB = ("<frozen importlib", os.path.join(os.path.dirname(os.__file__), "importlib", ""))
-# A frame of a printed traceback, in the styles of Python and of pytest; or its last line.
-PRINTED = (r"(?m)^(?:E? *File \"(?P<path>[^\"\n]+)\", line (?P<line>\d{1,9})|(?P<short>\S+\.py):(?P<row>\d{1,9}): in "
-           r"|E? *ModuleNotFoundError: No module named '(?P<name>[\w.]+)')")
+# A frame of a printed traceback, in the styles of Python and of pytest; or the error, behind which pytest may name
+# the last frame.
+PRINTED = (r"(?m)^(?:[E ]*File \"(?P<path>[^\"\n]+)\", line (?P<line>\d{1,9})| *(?P<short>\S+\.py):(?P<row>\d{1,9}): in "
+           r"|[E ]*ModuleNotFoundError: No module named '(?P<name>[\w.]+)'"
+           r"(?:\n *\n *(?P<last>\S+\.py):(?P<at>\d{1,9}): ModuleNotFoundError)?)")
 
 
 def list_imports(error: BaseException) -> Iterator[tuple[str, str, int]]:
@@ -33,10 +35,10 @@ def list_imports(error: BaseException) -> Iterator[tuple[str, str, int]]:
 def list_printed(*texts: str) -> Iterator[tuple[str, str, int]]:
     frame = None
     for found in (found for text in texts if "No module named" in text for found in re.finditer(PRINTED, text)):
-        path = found["path"] or found["short"]
+        path = found["path"] or found["short"] or found["last"]
         if path and not path.startswith(IMPORTLIB):
-            frame = path, int(found["line"] or found["row"])
-        elif frame and not path:
+            frame = path, int(found["line"] or found["row"] or found["at"])
+        if frame and found["name"]:
             yield (found["name"], *frame)
             frame = None
 

@@ -74,7 +74,8 @@ def test_the_client_gives_marks_only_on_trust(node: Node, tmp_path: Path, tests:
      "aid.py, line 2"),
     (DECORATED, "tests/test_calc.py, line 1"),
     ({**DECORATED, "testmesh.ini": "gradescope = run_autograder\nmaximum = 10\n"}, "tests/test_calc.py, line 1"),
-    ({**LACKING, **classrooms.autograding({"name": "all", "run": "pytest", "points": 1})}, "test_calc.py, line 4")],
+    ({"test_calc.py": TESTS + "def test_load(): import yaml\n",
+      **classrooms.autograding({"name": "all", "run": "pytest", "points": 1})}, "test_calc.py, line 4")],
     ids=["conftest", "helper", "decorated", "autograder", "command"])
 def test_the_import_may_stand_in_any_file_of_the_tests(node: Node, tests: Files, place: str) -> None:
     document = grade(node, CLASS, tests=tests)
