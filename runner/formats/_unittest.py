@@ -101,10 +101,11 @@ class Plugin:
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_load_initial_conftests(self, early_config: Any) -> None:
-        """unittest loads no conftest.py, and no __init__.py that it does not need. With the handlers of pytest,
-        logging.basicConfig() would do nothing."""
+        """unittest loads no conftest.py, and no __init__.py that it does not need. Logs, warnings and stray
+        exceptions must reach the streams, which tests may read."""
         early_config.known_args_namespace.noconftest = True
-        early_config.pluginmanager.set_blocked("logging-plugin")
+        for name in ("logging-plugin", "warnings", "threadexception", "unraisableexception"):
+            early_config.pluginmanager.set_blocked(name)
         pytest.Package.setup = lambda self: None  # type: ignore[method-assign]
 
     def pytest_sessionstart(self) -> None:

@@ -9,7 +9,7 @@ import pytest
 from gradescope_course import CLASS, HEAD, RUNNER, SCRIPT, install_library, run_original
 
 ONE = HEAD + "class T(unittest.TestCase):\n    @weight(3)\n    def test_a(self): self.assertEqual(%s)\n"
-FORMS = HEAD + """import logging
+FORMS = HEAD + """import logging, warnings
 from unittest import mock
 
 class Base(unittest.TestCase):
@@ -29,6 +29,9 @@ class Single(unittest.TestCase):
         logging.basicConfig(stream=sys.stdout, format="%(message)s")
         logging.error("logged")
         self.assertEqual(sys.stdout.getvalue(), "logged\\n")
+        warnings.warn("shown")
+        warnings.warn("ignored", DeprecationWarning)
+        self.assertEqual(sys.stderr.getvalue().count("Warning: "), 1)
 
 class Odd(unittest.IsolatedAsyncioTestCase):
     __test__ = False
