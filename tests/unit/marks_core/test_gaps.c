@@ -19,13 +19,13 @@ static void a_loss_warns_only_where_it_may_change_a_mark(void **unused)
         struct gaps expected;
     } cases[] = {
         {OURS, CREATED_MS, LOSS_OF_EVALUATION, {.has[GAP_EVALUATION] = true}},
-        {OTHER, CREATED_MS, LOSS_OF_EVALUATION, {{0}}},
-        {0, CREATED_MS, LOSS_OF_EVALUATION, {{0}}},
+        {OTHER, CREATED_MS, LOSS_OF_EVALUATION, {.has = {0}}},
+        {0, CREATED_MS, LOSS_OF_EVALUATION, {.has = {0}}},
         {LOSS_ANY_ASSIGNMENT, CREATED_MS, LOSS_OF_EVALUATION, {.has[GAP_EVALUATION] = true}},
-        {LOSS_ANY_ASSIGNMENT, CREATED_MS - 1, LOSS_OF_EVALUATION, {{0}}},
+        {LOSS_ANY_ASSIGNMENT, CREATED_MS - 1, LOSS_OF_EVALUATION, {.has = {0}}},
         {LOSS_ANY_ASSIGNMENT, CREATED_MS, LOSS_OF_RECORDS, {.has[GAP_RECORDS] = true}},
-        {LOSS_ANY_ASSIGNMENT, CREATED_MS - 1, LOSS_OF_RECORDS, {{0}}},
-        {OURS, CREATED_MS, LOSS_OF_BLOB, {{0}}},
+        {LOSS_ANY_ASSIGNMENT, CREATED_MS - 1, LOSS_OF_RECORDS, {.has = {0}}},
+        {OURS, CREATED_MS, LOSS_OF_BLOB, {.has = {0}}},
     };
     const struct doc plain = {.id = 9, .req = &(struct doc_req){.created_ms = CREATED_MS}};
     for (size_t i = 0; i < countof(cases); i++) {
