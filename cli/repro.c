@@ -43,7 +43,7 @@ struct repro {
     const char *project;
     const char *module;
     const char *folder;
-    char python[16]; /* "3.11"; "": not known */
+    char python[16];         /* "3.11"; "": not known */
     const char *own_plugins; /* the value of that key; NULL if the module's rules lack it */
     const struct cli_parts *parts;
 };

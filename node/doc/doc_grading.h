@@ -92,7 +92,7 @@ struct doc_grading {
     const uint32_t *runs;
     enum doc_marking rules;
     bool loads_own_plugins; /* the key own_plugins; needs doc_has_real_runners() */
-    bool trusts_tests; /* node/score/symptoms.h withholds no marks; needs real runners */
+    bool trusts_tests;      /* node/score/symptoms.h withholds no marks; needs real runners */
 };
 
 /* Whether the tests are in a format of course tests. NULL gives false. */

@@ -80,6 +80,8 @@ static int ask(struct submit *self, const struct submit_facts *facts, struct sub
     if (!tests)
         return 0;
     self->rules = choose_marking(&self->input, facts->version);
+    if (self->rules == DOC_MARKING_IMITATED)
+        given_ignore_toml(tests->given);
     put_question(self, tests->given, &self->question);
     *out = (struct submit_effect){
         .kind = SUBMIT_SURVEY, .tests = tests, .question = buf_str(&self->question)};

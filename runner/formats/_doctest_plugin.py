@@ -54,7 +54,8 @@ class Plugin:
     def pytest_collectstart(self, collector: Any) -> None:
         module = self.modules.get(path_of(collector))
         if module and isinstance(collector, pytest.File) and not isinstance(collector, pytest.Package):
-            collector.collect = functools.partial(self._collect, collector, collector.collect, module)
+            collect = functools.partial(self._collect, collector, collector.collect, module)
+            collector.collect = collect  # type: ignore[method-assign]
 
     def _collect(self, collector: Any, collect: Callable[[], Any], module: Module) -> Iterator[Any]:
         names: dict[str, Any] = {}

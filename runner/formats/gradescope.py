@@ -41,6 +41,8 @@ def explain_pytest(loader: Loader, runner: Runner) -> str:
     tree, paths = loader.tree, list_modules(loader, runner)
     if any(map(is_library, tree.paths)) and not any(path.endswith(LIBRARY) for path in tree.paths):
         return "your copy of gradescope_utils has no JSONTestRunner"
+    if _shell.read_flag(tree, "own_plugins"):
+        return "own_plugins is set"
     if runner.modules and any(map(loader.list_tests, paths)):
         return ""
     ignored = [entry.name for entry in loader.list_ignored(paths)]

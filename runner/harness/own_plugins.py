@@ -202,7 +202,7 @@ class Filter:
         return bool(points)
 
     def _read_options(self, validate: Any, args: list[str], via: str) -> Any:
-        """Removes -p NAME from the project's addopts. That module may be missing, with the project's folder of tests."""
+        """Removes -p NAME from the project's addopts. That module may have been in a replaced folder of tests."""
         if "PYTEST_ADDOPTS" in via or not self._has_projects_settings():
             return validate(args, via)
         kept, words = [], iter(args)

@@ -142,6 +142,8 @@ struct reading {
     bool is_settings; /* the file at hand */
     struct buf bytes; /* of it, then */
     struct buf patterns;
+    struct buf toml_patterns; /* of pytest.toml, which `patterns` and `has_pytest` leave out */
+    bool has_toml;
     char **files; /* Python files */
     size_t file_count;
     size_t file_capacity;
@@ -167,6 +169,9 @@ static void take_settings(struct given *self, struct reading *reading, const cha
         free(self->settings_path);
         self->settings = mem_strdup(buf_str(&text));
         self->settings_path = mem_strdup(path);
+    } else if (ends_with(base, "pytest.toml")) {
+        reading->has_toml = true;
+        given_patterns(buf_str(&text), &reading->toml_patterns);
     } else if (strstr(buf_str(&text), mark_of(base))) {
         self->has_pytest = true;
         given_patterns(buf_str(&text), &reading->patterns);
@@ -213,15 +218,16 @@ static int by_text(const void *a, const void *b)
     return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
-static int choose_modules(struct given *self, struct reading *reading, struct err *err)
+static int choose_modules(struct given *self, const struct reading *reading,
+                          const struct buf *patterns, struct err *err)
 {
     self->modules = mem_new_array(reading->file_count + 1, sizeof *self->modules);
     self->files = mem_new_array(reading->file_count + 1, sizeof *self->files);
     for (size_t i = 0; i < reading->file_count; i++) {
-        bool is_module = given_is_module(reading->files[i], buf_str(&reading->patterns));
+        bool is_module = given_is_module(reading->files[i], buf_str(patterns));
         char **to =
             is_module ? &self->modules[self->module_count++] : &self->files[self->file_count++];
-        *to = steal_ptr(&reading->files[i]);
+        *to = mem_strdup(reading->files[i]);
     }
     qsort(self->modules, self->module_count, sizeof *self->modules, by_text);
     qsort(self->files, self->file_count, sizeof *self->files, by_text);
@@ -237,12 +243,20 @@ struct given *given_read(int fd, struct err *err)
     static const struct bundle_visitor visitor = {begin_item, keep_content, end_item};
     struct reading reading = {.given = self};
     int rc = bundle_walk(fd, &visitor, &reading, err);
+    if (!rc && reading.has_toml) {
+        self->without_toml = mem_new(sizeof *self);
+        self->without_toml->has_pytest = self->has_pytest;
+        self->has_pytest = true;
+        rc = choose_modules(self->without_toml, &reading, &reading.patterns, err);
+    }
     if (!rc)
-        rc = choose_modules(self, &reading, err);
+        rc = choose_modules(self, &reading,
+                            reading.has_toml ? &reading.toml_patterns : &reading.patterns, err);
     for (size_t i = 0; i < reading.file_count; i++)
         free(reading.files[i]);
     free(reading.files);
     buf_fini(&reading.patterns);
+    buf_fini(&reading.toml_patterns);
     buf_fini(&reading.bytes);
     if (!rc)
         return self;
@@ -262,11 +276,27 @@ static void drop_paths(struct given *self)
     self->module_count = self->file_count = 0;
 }
 
+void given_ignore_toml(struct given *self)
+{
+    owned_mem struct given *other = steal_ptr(&self->without_toml);
+    if (!other)
+        return;
+    drop_paths(self);
+    self->modules = other->modules;
+    self->module_count = other->module_count;
+    self->files = other->files;
+    self->file_count = other->file_count;
+    self->has_pytest = other->has_pytest;
+}
+
 void given_free(struct given *self)
 {
     if (!self)
         return;
     drop_paths(self);
+    if (self->without_toml)
+        drop_paths(self->without_toml);
+    free(self->without_toml);
     json_decref(self->survey);
     free(self->settings);
     free(self->settings_path);
@@ -283,6 +313,13 @@ static void write_paths(struct json_out *json, const char *key, char *const *pat
     for (size_t i = 0; i < count; i++)
         json_out_str(json, paths[i]);
     json_out_close_array(json);
+}
+
+static void write_choice(struct json_out *json, const struct given *self)
+{
+    write_paths(json, "modules", self->modules, self->module_count);
+    write_paths(json, "files", self->files, self->file_count);
+    json_out_key_bool(json, "pytest", self->has_pytest);
 }
 
 static void write_solution(struct json_out *json, const struct given_solution *solution)
@@ -302,13 +339,17 @@ void given_write(struct json_out *json, const struct given *self)
 {
     json_out_key(json, "given");
     json_out_open_object(json);
-    write_paths(json, "modules", self->modules, self->module_count);
-    write_paths(json, "files", self->files, self->file_count);
+    write_choice(json, self);
     if (self->settings) {
         json_out_key_str(json, "settings", self->settings);
         json_out_key_str(json, "settings_path", self->settings_path);
     }
-    json_out_key_bool(json, "pytest", self->has_pytest);
+    if (self->without_toml) {
+        json_out_key(json, "without_toml");
+        json_out_open_object(json);
+        write_choice(json, self->without_toml);
+        json_out_close_object(json);
+    }
     write_solution(json, &self->solution);
     json_out_close_object(json);
 }
@@ -336,6 +377,13 @@ static bool take_paths(const json_t *list, char ***paths, size_t *count)
         (*paths)[(*count)++] = mem_strdup(path);
     }
     return true;
+}
+
+static bool take_choice(const json_t *from, struct given *to)
+{
+    to->has_pytest = json_in_bool(from, "pytest", false);
+    return take_paths(json_object_get(from, "modules"), &to->modules, &to->module_count) &&
+           take_paths(json_object_get(from, "files"), &to->files, &to->file_count);
 }
 
 static bool take_solution(const json_t *from, struct given_solution *to)
@@ -382,13 +430,13 @@ struct given *given_from_json(const json_t *project)
     struct given *self = mem_new(sizeof *self);
     const char *settings = json_in_str(from, "settings", NULL);
     const char *path = json_in_str(from, "settings_path", NULL);
-    self->has_pytest = json_in_bool(from, "pytest", false);
+    const json_t *other = json_object_get(from, "without_toml");
+    self->without_toml = other ? mem_new(sizeof *self) : NULL;
     if (settings && is_path(path) && strlen(settings) <= (size_t)3 * GIVEN_SETTINGS_MAX) {
         self->settings = mem_strdup(settings);
         self->settings_path = mem_strdup(path);
     }
-    if (take_paths(json_object_get(from, "modules"), &self->modules, &self->module_count) &&
-        take_paths(json_object_get(from, "files"), &self->files, &self->file_count) &&
+    if (take_choice(from, self) && (!other || take_choice(other, self->without_toml)) &&
         !settings == !self->settings &&
         take_solution(json_object_get(from, "solution"), &self->solution))
         return self;

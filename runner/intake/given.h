@@ -33,6 +33,8 @@ struct given {
     char *settings;      /* the text of their testmesh.ini, as saved_text() gives it, or NULL */
     char *settings_path; /* set with it */
     bool has_pytest;     /* pytest's settings came along */
+    /* If they have a pytest.toml: `modules`, `files` and `has_pytest` without it; else NULL. */
+    struct given *without_toml;
     struct given_solution solution;
     json_t *survey; /* the report of given_take_survey(), owned; or NULL */
 };
@@ -40,6 +42,9 @@ struct given {
 /* Reads a bundle from the front of `fd`, borrowed. Returns owned, NULL on error. Errors:
  * ERR_CORRUPT, ERR_IO; ERR_UNPROCESSABLE "archive-too-large" for more than GIVEN_MODULES_MAX. */
 struct given *given_read(int fd, struct err *err);
+
+/* For the earlier rules of marking, which do not know pytest.toml. Call it before the survey. */
+void given_ignore_toml(struct given *self);
 
 /* NULL is fine. */
 void given_free(struct given *self_owned);

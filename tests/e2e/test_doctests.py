@@ -40,6 +40,14 @@ def test_marks(node: Node, tests: dict[str, str]) -> None:
         "good": 20, "half": 10, "broken": 0, "absent": 0}
 
 
+@pytest.mark.parametrize("version", ["", *(pytest.param(pin, marks=pytest.mark.soak)
+                                           for pin in ("==6.2.5", "==7.4.4", "==8.3.5"))])
+def test_a_hidden_file_of_examples_is_absent_from_visible_tests(node: Node, version: str) -> None:
+    tests = {"test_add.py": f"import os\n{ADD}    assert not os.path.exists('examples.py')", "examples.py": repr(MUL),
+             "pytest.ini": "[pytest]\naddopts = --doctest-modules", "testmesh.ini": "[hidden]\nexamples.py = name"}
+    test_marks(node, {**tests, "requirements.txt": "pytest" + version})
+
+
 @pytest.mark.quick
 def test_check50_is_refused_by_name(node: Node) -> None:
     response = node.post_zip(zips.of_files(CLASS), fields=fields_of({".cs50.yml": "check50: true\n"}))

@@ -28,7 +28,8 @@ LOADERS = {
     "conftest": {"conftest.py": MENDS},
     "option": {"pytest.ini": "[pytest]\naddopts = -p mine"},
     "imported": {"calc.py": HALF + "pytest_plugins = ['mine']"},
-    "package": {"pyproject.toml": '[project]\nname = "calc"\nversion = "1"\n[project.entry-points.pytest11]\nm = "mine"'},
+    "package": {"pyproject.toml": '[project]\nname = "calc"\nversion = "1"\n'
+                                  '[project.entry-points.pytest11]\nm = "mine"'},
     "metadata": {"m-1.dist-info/entry_points.txt": "[pytest11]\nm = mine", "m-1.dist-info/METADATA": "Name: m"},
 }
 RESERVED = {".testmesh/run.json": json.dumps({"paths": ["other"], "env": {"PYTEST_ADDOPTS": "-p mine"}}),
@@ -51,8 +52,8 @@ def column(document: dict[str, Any], key: str) -> dict[str, Any]:
 
 def reproduce(node: Node, document: dict[str, Any], student: str, folder: Path) -> str:
     """The output of run.sh, with this Python in place of a new environment."""
-    subprocess.run([PROGRAM, "repro", document["id"], student, MODULE, "--to", folder, "--node", f"http://{node.address}"],
-                   capture_output=True, check=True)
+    subprocess.run([PROGRAM, "repro", document["id"], student, MODULE, "--to", folder,
+                    "--node", f"http://{node.address}"], capture_output=True, check=True)
     (folder / "env/bin").mkdir(parents=True)
     (folder / "env/ready").touch()
     (folder / "env/bin/python").write_text(f'#!/bin/sh\nexec "{sys.executable}" "$@"')
@@ -70,7 +71,7 @@ def test_they_are_not_loaded_and_a_note_says_so(node: Node, tmp_path: Path) -> N
         assert {name for name in notes if "own_plugins = yes" in str(notes[name])} == {*LOADERS, "honest"}
         assert ".testmesh is left out: the name is reserved" in notes["reserved"]
     note = "the project's conftest.py is not loaded for the instructor's tests"
-    assert note in node.get(f"/evaluation/{document['id']}/feedback/conftest").body.decode()
+    assert note in node.get(f"/evaluation/{document['id']}/feedback.txt?project=conftest").body.decode()
     said = reproduce(node, document, "conftest", tmp_path / "a")
     assert "1 failed, 1 passed" in said and note in said
     assert "2 passed" in reproduce(node, document, "honest", tmp_path / "b")
@@ -89,7 +90,8 @@ def test_the_students_own_tests_keep_their_conftest(node: Node) -> None:
                                    "def test_theirs():\n    assert pytest.main(['mine/test_own.py']) == 0",
              "testmesh.ini": "own_tests = count"}
     document = grade(node, {"ana": own, "rui": {}}, tests)
-    assert {path: (module["passed"], module["failed"]) for path, module in document["module_results"]["ana"].items()} == {
+    modules = document["module_results"]["ana"]
+    assert {path: (module["passed"], module["failed"]) for path, module in modules.items()} == {
         "mine/test_given.py": (1, 1), "mine/test_own.py": (1, 0)}
 
 
@@ -107,7 +109,8 @@ def test_decorated_tests_follow_the_key(node: Node, value: str, mark: int) -> No
 
 @pytest.mark.soak
 def test_the_plugin_of_a_built_project_is_not_loaded(node: Node) -> None:
-    built = {"pyproject.toml": LOADERS["package"]["pyproject.toml"] + '\n[tool.setuptools]\npy-modules = ["calc", "mine"]'}
+    built = {"pyproject.toml": LOADERS["package"]["pyproject.toml"]
+             + '\n[tool.setuptools]\npy-modules = ["calc", "mine"]'}
     document = grade(node, {"ivo": built, "ana": {**built, "calc.py": GOOD}},
                      {**TESTS, "testmesh.ini": "install = editable\nsetup = true"})
     assert column(document, "nota") == {"ivo": 10, "ana": 20}
@@ -122,8 +125,8 @@ def test_the_instructors_settings_win(node: Node) -> None:
     assert "the instructor's settings for pytest replace those in checks/tox.ini" in column(document, "notes")["nearer"]
 
 
-@pytest.mark.parametrize("version", ["", pytest.param("==6.2.5", marks=pytest.mark.soak),
-                                     pytest.param("==7.4.4", marks=pytest.mark.soak)])
+@pytest.mark.parametrize("version", ["", *(pytest.param(pin, marks=pytest.mark.soak)
+                                           for pin in ("==6.2.5", "==7.4.4", "==8.3.5"))])
 def test_an_installed_plugin_is_loaded_and_cannot_be_shadowed(node: Node, version: str) -> None:
     tests = {**TESTS, MODULE: TESTS[MODULE].replace("(five)", "(five, mocker)"),
              "requirements.txt": f"pytest{version}\npytest-mock"}

@@ -183,7 +183,8 @@ TESTMOD = "if __name__ == '__main__':\n    import doctest\n    doctest.testmod(%
 def test_settings_choose_the_files_that_pytest_collects(tmp_path: Path, name: str, settings: str) -> None:
     examples = {**dict.fromkeys(["a.py", "docs/b.py", "docs/old/c.py", "build/d.py", "__main__.py", "e.py"], EXAMPLES),
                 **dict.fromkeys(["test_a.txt", "a.rst", "README.rst", "docs/old/test_c.txt", "docs/old/c.rst"], MUL)}
-    tests = {**examples, "docs/b.ex": MUL, "test_add.py": ADD, "conftest.py": "collect_ignore = ['e.py']", name: settings}
+    tests = {**examples, "docs/b.ex": MUL, "test_add.py": ADD, "conftest.py": "collect_ignore = ['e.py']",
+             name: settings}
     said = python(formats.write(tmp_path / "own", {**tests, "calc.py": ""}), "-m", "pytest", "--collect-only", "-q")
     wanted = set(re.findall(r"(?m)^(\S+)::", said))
     report = formats.survey(tmp_path, tests).report
@@ -213,7 +214,8 @@ def test_the_examples_of_testmod_run(tmp_path: Path) -> None:
     tests = {"test_add.py": EXAMPLES + ADD + TESTMOD % "",
              "script.py": "'>>> calc.add(n, n)\\n4...'\nimport calc\n"
                           + TESTMOD % "extraglobs={'n': 200}, optionflags=doctest.ELLIPSIS",
-             "run.py": "import calc\n" + TESTMOD % "calc", "calc.py": "def mul(a, b):\n    '>>> mul(2, 3)\\n6'\n    return 6"}
+             "run.py": "import calc\n" + TESTMOD % "calc",
+             "calc.py": "def mul(a, b):\n    '>>> mul(2, 3)\\n6'\n    return 6"}
     results = formats.survey(tmp_path, tests).run({"calc.py": STUDENTS["half"]})
     assert passes(results) == {"test_add": True, "test_add.__doc__": False, "script": True, "calc.mul": False}
     assert formats.survey(tmp_path, tests, has_real_runners=False).report["modules"] == ["test_add.py"]
@@ -231,6 +233,13 @@ def test_a_file_of_examples_needs_no_students_file_of_its_name(tmp_path: Path) -
 ])
 def test_examples_that_do_not_run_are_named(tmp_path: Path, tests: dict[str, str], words: str) -> None:
     assert words in str(formats.survey(tmp_path, tests, {"pairs": "yes"} if "1.in" in tests else {}).report["warnings"])
+
+
+@pytest.mark.parametrize("row, is_readable", [("examples.py", False), ("examples.py::examples", True)])
+def test_hidden_examples_that_stay_readable_are_named(tmp_path: Path, row: str, is_readable: bool) -> None:
+    tests = {"examples.py": f"{EXAMPLES}def more():\n    {MUL!r}"}
+    warnings = formats.survey(tmp_path, tests, hidden={row: "name"}).report["warnings"]
+    assert ("can read the hidden examples of examples.py" in str(warnings)) == is_readable
 
 
 def test_a_hidden_docstring_runs_apart(tmp_path: Path) -> None:
