@@ -119,7 +119,8 @@ static struct doc_module *list_modules(const struct project *project, const stru
     if (*count > 0)
         memcpy(all, from->modules, *count * sizeof *all);
     for (size_t i = 0; i < own_count; i++)
-        if (!doc_is_given(grading_of(project), doc_without_second(grading_of(project), own->modules[i].path)))
+        if (!doc_is_given(grading_of(project),
+                          doc_without_second(grading_of(project), own->modules[i].path)))
             all[(*count)++] = own->modules[i];
     if (own_count > 0)
         qsort(all, *count, sizeof *all, by_path);

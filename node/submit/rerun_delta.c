@@ -1,8 +1,8 @@
 /* The submission that runs an evaluation again: which projects it has, and what is kept. */
 #include "node/doc/doc_copy.h"
+#include "node/doc/doc_runs.h"
 #include "node/marks/names.h"
 #include "node/marks/student.h"
-#include "node/doc/doc_runs.h"
 #include "node/score/kept_weights.h"
 #include "node/score/parts.h"
 #include "node/submit/rerun_match.h"

@@ -26,7 +26,7 @@ if TYPE_CHECKING:  # server.py supplies these at run time
     import watch
 
 r = records
-load_whole: Any  # server.py sets it
+load_whole: Any = None  # server.py sets it
 
 # Options of pytest's that choose tests, end a run early or do something else than run: only those of
 # whoever asked for the run count.
