@@ -12,7 +12,7 @@ import os
 import posixpath
 import re
 import shlex
-from typing import Any, NamedTuple
+from typing import Any, Collection, NamedTuple
 
 from . import AFTER_PUBLISHED, HIDDEN, VISIBLE, Refusal, Tree, _shell
 from ._python import dotted, parse
@@ -197,7 +197,25 @@ def read_script(tree: Tree, script: str) -> Route:
         reasons.append("the tests use load_tests")
     if len(texts) > 1 and any(map(COMPILES.search, texts)):
         reasons.append("one module may compile a program for the others")
+    reasons.append(explain_folders(tree, runner, replaced))
     return route._replace(why=next(filter(None, reasons), ""), replaced=tuple(replaced))
+
+
+def explain_folders(tree: Tree, runner: Runner, replaced: Collection[str]) -> str:
+    """The reason why the tests need the real folders of /autograder, or "". Without the script, `source` is a link,
+    and `submission` lacks the files that the instructor has, too."""
+    for path, text in list_python(tree).items() if tree.has_real_runners else ():
+        if path == runner.path or "gradescope_utils/" in path:
+            continue
+        if re.search(r"""\.\.(/|["'], *["'])(submission|source/)""", text):
+            return "%s has a relative path that leaves /autograder/source" % path
+        names = re.findall(r"/submission/([\w./-]+)", text)
+        for listed in re.findall(r"\bcheck_submitted_files\(\s*(\[\s*[\"'][^]]*)?", text):
+            names += re.findall(r"""["']([\w./ -]+)["']""", listed or text)
+        for name in names:
+            if name in tree.paths and name not in replaced:
+                return "%s looks for a submitted %s, and you have a file of that name" % (path, name)
+    return ""
 
 
 def follow_script(route: Route, lines: list[str], starts: str) -> Route:

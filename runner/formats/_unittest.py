@@ -23,6 +23,7 @@ from ._decorators import Claim, choose_visibility
 from ._scores import Events, Scorer, function_of
 from .load_tests import doctest_of, flatten, name_test, public
 
+RUNNER_FRAMES = 8  # of run_tests.py and unittest's suites, below a test
 FIXTURE_FAILED = ("the set-up or teardown of a class or module of tests raised an exception; Gradescope would give no "
                   "result, but here the tests that ran count")
 
@@ -88,6 +89,7 @@ class Plugin:
         self.modules = {os.path.join(job.root, module.path): module for module in job.modules}
         self.given = {os.path.join(job.root, path) for path in job.given}
         self.places: dict[Any, int] = {}  # of the items in unittest's order, which no other plugin may change
+        self.extra_frames = 0  # of pytest; they must not count against the recursion limit
         self.suite: Any = unittest.TestSuite()
         self.fixtures: Events | None = None  # of the set-up of the current class
         needs_home = job.data["needs_home"] or job.data["starts_at_home"]
@@ -265,6 +267,9 @@ class Plugin:
         """The steps of TestSuite.run() before a test. The tests of a module whose set-up failed share that error."""
         if self.fault or self.fixtures:
             return
+        if not self.extra_frames:
+            self.extra_frames = len(list(traceback.walk_stack(sys._getframe()))) - RUNNER_FRAMES
+            sys.setrecursionlimit(min(sys.getrecursionlimit() + self.extra_frames, 2**31 - 1))
         result = self.scorer.result
         with self.listen() as self.fixtures:
             self.suite._handleModuleFixture(item.test, result)

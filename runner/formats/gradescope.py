@@ -71,6 +71,9 @@ def survey(tree: Tree) -> Found | None:
     packages, warnings = _gradescope.read_setup(tree, route.script)
     if runner.more:
         warnings.append("%s is not run, so the marks may differ from Gradescope's: %s" % (runner.path, runner.more))
+    folders = _gradescope.explain_folders(tree, runner, route.replaced)
+    if folders:
+        warnings.append("a test may fail unless run_autograder runs: " + folders)
     if runner.note:
         warnings.append("%s: %s" % (runner.path, runner.note))
     if not has_weights:

@@ -61,6 +61,9 @@ def test_what_students_see(tmp_path: pathlib.Path) -> None:
     ({"run_autograder": SCRIPT.replace("n/calc.py", "n/*.py").replace("e/calc.py", "e")}, "may replace calc.py"),
     ({"run_tests.py": RUNNER.replace("(visibility", "(post_processor=late, visibility")}, "run_tests.py, line 5"),
     ({"run_tests.py": RUNNER.replace('discover("tests")', "discover(NAME)")}, "does not name one folder"),
+    ({"tests/test_b.py": 'open("../submission/calc.py")'}, "a relative path"),
+    ({"tests/test_b.py": 'check_submitted_files(["calc.py", "README"])', "README": ""}, "a submitted README"),
+    ({"tests/test_b.py": 'check_submitted_files(["calc.py"]), open("README")', "README": ""}, None),
     ({"run_tests.py": ""}, "no tests for gradescope-utils"),
     ({"tests/test_build.py": 'os.system("make")'}, "may compile")])
 def test_a_script_runs_if_it_does_more_than_the_template(tmp_path: pathlib.Path, change: dict, why: str | None) -> None:

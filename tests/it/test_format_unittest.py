@@ -44,6 +44,9 @@ class Odd(unittest.IsolatedAsyncioTestCase):
     def test_exits(self, set_score=None):
         set_score(6)
         sys.exit(0)
+    @weight(19)
+    def test_recursion(self, depth=970):
+        if depth: self.test_recursion(depth - 1)
     @weight(17)
     @unittest.expectedFailure
     def test_expected(self): self.fail()
