@@ -9,7 +9,6 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-import released
 import zips
 from mesh import Mesh
 from node import PROGRAM, Answer, Node, environment
@@ -132,14 +131,6 @@ def test_recipes_of_tox_a_date_and_a_lock_file_are_repeated(tmp_path: Path) -> N
             for again, project in rerun(node, id), finish(node, post(node, {**files, "testmesh.ini": ini})):
                 assert (project["passed"], project["failed"], project["notes"]) == (1, 0, first["notes"]), project
                 assert show(node, again, "--recipe") == ini
-
-
-@pytest.fixture(scope="module")
-def old_program() -> str:
-    try:
-        return released.program(released.LATEST)
-    except released.NoHistory as why:
-        pytest.skip(str(why))
 
 
 @pytest.mark.ci

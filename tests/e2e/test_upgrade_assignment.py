@@ -6,7 +6,6 @@ from typing import Any
 
 import calculators
 import pytest
-import released
 import zips
 from course import STAFF, Course, ask, mesh_with_tokens, token_options
 from gate import Gate
@@ -18,14 +17,6 @@ pytestmark = pytest.mark.ci
 TESTS = {calculators.MODULE: calculators.TESTS,
          "testmesh.ini": "[testmesh]\nscale = 100\n\n[points]\ntest_add = 3\ntest_mul = 2\ntest_div = 5\n"}
 ROSTER = "Ana\nRui\nZoé\n"
-
-
-@pytest.fixture(scope="module")
-def old_program() -> str:
-    try:
-        return released.program(released.LATEST)
-    except released.NoHistory as why:
-        pytest.skip(str(why))
 
 
 def adjust(course: Course, student: str, mark: float) -> None:

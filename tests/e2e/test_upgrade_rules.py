@@ -8,7 +8,6 @@ import classrooms
 import gradescope_course
 import ipynb
 import pytest
-import released
 import zips
 from course import STAFF, Course, ask, mesh_with_tokens, token_options
 from node import PROGRAM, Node
@@ -43,7 +42,7 @@ LESSONS = {
     "classroom": Lesson({**{path: text for path, text in classrooms.WORKFLOW.items() if path != "calc_test.py"},
                          "tests/calc_test.py": classrooms.CALC_TEST}, *list(classrooms.SUBMISSIONS.values())[:2]),
 }
-IN_CI = ("conftest", "package", "gradescope")
+IN_CI = ("gradescope",)
 
 
 def pack(**students: Files) -> tuple[str, str, bytes]:
@@ -66,14 +65,6 @@ def grade(node: Node, lesson: Lesson) -> Any:
 
 def marks(document: Any) -> Marks:
     return {name: row["nota"] for name, row in document["projects"].items()}
-
-
-@pytest.fixture(scope="module")
-def old_program() -> str:
-    try:
-        return released.program(released.LATEST)
-    except released.NoHistory as why:
-        pytest.skip(str(why))
 
 
 @pytest.fixture

@@ -46,7 +46,8 @@ def marks(document: Any) -> list[float | None]:
 @pytest.mark.parametrize("tests, words, trusted", [
     (LACKING, "yaml in test_calc.py, line 4", 0), (WITH_ANSWERS, "an empty project and all submissions", 20)],
     ids=["package", "answers"])
-def test_the_client_gives_marks_only_on_trust(node: Node, tmp_path: Path, tests: Files, words: str, trusted: int) -> None:
+def test_the_client_gives_marks_only_on_trust(node: Node, tmp_path: Path, tests: Files, words: str,
+                                              trusted: int) -> None:
     def client(*arguments: str) -> subprocess.CompletedProcess[str]:
         return subprocess.run([PROGRAM, *arguments, "--node", node.address], cwd=tmp_path, capture_output=True,
                               text=True, timeout=300, check=False)
@@ -70,8 +71,8 @@ def test_the_client_gives_marks_only_on_trust(node: Node, tmp_path: Path, tests:
 
 @pytest.mark.parametrize("tests, place", [
     ({"test_a.py": TESTS, "test_b.py": TESTS, "conftest.py": "import yaml\n"}, "conftest.py, line 1"),
-    ({"test_a.py": TESTS, "test_b.py": "import aid\ndef test_b(): aid.read()\n", "aid.py": "def read():\n import yaml\n"},
-     "aid.py, line 2"),
+    ({"test_a.py": TESTS, "test_b.py": "import aid\ndef test_b(): aid.read()\n",
+      "aid.py": "def read():\n import yaml\n"}, "aid.py, line 2"),
     (DECORATED, "tests/test_calc.py, line 1"),
     ({**DECORATED, "testmesh.ini": "gradescope = run_autograder\nmaximum = 10\n"}, "tests/test_calc.py, line 1"),
     ({"test_calc.py": TESTS + "def test_load(): import yaml\n",
