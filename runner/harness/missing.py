@@ -16,7 +16,8 @@ AUTOGRADER = r"(?:/|/work/\.)autograder/source/(.*)"  # the link in a sandbox, o
 IMPORTLIB = ("<frozen importlib", os.path.join(os.path.dirname(os.__file__), "importlib", ""))
 # A frame of a printed traceback, in the styles of Python and of pytest; or the error, behind which pytest may name
 # the last frame.
-PRINTED = (r"(?m)^(?:[E ]*File \"(?P<path>[^\"\n]+)\", line (?P<line>\d{1,9})| *(?P<short>\S+\.py):(?P<row>\d{1,9}): in "
+PRINTED = (r"(?m)^(?:[E ]*File \"(?P<path>[^\"\n]+)\", line (?P<line>\d{1,9})"
+           r"| *(?P<short>\S+\.py):(?P<row>\d{1,9}): in "
            r"|[E ]*ModuleNotFoundError: No module named '(?P<name>[\w.]+)'"
            r"(?:\n *\n *(?P<last>\S+\.py):(?P<at>\d{1,9}): ModuleNotFoundError)?)")
 
