@@ -45,6 +45,7 @@ class Hooks:
         shell.compile.get_code_name = self._name_code
         shell.InteractiveTB.set_mode("Minimal")  # its text is not used, and takes long to colour
         shell.ask_exit = lambda: None  # exit() would end the kernel 0.1 s later, in whichever cell runs then
+        kernel._cancel_on_sigint = self._watch_task
         kernel.init_metadata, kernel.finish_metadata = self._begin, self._end
 
     def tell(self, **content: object) -> None:
@@ -75,6 +76,17 @@ class Hooks:
         self.running.close()
         return metadata
 
+    @contextlib.contextmanager
+    def _watch_task(self, task: Any) -> Iterator[None]:
+        """For a cell with `await`. ipykernel's own handler neither wakes the event loop nor stops a computation."""
+        def interrupt(number: int, frame: Any) -> None:
+            if any(each.f_code.co_filename.startswith(self.root + os.sep) for each, _ in traceback.walk_stack(frame)):
+                ring(number, frame)
+            task.get_loop().call_soon_threadsafe(task.cancel)
+
+        ring: Any = signal.signal(signal.SIGINT, interrupt)
+        yield  # limit() restores the handler
+
     def _name_code(self, source: str, transformed: str, number: int) -> str:
         """`%run` runs the cells of another notebook, each of which needs its own name for `inspect`."""
         is_here = CELL in self.place and self.request["content"]["code"].rstrip().endswith(source.rstrip())
@@ -104,7 +116,7 @@ def main(root: str, seed: int) -> None:
         os.dup2(null.fileno(), 2)
         try:
             sys.modules["debugpy"] = None  # type: ignore[assignment]  # optional, and a quarter of the start
-            import ipykernel_launcher
+            import ipykernel_launcher  # type: ignore[import-untyped]
             from ipykernel.kernelapp import IPKernelApp
 
             sys.argv[0] = ipykernel_launcher.__file__

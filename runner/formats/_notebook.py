@@ -8,7 +8,7 @@ import re
 import sys
 from typing import Any, Iterable, NamedTuple
 
-from . import Failure, Tree, decode
+from . import Failure, Job, Tree, decode
 
 IPYTHON = "ipython"
 KERNEL = ("ipykernel", "nbclient")
@@ -132,6 +132,15 @@ def has_requirements(tree: Tree) -> bool:
 def list_runners(tree: Tree) -> list[str]:
     """The packages that run the cells."""
     return [IPYTHON, *KERNEL] if tree.has_real_runners else [IPYTHON]
+
+
+def make_starter(job: Job) -> object | None:
+    """The plugin of a format whose modules need a kernel."""
+    if not (job.has_real_runners and job.modules):
+        return None
+    from ._kernel import Starter
+
+    return Starter()
 
 
 def find_packages(sources: Iterable[str]) -> list[str]:

@@ -251,12 +251,7 @@ def read_score(value: str | None) -> float | None:
     return score if score >= 0 else None
 
 
-def plugin(job: Job) -> object | None:
-    if not (job.has_real_runners and job.modules):
-        return None
-    from ._kernel import Starter
-
-    return Starter()
+plugin = _notebook.make_starter
 
 
 def cases(job: Job, module: Module) -> Iterator[Case]:

@@ -208,12 +208,7 @@ def survey_project(tree: Tree, data: Any) -> Found | None:
     return Found("otter-grader", packages=_notebook.find_project_packages(tree) + _notebook.find_packages(scripts))
 
 
-def plugin(job: Job) -> object | None:
-    if not (job.has_real_runners and job.modules):
-        return None
-    from ._kernel import Starter
-
-    return Starter()
+plugin = _notebook.make_starter
 
 
 def cases(job: Job, module: Module) -> Iterator[Case]:

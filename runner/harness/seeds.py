@@ -19,7 +19,7 @@ from _pytest.assertion.rewrite import AssertionRewritingHook
 
 if TYPE_CHECKING:  # server.py supplies these at run time
     import plugin
-    from _generators import Libraries, Scopes, States, derive
+    from _generators import Libraries, Scopes, States, derive  # type: ignore[import-not-found]
 
 
 class Seeder:

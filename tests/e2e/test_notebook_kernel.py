@@ -63,6 +63,15 @@ def test_time_limits_and_dead_kernels(node: Node) -> None:
     assert "ignored the interruption" in messages(node, document["id"], "stuck")["last"]
 
 
+def test_a_cell_with_await_is_interrupted(node: Node) -> None:
+    cells = [graded("waits", "await wait()", 1), graded("loops", "await asyncio.sleep(0)\nwhile forever: pass", 1),
+             graded("later", "pass", 2)]
+    start = "import asyncio\nforever = %d\nwait = lambda: asyncio.sleep(99 * forever)"
+    document = evaluate(node, {"ana": {"hw.ipynb": notebook(code(start % 1), *cells)}},
+                        {"hw.ipynb": notebook(code(start % 0), *cells), **LIMIT})
+    assert document["projects"]["ana"]["nota"] == 10
+
+
 def test_each_case_of_otter_has_the_time_limit(node: Node) -> None:
     test = ipynb.ok_test("q1", {"code": ">>> time.sleep(99)"}, *[{"code": ">>> time.sleep(0.4)"}] * 3, points=4)
     student = notebook(code("import otter, time\notter.Notebook().check('q1')"))

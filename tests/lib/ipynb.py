@@ -157,11 +157,12 @@ KERNEL_CELLS = {
 }
 KERNEL_POINTS = {name: points for name, (_, points) in KERNEL_CELLS.items()}
 KERNEL_SOURCE = {
+    "own.py": "",
     "p1.ipynb": notebook(code("skipped = 1", tags=["skip-execution"]),
                          *(graded(name, source, 1) for name, (source, _) in KERNEL_CELLS.items())),
     "helpers.ipynb": notebook(answer("four", "def four(): return 2 + 2"), managed("two", "TWO = 2", locked=True))}
 KERNEL_STUDENT = {
-    **KERNEL_SOURCE, "own.py": "", **dict.fromkeys(("random.py", "colorsys.py", "nbclient.py", "zmq.py"), "1 / 0"),
+    **KERNEL_SOURCE, **dict.fromkeys(("random.py", "colorsys.py", "nbclient.py", "zmq.py"), "1 / 0"),
     "helpers.ipynb": notebook(answer("four", "def four(): return 4"), managed("two", "TWO = 3", locked=True))}
 
 
