@@ -78,7 +78,7 @@ def compare(document: dict[str, Any], ours: ipynb.Points, real: ipynb.Points, ma
 
 
 @pytest.mark.parametrize("seed", range(12 if FULL else 1))
-@pytest.mark.parametrize("mode", ["tests", "run_autograder"])
+@pytest.mark.parametrize("mode", ["tests", pytest.param("run_autograder", marks=pytest.mark.soak)])
 def test_gradescope(node: Node, gradescope: str, tmp_path: pathlib.Path, mode: str, seed: int) -> None:
     tests, students = generated_classes.for_gradescope(seed)
     entries = {name: run_autograder(gradescope, tmp_path / name, tests, files) for name, files in students.items()}

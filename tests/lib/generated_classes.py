@@ -149,7 +149,7 @@ CELL_HABITS = {
     "counts": ("calls = []", "calls.append(x)\nx += len(calls) > 1"),
     "syntax": ("print 'hello'", ""),
 }
-HELPER = ipynb.notebook(ipynb.code("def same(x):\n    return x"))
+HELPER = "def same(x):\n    return x"
 HIDDEN = "### BEGIN HIDDEN TESTS\n{}\n### END HIDDEN TESTS"
 # The test cells of a question.
 QUESTIONS = (
@@ -161,6 +161,10 @@ QUESTIONS = (
     ["assert FUNCTION(0) == 0\nFUNCTION(-1) == -FACTOR"],
     ["print(FUNCTION(1))\n0;"],
     ["assert FUNCTION(1) == FACTOR\n'well done'"],
+    ["import unittest\nunittest.TestCase().assertEqual(FUNCTION(-1), -FACTOR)"],
+    ["%%capture\nassert FUNCTION(-1) == -FACTOR"],
+    ["import sys\nif FUNCTION(-1) != -FACTOR:\n    print('wrong', file=sys.stderr)"],
+    ["assert FUNCTION(1) == FACTOR\n" + HIDDEN.format("POINTS / (1 + (FUNCTION(-1) != -FACTOR))")],
 )
 
 
@@ -186,7 +190,7 @@ def for_nbgrader(seed: int) -> GeneratedClass:
             for at, text in enumerate(texts):
                 shown = text if is_source else rng.choice((text.partition("###")[0], "pass"))
                 cells.append(ipynb.graded(f"test{factor}_{at}", fill(shown, factor, points), points))
-        return {"hw1.ipynb": ipynb.notebook(*cells), "helper.ipynb": HELPER}
+        return {"hw1.ipynb": ipynb.notebook(*cells), "helper.ipynb": ipynb.notebook(ipynb.code(HELPER))}
 
     solution = function("### BEGIN SOLUTION", RIGHT, "### END SOLUTION")
     return GeneratedClass(files((fill(solution, factor) for factor, _, _ in questions), True),
@@ -208,13 +212,14 @@ def otter_question(rng: random.Random, factor: int) -> str:
 
 
 def for_otter(seed: int) -> GeneratedClass:
+    """The helper is a script, because otter-grader refuses a second notebook."""
     rng = random.Random(seed)
     tests = {path: text for path, text in ipynb.AUTOGRADER.items() if not path.startswith("tests/")}
-    tests.update({"files/helper.ipynb": HELPER, "otter_config.json": json.dumps({"seed": seed})})
+    tests.update({"files/helper.py": HELPER, "otter_config.json": json.dumps({"seed": seed})})
     for factor, _ in enumerate(QUESTIONS, 2):
         tests[f"tests/q{factor}.py"] = fill(otter_question(rng, factor), factor)
     endings = ([], ["grader.check('qFACTOR')"], ["grader.check('qFACTOR')", "FUNCTION = abs"])
     return GeneratedClass(tests, {
         name: ipynb.handed_in(*(ipynb.code(fill(text, factor)) for factor, answer in enumerate(written, 2)
-                                for text in (answer, *rng.choice(endings))))
+                                for text in (answer.replace(".ipynb", ".py"), *rng.choice(endings))))
         for name, written in answers(rng).items()})
