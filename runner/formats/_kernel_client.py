@@ -53,7 +53,7 @@ class Client(NotebookClient):
     def __init__(self, hear: Callable[[Any, str], None]) -> None:
         quiet = logging.Logger(OURS, logging.CRITICAL)
         super().__init__(NotebookNode(cells=[]), allow_errors=True, iopub_timeout=NEVER_S, record_timing=False,
-                         store_widget_state=False, log=quiet)
+                         log=quiet)
         nbbase.validate = lambda *_, **__: None  # no output is saved, and the schema takes 60 ms to compile
         self.hear = hear
         self.printed = ""

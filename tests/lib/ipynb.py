@@ -148,6 +148,10 @@ KERNEL_CELLS = {
     "shell": ("!echo x >&2", 1),
     "unknown_magic": ("%nonsense", 0),
     "cleared": ("print('x', file=sys.stderr)\nfrom IPython.display import clear_output\nclear_output()", 1),
+    "widget": ("import comm\nstate = {'_model_module': '@jupyter-widgets/output', '_model_name': 'OutputModel'}\n"
+               "widget = comm.create_comm(target_name='jupyter.widget', data={'state': state})\n"
+               "widget.send({'state': {'msg_id': get_ipython().parent_header['header']['msg_id']}})\n"
+               "print('x', file=sys.stderr, flush=True)", 1),
     "long": ("print('\\n' * 1000, flush=True)\nprint('x', file=sys.stderr)", 1),
     "jupyter": ("assert type(get_ipython()).__name__ == 'ZMQInteractiveShell' and sys.argv[1] == '-f'", 1),
     "shadowed": ("import colorsys, own\nrandom.choice, colorsys.rgb_to_hls", 1),
