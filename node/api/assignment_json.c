@@ -44,7 +44,8 @@ static void put_attempt(const struct ledger *ledger, const struct ledger_row *ro
     json_out_key_bool(out, "by_staff", files->of.by_staff);
     json_out_key_str(out, "status", states[is_withheld ? MARKING_UNMARKED : attempt->state]);
     json_out_key_str(out, "message",
-                     is_withheld ? "No mark yet: " RESULT_WITHHELD "." : troubles_of_attempt(attempt));
+                     is_withheld ? "No mark yet: " RESULT_WITHHELD "."
+                                 : troubles_of_attempt(attempt));
     json_out_key_bool(out, "permitted", attempt->is_permitted);
     json_out_key(out, "counts");
     if (is_hidden && attempt->is_permitted && ledger->assignment->settings.counts_best)

@@ -54,7 +54,7 @@ struct assignment_tests {
     uint64_t id;       /* of the check */
     uint64_t previous; /* the check before the last change; 0: none */
     uint64_t changed_ms;
-    uint64_t seed; /* secret; stays when the tests change */
+    uint64_t seed;          /* secret; stays when the tests change */
     enum doc_marking rules; /* stay too */
     uint32_t scale;
     bool has_solution;

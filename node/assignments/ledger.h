@@ -44,8 +44,8 @@ struct ledger {
     size_t pending;                      /* permitted attempts that wait for a mark */
     size_t stalled;                      /* those that wait for edits_retry() instead */
     size_t strays; /* runs of students whom the roster lacks; they are ignored */
-    /* Why no mark of an attempt may be shown: the counted ones share a symptom (symptoms.h). Static,
-     * and follows "because"; or NULL. */
+    /* Why no mark of an attempt may be shown: the counted ones share a symptom (symptoms.h).
+     * Static, and follows "because"; or NULL. */
     const char *withheld;
 
     /* private */

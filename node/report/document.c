@@ -566,8 +566,7 @@ char *document_tag(const struct doc *doc, const struct doc *review, const struct
                    struct gaps gaps, enum audience audience)
 {
     return mem_printf("%" PRIu64 "-%" PRIx64 "-%" PRIx64 "-%d", doc->id,
-                      doc->digest ^ (review ? review->digest : 0) ^
-                          hash_u64(&gaps, sizeof gaps),
+                      doc->digest ^ (review ? review->digest : 0) ^ hash_u64(&gaps, sizeof gaps),
                       doc_is_final(doc) ? 0 : live->revision, (int)audience);
 }
 

@@ -28,7 +28,7 @@ struct marking {
     enum marking_state state; /* this and the next fields need `of.student` */
     uint32_t nota_e5;         /* if MARKING_MARKED; without a deduction */
     uint32_t scale;
-    struct hash tree; /* of the student's files; none while they are not cloned */
+    struct hash tree;         /* of the student's files; none while they are not cloned */
     struct symptoms symptoms; /* if MARKING_MARKED, and the tests are not trusted */
 };
 

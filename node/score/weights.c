@@ -640,7 +640,9 @@ bool weights_lack_maximum(const struct weights *self)
     if (self->maximum > 0 || grading->control_count > DOC_CONTROL_SOLUTION)
         return false;
     for (size_t i = 0; i < grading->point_count; i++)
-        has_weights |= grading->points[i].is_of_format && grading->points[i].milli > 0;
+        has_weights |=
+            grading->points[i].is_of_format &&
+            (grading->points[i].milli > 0 || strcmp(grading->points[i].what, WEIGHTS_ALL) == 0);
     for (size_t i = 0; i < self->function_count; i++) {
         const struct weights_function *function = &self->functions[i];
         /* A test that nobody could import has not told its points yet. */

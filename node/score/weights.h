@@ -27,7 +27,8 @@
 #define WEIGHTS_POINT                                                                              \
     ((uint64_t)CREDIT_POINT) /* the unit of every worth is 1/WEIGHTS_POINT point */
 
-#define WEIGHTS_ALL "the assignment" /* a format's row of points for all modules together */
+/* A format's row of points for all modules together. With 0, only a run tells the points. */
+#define WEIGHTS_ALL "the assignment"
 
 /* One function in one project or control. */
 struct weights_row {

@@ -51,11 +51,11 @@ struct submit_input {
     struct rerun_request rerun;   /* SUBMIT_RERUN, as is the next field */
     uint64_t rerun_of;            /* for SUBMIT_HAND_IN: an evaluation that has the needed files */
 
-    uint64_t assignment; /* SUBMIT_CHECK: whose tests these are to be; or 0 */
-    uint64_t seed;       /* of these tests; 0: a new one */
+    uint64_t assignment;    /* SUBMIT_CHECK: whose tests these are to be; or 0 */
+    uint64_t seed;          /* of these tests; 0: a new one */
     enum doc_marking rules; /* with `seed`: of the tests that these replace */
-    struct delta draft;  /* SUBMIT_HAND_IN: of graft_draft() */
-    struct err refusal;  /* likewise: ends it unless it repeats an accepted request; or ERR_NONE */
+    struct delta draft;     /* SUBMIT_HAND_IN: of graft_draft() */
+    struct err refusal; /* likewise: ends it unless it repeats an accepted request; or ERR_NONE */
 };
 
 /* Wipes the secrets, and frees. */

@@ -20,7 +20,7 @@ struct rerun_request {
     bool has_changes;     /* the files that are sent are those that changed of the only project */
     char **removed;       /* paths of it that are gone */
     size_t removed_count;
-    char *options; /* JSON of submit_options.h, in the place of the earlier ones; or NULL */
+    char *options;     /* JSON of submit_options.h, in the place of the earlier ones; or NULL */
     bool trusts_tests; /* of these options; the caller sets it */
     /* Not of the JSON: the root of the only project that was sent, in its upload. Borrowed; or
      * NULL. */

@@ -90,7 +90,7 @@ class Found(NamedTuple):
     submission: str = ""             # the folder for the student's files
     starters: Sequence[str] = ()     # files and folders that do not replace the student's
     seconds: float | None = None     # the time limit of each test and of the collection, unless the instructor set one
-    maximum: float | None = None     # the points for a full mark, instead of the sum over all modules
+    maximum: float | None = None     # replaces the sum over all modules; 0: the tests have points that only a run tells
     warnings: Sequence[str] = ()
     is_exclusive: bool = False  # other formats do not count: their files are this one's data
     is_fallback: bool = False   # it counts only if no other format has modules

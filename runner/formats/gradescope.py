@@ -85,11 +85,12 @@ def survey(tree: Tree) -> Found | None:
     if "maximum" in tree.options and not tree.has_real_runners:
         warnings.append("maximum has no effect on these tests under the earlier rules of marking")
     paths = {module.path for module in found.modules}
+    unknown = 0 if has_weights and not any(test.points for module in found.modules for test in module.tests) else None
     return found._replace(
         title="Gradescope tests" + " (run directly, as run_autograder only starts them)" * bool(route.script),
         not_modules=[path for path in tree.modules if path not in paths], removed=[*route.replaced, *archives],
         packages=packages, warnings=[*warnings, *found.warnings],
-        maximum=_gradescope.read_maximum(tree) if tree.has_real_runners else None,
+        maximum=(_gradescope.read_maximum(tree) or unknown) if tree.has_real_runners else None,
         data={"has_weights": has_weights, "visibility": runner.visibility, "is_buffered": runner.is_buffered,
               "needs_home": any(map(NEEDS_HOME.search, texts)), **found.data})
 

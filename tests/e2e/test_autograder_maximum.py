@@ -62,6 +62,7 @@ def closed(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
 @pytest.mark.parametrize("tests, has_maximum", [
     (WHOLE, True), (PROCESSED, False), ({**PROCESSED, "testmesh.ini": SETTINGS + "maximum = 2\n"}, True),
     ({**WHOLE, "testmesh.ini": "", "tests/test_a.py": TESTS.replace("2 / 3", "1")}, True),
+    ({**WHOLE, "testmesh.ini": "", "tests/test_a.py": TESTS.replace("2 / 3", "abs(2)")}, False),
     ({**WHOLE, "testmesh.ini": "", "tests/test_a.py": TESTS.replace("2 / 3", "1", 1).replace("2 / 3", "abs(2)")},
      False)])
 def test_an_assignment_needs_a_maximum(closed: Node, tmp_path: pathlib.Path, tests: dict[str, str],
