@@ -170,10 +170,11 @@ QUESTIONS = (
 
 def answers(rng: random.Random) -> dict[str, list[str]]:
     """A cell for each question, by student. Habits come with right answers, which do not mask their effect."""
-    cells = shuffled(rng, [*(f"{top}\n{function(line, RIGHT)}" for top, line in CELL_HABITS.values()),
-                           *map(function, WRONG * 2)])
-    count, rest = divmod(len(cells), len(QUESTIONS))
-    assert rest == 0
+    cells = [f"{top}\n{function(line, RIGHT)}" for top, line in CELL_HABITS.values()] + [*map(function, WRONG)]
+    while len(cells) % len(QUESTIONS):
+        cells.append(function(rng.choice(WRONG)))
+    rng.shuffle(cells)
+    count = len(cells) // len(QUESTIONS)
     return {f"student{at}": [fill(cell, factor) for factor, cell in enumerate(cells[at::count], 2)]
             for at in range(count)}
 
