@@ -43,13 +43,13 @@ class Kernel:
         self.client: Client | None = None
         self.item: Any = None
         self.overruns = 0  # time limits that the running cell has used up
-        self.fault = ""    # why the kernel could not start
+        self.fault = ""    # why there is no client
         self.death = ""    # where and why it ended; the error of all later cells
         waiting.append(self)
 
     def run(self, item: Any, number: int, source: str, scope: str = "") -> Outcome:
         """Runs a cell on the clock of the test `item`; number 0 is for our own code. A cell with a `scope` gets its
-        random numbers from that text and the seed. If no kernel starts, withholds the mark and raises Failure."""
+        random numbers from that text and the seed. If Jupyter fails, withholds the mark and raises Failure."""
         self.item = item
         if not self.client:
             self.job.withhold(item)
@@ -63,6 +63,10 @@ class Kernel:
         try:
             with warnings.catch_warnings(record=True):  # pytest would report Jupyter's warnings as the project's
                 outcome = self.client.run(source, place, scope, is_ours=not number)
+        except Exception as error:  # the original graders stop here, too
+            self.client, self.fault = None, "%s: nbclient failed, so there is no mark: %r" % (place, error)
+            self.job.withhold(item)
+            raise Failure(self.fault) from None
         finally:
             signal.signal(signal.SIGURG, before)
         if outcome is None or self.overruns > 1:

@@ -149,7 +149,7 @@ KERNEL_CELLS = {
     "unknown_magic": ("%nonsense", 0),
     "cleared": ("print('x', file=sys.stderr)\nfrom IPython.display import clear_output\nclear_output()", 1),
     "widget": ("import comm\nstate = {'_model_module': '@jupyter-widgets/output', '_model_name': 'OutputModel'}\n"
-               "widget = comm.create_comm(target_name='jupyter.widget', data={'state': state})\n"
+               "widget = comm.create_comm(target_name='jupyter.widget', data={'state': dict(state, outputs=[])})\n"
                "widget.send({'state': {'msg_id': get_ipython().parent_header['header']['msg_id']}})\n"
                "print('x', file=sys.stderr, flush=True)", 1),
     "long": ("print('\\n' * 1000, flush=True)\nprint('x', file=sys.stderr)", 1),
