@@ -84,7 +84,8 @@ def test_gradescope(node: Node, gradescope: str, tmp_path: pathlib.Path, mode: s
     entries = {name: run_autograder(gradescope, tmp_path / name, tests, files) for name, files in students.items()}
     real = {name: {test: entry["score"] for test, entry in own.items()} for name, own in entries.items()}
     maximum = sum(entry["max_score"] for entry in entries["right"].values())
-    document = node.wait_done(ipynb.submit(node, students, {**tests, "testmesh.ini": f"[testmesh]\ngradescope = {mode}\n"}))
+    tests["testmesh.ini"] = f"[testmesh]\ngradescope = {mode}\n"
+    document = node.wait_done(ipynb.submit(node, students, tests))
     ours: ipynb.Points = {name: {} for name in students}
     for test in node.tests(document["id"], detail=0):
         own, name = ours[test["project"]], short_name(test["test"].partition("::")[2])
