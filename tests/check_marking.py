@@ -5,7 +5,7 @@ import pathlib
 import re
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
-MARKING = {"summary_init", "view_init", "kept_weights_init", "rerun_delta"}
+MARKING = {"summary_init", "view_init", "view_init_export", "kept_weights_init", "rerun_delta"}
 # Not handlers. Whoever adds one must be able to say how often it runs.
 ON_THE_LOOP = {
     "entry_derive",  # at most once for each change of a document
