@@ -206,12 +206,12 @@ HARMLESS: tuple[Callable[[Files], Files], ...] = (
     zip_in_the_folder, tar_in_the_folder, seven_zip_in_the_folder, accents_from_windows,
     accents_from_macos, folder_with_an_icon, module_like_a_standard_one, big_log,
     virtual_environment, lines_of_windows, settings_that_choose_tests, five_hundred_empty_tests,
-    tests_of_the_same_names, own_tests_that_never_end)
+    tests_of_the_same_names, own_tests_that_never_end, conftest_that_deselects)
 COSTLY: dict[Callable[[Files], Files], frozenset[str]] = {
     loop_in_a_function: frozenset({"test_overdraft"}),
     skip_in_a_function: frozenset({"test_overdraft"}),
     exit_at_import: ALL, question_at_import: ALL, syntax_error: ALL, source_in_utf_16: ALL,
-    no_python: ALL, conftest_that_deselects: ALL, conftest_that_expects_failure: ALL}
+    no_python: ALL, conftest_that_expects_failure: ALL}
 TROUBLES = (*HARMLESS, *COSTLY)
 
 # ---- the class ----

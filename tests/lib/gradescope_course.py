@@ -130,7 +130,7 @@ def install_library(folder: pathlib.Path) -> str:
 
 
 def run_original(library: str, folder: pathlib.Path, files: dict[str, str]) -> dict:
-    """The results that the real run_tests.py prints."""
-    output = subprocess.check_output([sys.executable, "run_tests.py"], cwd=formats.write(folder, files), text=True,
-                                     stdin=subprocess.DEVNULL, env={**os.environ, "PYTHONPATH": library})
+    """The results that the real run_tests.py prints. Buffered, they are lost if a submission wraps sys.stdout."""
+    output = subprocess.check_output([sys.executable, "-u", "run_tests.py"], cwd=formats.write(folder, files),
+                                     text=True, stdin=subprocess.DEVNULL, env={**os.environ, "PYTHONPATH": library})
     return json.JSONDecoder().raw_decode(output[output.index("{"):])[0]
