@@ -9,6 +9,7 @@ import contextlib
 import functools
 import os
 import random
+import re
 import sys
 from typing import Any, Iterator
 
@@ -47,6 +48,14 @@ def read_cells(job: Job, path: str) -> list[Cell]:
             "otter_ignore" not in listed(cell.metadata.get("tags"))]
 
 
+def match_given(job: Job, path: str, cells: list[Cell]) -> str:
+    """For Failure.given_code: the tests, and the cells that import only what the instructor's notebook does."""
+    known = set(job.data.get("imports", ()))
+    given = [re.escape("%s, cell %d" % (path, cell.number)) for cell in cells
+             if set() < _notebook.list_imports([cell.source]) <= known]
+    return "|".join([r"<doctest .*>|tests/[^/]+\.py", *given])
+
+
 class Run:
     """The submission and its results. Raises Failure if it cannot be read."""
 
@@ -57,6 +66,7 @@ class Run:
         self.errors: list[str] = []
         path = find_submission(job)
         self.cells = read_cells(job, path)
+        self.given_code = match_given(job, path, self.cells)
         if job.has_real_runners:
             self.kernel: Any = Kernel(job, path, random.getrandbits(64), self.hear)
             return
@@ -118,7 +128,7 @@ class Run:
             if message is not None:
                 message = message.rstrip() or self.kernel.death or "the check was interrupted"
                 text = "\n".join(filter(None, (check.message, message))) + _cells.recall(self.errors)
-                raise Failure(text.replace(self.job.root + os.sep, ""), r"<doctest .*>|tests/[^/]+\.py", self.errors)
+                raise Failure(text.replace(self.job.root + os.sep, ""), self.given_code, self.errors)
 
 
 def cases(job: Job, module: Module) -> Iterator[Case]:

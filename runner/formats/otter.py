@@ -186,13 +186,15 @@ def describe(tree: Tree, folder: str, files: list[str], questions: dict[str, Que
     has_list = not is_zip and _notebook.has_requirements(tree)
     code = [text for each in questions.values() for text in (each.source or "", *(one.code for one in each.checks))]
     code += [tree.text(path) for path in support if path.endswith(".py")]
-    warnings += [] if has_list or is_zip else _notebook.warn_of_unknown(tree, code)
+    cells = [source for path in own for source in notebooks[path].code]
+    warnings += [] if has_list or is_zip else _notebook.warn_of_unknown(tree, code + cells)
     warnings += ["%s has no test cases" % key for key, question in questions.items() if not question.checks]
     return Found("otter-grader", list(list_modules(questions, tree.has_real_runners)),
                  not_modules=tree.modules if is_zip else (), removed=removed,
                  moved=_notebook.move_to_top(support, beside),
                  written={name: _notebook.dump(notebooks[path]).encode() for name, path in helpers.items()},
                  data={"has_list": has_list, "notebooks": [posixpath.basename(path) for path in own],
+                       "imports": sorted(_notebook.list_imports(cells)),
                        **{key: config.get(key) for key in ("seed", "seed_variable", "assignment_name")}},
                  packages=[*_notebook.list_runners(tree), *(read_packages(tree, folder, warnings) if is_zip else ()),
                            *(() if has_list else _notebook.find_packages(code))],

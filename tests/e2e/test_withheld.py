@@ -100,6 +100,16 @@ def test_the_import_may_fail_in_another_process(node: Node, tests: Files) -> Non
     assert "import of json.absent in " in grade(node, {**CLASS, **students}, tests=tests)["withheld"]
 
 
+@pytest.mark.ci
+def test_the_notebook_of_an_otter_course_may_lack_the_package(node: Node) -> None:
+    notebook = ipynb.notebook(ipynb.code("import unheard_of\nx = 1"))
+    question = "OK_FORMAT = True\ntest = %r" % ipynb.ok_test("q1", {"code": ">>> x\n1"})
+    document = grade(node, {"ana/hw1.ipynb": notebook, "rui/hw1.ipynb": notebook},
+                     tests={"hw1.ipynb": notebook, "tests/q1.py": question})
+    assert marks(document) == [None, None] and "import of unheard_of in hw1.ipynb, cell 1" in document["withheld"]
+    assert "the tests import unheard_of" in str(document)
+
+
 def test_projects_that_never_reach_the_import_do_not_hide_it(node: Node) -> None:
     document = grade(node, {**CLASS, "eva/calc.py": "def add(:\n", "ivo/other.py": ""}, tests=LACKING)
     assert marks(document) == [None] * 4 and "yaml in test_calc.py, line 4, fails for all 2 " in document["withheld"]
