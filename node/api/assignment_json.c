@@ -1,19 +1,14 @@
 #include "node/api/assignment_json.h"
 
+#include "node/assignments/standing.h"
 #include "node/assignments/troubles.h"
 #include "node/marks/result.h"
-#include "node/marks/review.h"
 #include "node/report/document.h"
 
 static void put_id(struct json_out *out, const char *key, uint64_t id)
 {
     char text[ID_EVAL_TEXT];
     json_out_key_str(out, key, id ? id_eval_format(id, text) : NULL);
-}
-
-static bool has_mark(const struct ledger *ledger, const struct ledger_attempt *attempt)
-{
-    return attempt && attempt->state == MARKING_MARKED && !ledger->withheld;
 }
 
 /* ---- attempts -------------------------------------------------------------------------------- */
@@ -33,7 +28,8 @@ static void put_attempt(const struct ledger *ledger, const struct ledger_row *ro
         [MARKING_FAULT] = "fault",       [MARKING_NOT_CLONED] = "not-cloned",
         [MARKING_STALLED] = "stalled"};
     const struct marking *files = attempt->files;
-    bool shows_mark = attempt->run && has_mark(ledger, attempt) && !is_hidden;
+    const struct doc_standing mark = standing_of_attempt(ledger, attempt);
+    bool shows_mark = mark.has_nota && !is_hidden;
     bool is_withheld = attempt->state == MARKING_MARKED && ledger->withheld;
     char hash[HASH_HEX];
     json_out_key_uint(out, "number", attempt->number);
@@ -53,8 +49,8 @@ static void put_attempt(const struct ledger *ledger, const struct ledger_row *ro
     else
         json_out_bool(out, attempt == row->counted);
     json_out_key_uint(out, "late_days", attempt->late_days);
-    document_put_mark(out, "tests_mark", shows_mark, shows_mark ? attempt->run->nota_e5 : 0);
-    document_put_mark(out, "mark", shows_mark, attempt->mark_e5);
+    document_put_mark(out, "tests_mark", shows_mark, mark.nota_e5 + mark.deducted_e5);
+    document_put_mark(out, "mark", shows_mark, mark.nota_e5);
 }
 
 static void put_for_staff(const struct ledger *ledger, const struct ledger_row *row,
@@ -98,13 +94,6 @@ void assignment_json_head(const struct assignment_shown *self, struct json_out *
     json_out_key_uint(out, "stalled", self->ledger->stalled);
 }
 
-static bool find_adjustment(const struct assignment_shown *self, const struct ledger_row *row,
-                            struct adjustment *out)
-{
-    return review_find(self->review, row->student->project, self->ledger->assignment->tests.scale,
-                       out);
-}
-
 static void put_members(const struct assignee *student, struct json_out *out)
 {
     json_out_key(out, "members");
@@ -123,9 +112,8 @@ static void put_student(const struct assignment_shown *self, const struct ledger
 {
     const struct ledger *ledger = self->ledger;
     const struct ledger_attempt *counted = row->counted;
-    uint32_t mark_e5 = counted ? counted->mark_e5 : 0;
-    owned_adjustment adjustment = {0};
-    bool is_adjusted = find_adjustment(self, row, &adjustment);
+    owned_standing standing;
+    standing_init(&standing, ledger, row, self->review);
     put_id(out, "id", row->student->id);
     json_out_key_str(out, "name", row->student->name);
     json_out_key_str(out, "project", row->student->project);
@@ -137,14 +125,12 @@ static void put_student(const struct assignment_shown *self, const struct ledger
         put_for_staff(self->ledger, row, counted, out);
     else
         json_out_null(out);
-    json_out_key_bool(out, "adjusted", is_adjusted);
-    if (is_adjusted)
-        adjustment_put(&adjustment,
-                       (!counted || counted->state < MARKING_RUNNING) &&
-                           adjustment_is_outdated(&adjustment, has_mark(ledger, counted), mark_e5),
-                       false, out);
+    json_out_key_bool(out, "adjusted", standing.is_adjusted);
+    if (standing.is_adjusted)
+        adjustment_put(&standing.adjustment, standing.warns[STANDING_OUTDATED], false, out);
     else
-        document_put_mark(out, "mark", has_mark(ledger, counted), mark_e5);
+        document_put_mark(out, "mark", standing.has_mark, standing.mark_e5);
+    standing_put_attention(&standing, out);
     document_put_mark(out, "previous_mark", row->has_previous, row->previous_e5);
 }
 
@@ -187,9 +173,9 @@ void assignment_json_page(const struct assignment_shown *self, const struct ledg
 {
     const struct ledger *ledger = self->ledger;
     const struct settings *settings = &ledger->assignment->settings;
-    owned_adjustment adjustment = {0};
-    bool is_adjusted = settings->is_published && find_adjustment(self, row, &adjustment);
-    bool shows_mark = has_mark(ledger, row->counted) && !hides_marks(ledger, row);
+    owned_standing standing = {0};
+    if (!hides_marks(ledger, row))
+        standing_init(&standing, ledger, row, settings->is_published ? self->review : NULL);
     settings_put(settings, assignment_deadline(ledger->assignment, row->student), out);
     json_out_key_uint(out, "scale", ledger->assignment->tests.scale);
     json_out_key_str(out, "student", row->student->name);
@@ -202,11 +188,11 @@ void assignment_json_page(const struct assignment_shown *self, const struct ledg
     json_out_key_bool(out, "is_open", ledger_admit(ledger, row, now_ms, NULL) == 0);
     document_put_time(out, "now", now_ms);
     json_out_key_bool(out, "marks_hidden", hides_marks(ledger, row));
-    if (is_adjusted)
-        document_put_mark(out, "mark", true, adjustment.mark_e5);
-    else
-        document_put_mark(out, "mark", shows_mark, shows_mark ? row->counted->mark_e5 : 0);
-    json_out_key_str(out, "comment", is_adjusted ? adjustment.comment : NULL);
+    document_put_mark(out, "mark", standing.has_mark, standing.mark_e5);
+    document_put_mark(out, "tests_mark", standing.automatic.has_nota, standing.tests_e5);
+    json_out_key_bool(out, "adjusted", standing.is_adjusted);
+    json_out_key_str(out, "comment", standing.adjustment.comment);
+    standing_put_reasons(&standing, out);
     document_put_gaps(out, gaps_of_assignment(self->causes, ledger->assignment->id,
                                               ledger->assignment->created_ms));
     json_out_key(out, "history");

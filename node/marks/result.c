@@ -26,26 +26,32 @@ void result_put_capped(const struct summary_project *project, uint32_t out_of, c
         mark_put(project, out_of, point, to);
 }
 
-void result_put_changes(const struct summary_project *project, uint32_t out_of, const char *before,
-                        const char *after, struct buf *to)
+bool result_put_change(const struct summary_project *project, enum result_change change,
+                       uint32_t out_of, const char *before, struct buf *to)
 {
     const struct doc_standing *standing = &project->standing;
-    bool is_deducted = standing->deducted_e5 > 0;
-    if (!is_deducted && !project->adjustment)
-        return;
-    buf_puts(to, before);
-    if (is_deducted) {
-        buf_printf(to, "Handed in %" PRIu32 " day%s late, which costs ", standing->late_days,
-                   standing->late_days == 1 ? "" : "s");
+    size_t start = to->len;
+    if (change == RESULT_DEDUCTED && standing->deducted_e5 > 0) {
+        buf_printf(to, "%sHanded in %" PRIu32 " day%s late, which costs ", before,
+                   standing->late_days, standing->late_days == 1 ? "" : "s");
         grade_put(grade_convert(standing->deducted_e5, project->marks.scale, out_of), '.', to);
-        buf_puts(to, project->adjustment ? ". " : ".");
-    }
-    if (project->adjustment) {
-        buf_puts(to, "The mark was ");
+        buf_putc(to, '.');
+    } else if (change == RESULT_ADJUSTED && project->adjustment) {
+        buf_printf(to, "%sThe mark was ", before);
         mark_put_origin(project, out_of, to);
         buf_printf(to, ": %s", project->adjustment->comment);
     }
-    buf_puts(to, after);
+    return to->len > start;
+}
+
+void result_put_changes(const struct summary_project *project, uint32_t out_of, const char *before,
+                        const char *after, struct buf *to)
+{
+    bool has_any = false;
+    for (enum result_change change = 0; change < RESULT_CHANGES; change++)
+        has_any |= result_put_change(project, change, out_of, has_any ? " " : before, to);
+    if (has_any)
+        buf_puts(to, after);
 }
 
 void result_put_cap(uint32_t out_of, struct buf *to)

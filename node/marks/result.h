@@ -29,6 +29,11 @@ void result_put_cap(uint32_t out_of_hundredths, struct buf *to);
 void result_put_changes(const struct summary_project *project, uint32_t out_of_hundredths,
                         const char *before, const char *after, struct buf *to);
 
+/* Appends `before` and one sentence of result_put_changes(). Returns false if it does not apply. */
+enum result_change { RESULT_DEDUCTED, RESULT_ADJUSTED, RESULT_CHANGES };
+bool result_put_change(const struct summary_project *project, enum result_change change,
+                       uint32_t out_of_hundredths, const char *before, struct buf *to);
+
 /* Appends "4 of 6 tests passed" between two texts; nothing for a project without tests. */
 void result_put_count(const struct summary_project *project, const char *before, const char *after,
                       struct buf *to);
