@@ -153,8 +153,10 @@ static void add_attempts(struct assignment_request *self)
             continue;
         }
         note_added(&self->edits, at, project, row, &paired.ledger->assignment->settings);
-        graft_draft(paired.ledger->assignment, row->student, first_ms + at->project, project, NULL,
-                    &draft);
+        graft_draft(paired.ledger->assignment, row->student,
+                    ledger_next_place(paired.ledger, row, first_ms + at->project,
+                                      self->edits.older != NULL),
+                    project, NULL, &draft);
         hand_ins_add(&self->batch, &draft, 0);
     }
     hand_ins_start(&self->batch, self->pending.request.backend, on_added, self);

@@ -10,6 +10,8 @@ struct assignment_shown {
     const struct doc *review; /* node/marks/review.h; or NULL */
     enum summary_status tests_status;
     struct gap_causes causes;
+    uint64_t now_ms;   /* wall clock */
+    const char *older; /* as in struct edits, but borrowed */
 };
 
 /* Each writes fields of an open object. */

@@ -6,6 +6,7 @@
 #include "node/request/classes.h"
 #include "node/submit/admit.h"
 #include "node/submit/upload.h"
+#include "proto/base/clock.h"
 #include "proto/base/mem.h"
 
 #include <string.h>
@@ -51,6 +52,15 @@ const struct ledger *assignment_in_path(const struct request *request, struct er
     return NULL;
 }
 
+/* Returns an address that is borrowed until the members change; NULL if all are upgraded. */
+static const char *find_older(const struct backend *backend)
+{
+    struct swim_view older;
+    return host_find_older(backend->config.host, DOC_VERSION_ATTEMPTS, &older)
+               ? older.member.address
+               : NULL;
+}
+
 struct assignment_shown assignment_shown_of(const struct backend *backend,
                                             const struct ledger *ledger)
 {
@@ -59,7 +69,9 @@ struct assignment_shown assignment_shown_of(const struct backend *backend,
     return (struct assignment_shown){.ledger = ledger,
                                      .review = reviews_find(backend, ledger->assignment->id),
                                      .tests_status = has_check ? check.status : SUMMARY_SUBMITTED,
-                                     .causes = backend_gap_causes(backend)};
+                                     .causes = backend_gap_causes(backend),
+                                     .now_ms = clock_wall_ms(),
+                                     .older = find_older(backend)};
 }
 
 /* ---- life ------------------------------------------------------------------------------------ */
@@ -103,7 +115,9 @@ struct assignment_request *assignment_request_new(const struct request *request,
 {
     static const struct pending_kind kind = {.fini = fini, .on_gone = on_gone};
     struct assignment_request *self = pending_new(request, &kind, sizeof *self);
+    const char *older = find_older(request->backend);
     self->id = id;
+    self->edits.older = older ? mem_strdup(older) : NULL;
     self->edits.now_ms = people_next_rev(request->backend, NULL, "");
     return self;
 }

@@ -7,6 +7,7 @@
 #include "node/report/reviews.h"
 #include "node/request/auth.h"
 #include "node/request/classes.h"
+#include "proto/base/clock.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
 
@@ -164,6 +165,21 @@ void assignments_links(struct http_exchange *x, void *arg)
 
 static void show_changed(struct assignment_request *self) { assignment_request_show(self, 200); }
 
+static void note_open_hand_ins(struct edits *edits, struct assignment changed,
+                               const struct settings *settings)
+{
+    uint64_t now_ms = clock_wall_ms();
+    changed.settings = *settings;
+    size_t extended = assignment_open_extensions(&changed, now_ms);
+    if (assignment_admit(&changed, NULL, now_ms, NULL) == 0)
+        edits_note(edits,
+                   mem_strdup("Hand-ins are still open, so students can change their marks. "
+                              "The setting \"closes\" ends hand-ins, and keeps accepted ones."));
+    else if (extended > 0)
+        edits_note(edits, mem_printf("Students whose extension keeps their hand-ins open: %zu.",
+                                     extended));
+}
+
 void assignments_change(struct http_exchange *x, void *arg)
 {
     struct request request = request_of(arg, x);
@@ -185,6 +201,8 @@ void assignments_change(struct http_exchange *x, void *arg)
         assignment_request_refuse(self, &err);
         return;
     }
+    if (json_in_bool(changes, "published", false))
+        note_open_hand_ins(&self->edits, *assignment, &settings);
     if (settings.is_published && !assignment->settings.is_published && ledger->pending > 0)
         edits_note(&self->edits,
                    mem_printf("Attempts that still wait for their mark: %zu.", ledger->pending));
@@ -248,8 +266,7 @@ void assignments_change_student(struct http_exchange *x, void *arg)
     }
     struct assignment_request *self = assignment_request_new(&request, ledger->assignment->id);
     self->student = row->student->id;
-    if (edits_change_student(&self->edits, assignment_request_doc(self), self->student, changes,
-                             &err)) {
+    if (edits_change_student(&self->edits, assignment_request_doc(self), row, changes, &err)) {
         assignment_request_refuse(self, &err);
         return;
     }

@@ -51,8 +51,8 @@ void student_page_show(struct http_exchange *x, void *arg)
 /* ---- the receipt ----------------------------------------------------------------------------- */
 
 /* The node that decided about the key may have the document before this one does. */
-static bool find_run(const struct backend *backend, const struct submit *submit,
-                     struct marking *out)
+static bool find_run(const struct backend *backend, const struct ledger *ledger,
+                     const struct submit *submit, struct marking *out)
 {
     const struct doc_req *req = submit->delta.req;
     struct store_entry entry;
@@ -64,7 +64,7 @@ static bool find_run(const struct backend *backend, const struct submit *submit,
                                 .of = req->hand_in,
                                 .state = MARKING_RUNNING,
                                 .tree = req->projects[0].tree};
-    return out->id != 0 && out->state != MARKING_WITHDRAWN;
+    return out->id != 0 && ledger_takes_run(ledger->assignment, out);
 }
 
 static void put_receipt(const struct backend *backend, const struct ledger *class,
@@ -100,7 +100,7 @@ static void on_accepted(void *arg, const struct submit *submit)
     const struct ledger *ledger;
     owned_buf text = BUF_INIT;
     if (find_row(request, &ledger, &err) &&
-        (!find_run(request->backend, submit, &run) || run.of.student != self->student))
+        (!find_run(request->backend, ledger, submit, &run) || run.of.student != self->student))
         err_refuse(&err, ERR_UNAVAILABLE, "unavailable",
                    "the hand-in was not stored; send it again with another Idempotency-Key");
     if (err.code) {
@@ -186,6 +186,8 @@ void student_page_hand_in(struct http_exchange *x, void *arg)
     input->options.layout = INTAKE_LAYOUT_ONE;
     input->rerun_of = ledger->assignment->tests.id;
     (void)!ledger_admit(ledger, row, now_ms, &input->refusal);
-    graft_draft(ledger->assignment, row->student, now_ms, NULL, NULL, &input->draft);
+    graft_draft(ledger->assignment, row->student,
+                ledger_next_place(ledger, row, now_ms, self->edits.older != NULL), NULL, NULL,
+                &input->draft);
     assignment_request_submit(self, on_accepted);
 }

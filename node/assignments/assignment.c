@@ -13,6 +13,13 @@ char *assignment_key(const char *prefix, uint64_t student, char out[ASSIGNMENT_K
     return out;
 }
 
+char *assignment_discard_key(const struct doc_hand_in *attempt, char out[ASSIGNMENT_KEY_BYTES])
+{
+    (void)snprintf(out, ASSIGNMENT_KEY_BYTES, ASSIGNMENT_DISCARD "%" PRIu64 "/%" PRIu64,
+                   attempt->student, attempt->at_ms);
+    return out;
+}
+
 bool assignment_is_deleted(const struct doc *doc)
 {
     return doc && doc_fact(doc, ASSIGNMENT_DELETED);
@@ -68,8 +75,11 @@ static void read_settings(struct assignment *self, const struct doc *doc)
     struct err ignored = ERR_INIT;
     for (const struct doc_fact *at = NULL; (at = next_fact(doc, ASSIGNMENT_SETTING, at));) {
         const json_t *value = parse(self, at);
-        if (!value ||
-            settings_set(&self->settings, at->key + strlen(ASSIGNMENT_SETTING), value, &ignored))
+        if (json_is_boolean(value) &&
+            strncmp(at->key, ASSIGNMENT_DISCARD, strlen(ASSIGNMENT_DISCARD)) == 0)
+            json_object_set_new(self->discards, at->key, json_boolean(json_is_true(value)));
+        else if (!value || settings_set(&self->settings, at->key + strlen(ASSIGNMENT_SETTING),
+                                        value, &ignored))
             opt_list_add(&self->unread, at->key);
     }
 }
@@ -149,6 +159,7 @@ bool assignment_read(struct assignment *out, const struct doc *doc)
                                .digest = doc->digest,
                                .settings = SETTINGS_DEFAULT,
                                .values = json_array(),
+                               .discards = json_object(),
                                .arena = arena_new(4096)};
     const json_t *origin = parse(out, doc_fact(doc, ASSIGNMENT_FACT));
     out->created_ms = number_of(origin, "created_ms", ID_EVAL_MAX);
@@ -172,6 +183,7 @@ void assignment_fini(struct assignment *self)
 {
     opt_list_fini(&self->unread);
     json_decref(self->values);
+    json_decref(self->discards);
     arena_free(self->arena);
     *self = (struct assignment){0};
 }
@@ -186,10 +198,67 @@ const struct assignee *assignment_find(const struct assignment *self, uint64_t s
     return NULL;
 }
 
+static const struct deadline *extend(const struct deadline *time, const struct assignee *student)
+{
+    return student && time->text && student->extension.ms > time->ms ? &student->extension : time;
+}
+
 const struct deadline *assignment_deadline(const struct assignment *self,
                                            const struct assignee *student)
 {
-    return student->extension.text ? &student->extension : &self->settings.deadline;
+    if (!self->settings.has_new_rules && student && student->extension.text)
+        return &student->extension;
+    return extend(&self->settings.deadline, student);
+}
+
+const struct deadline *assignment_closes(const struct assignment *self,
+                                         const struct assignee *student)
+{
+    return extend(&self->settings.closes, student);
+}
+
+int assignment_admit(const struct assignment *self, const struct assignee *student, uint64_t now_ms,
+                     struct err *err)
+{
+    const struct deadline *closes = assignment_closes(self, student);
+    const struct deadline *deadline = assignment_deadline(self, student);
+    if (closes->text && now_ms > closes->ms)
+        return err_refuse(err, ERR_CONFLICT, "hand-ins-closed", "hand-ins closed at %s",
+                          closes->text);
+    if (!self->settings.accepts_late && deadline->text && now_ms > deadline->ms)
+        return err_refuse(err, ERR_CONFLICT, "deadline-passed", "the deadline was %s",
+                          deadline->text);
+    return 0;
+}
+
+size_t assignment_open_extensions(const struct assignment *self, uint64_t now_ms)
+{
+    size_t count = 0;
+    if (assignment_admit(self, NULL, now_ms, NULL) == 0)
+        return 0;
+    for (size_t i = 0; i < self->student_count; i++)
+        count += assignment_admit(self, &self->students[i], now_ms, NULL) == 0;
+    return count;
+}
+
+enum discard assignment_discard(const struct assignment *self, const struct doc_hand_in *attempt)
+{
+    char key[ASSIGNMENT_KEY_BYTES];
+    const json_t *value =
+        json_object_size(self->discards) > 0
+            ? json_object_get(self->discards, assignment_discard_key(attempt, key))
+            : NULL;
+    if (!value)
+        return DISCARD_NEVER;
+    return json_is_true(value) ? DISCARD_IN_FORCE : DISCARD_UNDONE;
+}
+
+unsigned assignment_version(const struct assignment *self)
+{
+    return self->settings.has_new_rules || self->settings.closes.text ||
+                   json_object_size(self->discards) > 0
+               ? DOC_VERSION_ATTEMPTS
+               : DOC_VERSION_HAND_IN;
 }
 
 struct doc_project assignee_project(const struct assignee *self)

@@ -3,6 +3,9 @@
  *   fact           value (JSON)
  *   assignment     who created it, and when
  *   setting/KEY    one setting (settings.h), so that changes of two settings both stand
+ *   setting/discard/ID/AT_MS
+ *                  true: that attempt of that student is discarded; false: it was restored. A
+ *                  setting, because earlier releases warn about the settings that they ignore
  *   student/ID     a student or a group of the roster
  *   extension/ID   that student's deadline, or null
  *   link/ID        nothing: links of an epoch below its revision are void
@@ -10,7 +13,7 @@
  *   retry          nothing: faults of runs from before its revision are forgotten (ledger.h)
  *   deleted        nothing
  *
- * Revisions are times in ms. No fact is about attempts: each is an evaluation (ledger.h). */
+ * Revisions are times in ms. The attempts themselves are evaluations (ledger.h). */
 #ifndef NODE_ASSIGNMENTS_ASSIGNMENT_H
 #define NODE_ASSIGNMENTS_ASSIGNMENT_H
 
@@ -20,6 +23,7 @@
 
 #define ASSIGNMENT_FACT      "assignment"
 #define ASSIGNMENT_SETTING   "setting/"
+#define ASSIGNMENT_DISCARD   ASSIGNMENT_SETTING "discard/"
 #define ASSIGNMENT_STUDENT   "student/"
 #define ASSIGNMENT_EXTENSION "extension/"
 #define ASSIGNMENT_LINK      "link/"
@@ -28,7 +32,7 @@
 #define ASSIGNMENT_DELETED   "deleted"
 
 #define ASSIGNMENT_STUDENTS_MAX 4000
-#define ASSIGNMENT_KEY_BYTES    32
+#define ASSIGNMENT_KEY_BYTES    64
 
 /* Each text is "" if the roster does not have it. */
 struct person {
@@ -74,6 +78,7 @@ struct assignment {
 
     /* private */
     json_t *values;
+    json_t *discards; /* booleans, by the keys of their facts */
     struct arena *arena;
 };
 
@@ -92,9 +97,29 @@ void assignment_fini(struct assignment *self);
 /* Returns borrowed, NULL if the roster lacks the student. */
 const struct assignee *assignment_find(const struct assignment *self, uint64_t student);
 
-/* The student's extension, else the assignment's deadline. Borrowed. */
+/* The later of the class's deadline and the extension, and none if the class has none. Under the
+ * old rules, any extension replaces the class's deadline. Borrowed. */
 const struct deadline *assignment_deadline(const struct assignment *self,
                                            const struct assignee *student);
+
+/* The later of `closes` and the extension, and none without `closes`. Borrowed. */
+const struct deadline *assignment_closes(const struct assignment *self,
+                                         const struct assignee *student);
+
+/* Says whether the student's hand-ins are open at `now_ms`, whatever the limit on attempts. A NULL
+ * `student` has no extension. `err` may be NULL. Errors: ERR_CONFLICT hand-ins-closed or
+ * deadline-passed. */
+int assignment_admit(const struct assignment *self, const struct assignee *student, uint64_t now_ms,
+                     struct err *err) ERR_CHECKED;
+
+/* Counts the students whose hand-ins are open only because of an extension. */
+size_t assignment_open_extensions(const struct assignment *self, uint64_t now_ms);
+
+enum discard { DISCARD_NEVER, DISCARD_IN_FORCE, DISCARD_UNDONE };
+enum discard assignment_discard(const struct assignment *self, const struct doc_hand_in *attempt);
+
+/* The protocol version that a node needs to apply all settings and discards. */
+unsigned assignment_version(const struct assignment *self);
 
 /* The student as the project of an evaluation, without files. Borrows. */
 struct doc_project assignee_project(const struct assignee *self);
@@ -104,5 +129,8 @@ uint64_t assignment_user(uint64_t assignment, uint64_t student);
 
 /* Writes the key of a fact about a student. Returns `out`. */
 char *assignment_key(const char *prefix, uint64_t student, char out[ASSIGNMENT_KEY_BYTES]);
+
+/* The same for the fact that discards an attempt. */
+char *assignment_discard_key(const struct doc_hand_in *attempt, char out[ASSIGNMENT_KEY_BYTES]);
 
 #endif

@@ -18,6 +18,7 @@ void edits_fini(struct edits *self)
         free((void *)(uintptr_t)self->facts[i].value);
     }
     free(self->facts);
+    free(self->older);
     opt_list_fini(&self->notes);
     *self = (struct edits){0};
 }
@@ -75,6 +76,47 @@ static int check_object(const json_t *changes, struct err *err)
                                                 "the settings must be a JSON object");
 }
 
+static int check_members(const struct edits *self, const char *what, struct err *err)
+{
+    return self->older ? err_refuse(err, ERR_UNAVAILABLE, "mesh-upgrading",
+                                    "%s runs an earlier release, which does not support %s",
+                                    self->older, what)
+                       : 0;
+}
+
+/* An older member warns about each setting that it does not know, so an unchanged one is not
+ * stored. */
+static int set_one(struct edits *self, const struct doc *doc, const char *key, const json_t *value,
+                   struct settings *settings, struct err *err)
+{
+    const struct settings before = *settings;
+    owned_mem char *fact = mem_printf(ASSIGNMENT_SETTING "%s", key);
+    if (settings_set(settings, key, value, err))
+        return err->code;
+    if (strcmp(key, "closes") == 0 || strcmp(key, "attempt_rules") == 0) {
+        if (self->older && settings->closes.ms == before.closes.ms &&
+            settings->has_new_rules == before.has_new_rules)
+            return 0;
+        owned_mem char *what = mem_printf("the setting \"%s\"", key);
+        if (check_members(self, what, err))
+            return err->code;
+    }
+    change_json(self, doc, fact, value);
+    return 0;
+}
+
+static void choose_rules(struct edits *self, struct settings *settings)
+{
+    settings->has_new_rules = !self->older;
+    if (settings->has_new_rules)
+        change(self, NULL, ASSIGNMENT_SETTING "attempt_rules", "2");
+    else
+        edits_note(self,
+                   mem_printf("The assignment has attempt rules 1, because %s runs an earlier "
+                              "release. Switch to 2 after the upgrade.",
+                              self->older));
+}
+
 int edits_set(struct edits *self, const struct doc *doc, const json_t *changes,
               struct settings *settings, struct err *err)
 {
@@ -84,11 +126,14 @@ int edits_set(struct edits *self, const struct doc *doc, const json_t *changes,
         return err->code;
     json_object_foreach((json_t *)(uintptr_t)changes, key, value)
     {
-        if (settings_set(settings, key, value, err))
+        if (set_one(self, doc, key, value, settings, err))
             return err->code;
-        owned_mem char *fact = mem_printf(ASSIGNMENT_SETTING "%s", key);
-        change_json(self, doc, fact, value);
     }
+    if (!doc && !json_object_get(changes, "attempt_rules"))
+        choose_rules(self, settings);
+    if ((json_object_get(changes, "deadline") || json_object_get(changes, "closes")) &&
+        settings->closes.text && settings->closes.ms < settings->deadline.ms)
+        edits_note(self, mem_strdup("Hand-ins close before the deadline."));
     if (json_object_get(changes, "deadline") && settings->deadline.text &&
         settings->deadline.ms < self->now_ms)
         edits_note(self, mem_strdup("The deadline has already passed."));
@@ -236,18 +281,51 @@ int edits_enrol(struct edits *self, const struct doc *doc, const struct enrolmen
     return 0;
 }
 
-int edits_change_student(struct edits *self, const struct doc *doc, uint64_t student,
+/* ---- one student ----------------------------------------------------------------------------- */
+
+/* The fact names the attempt by its time, because numbers shift when a partition heals. */
+static int set_discarded(struct edits *self, const struct doc *doc, const struct ledger_row *row,
+                         const json_t *number, bool is_discarded, struct err *err)
+{
+    char key[ASSIGNMENT_KEY_BYTES];
+    json_int_t wanted = json_integer_value(number);
+    if (!number)
+        return 0;
+    if (wanted < 1 || (uint64_t)wanted > row->attempt_count)
+        return err_refuse(err, ERR_UNPROCESSABLE, "bad-assignment",
+                          "%s needs the number of an attempt, and %s has %zu",
+                          is_discarded ? "discard" : "restore", row->student->name,
+                          row->attempt_count);
+    if (check_members(self, "discarding attempts", err))
+        return err->code;
+    const struct ledger_attempt *attempt = &row->attempts[wanted - 1];
+    if (attempt->is_discarded == is_discarded)
+        edits_note(self, mem_printf("Attempt %u of %s was %s discarded.", attempt->number,
+                                    row->student->name, is_discarded ? "already" : "not"));
+    change_json(self, doc, assignment_discard_key(&attempt->files->of, key),
+                json_boolean(is_discarded));
+    return 0;
+}
+
+int edits_change_student(struct edits *self, const struct doc *doc, const struct ledger_row *row,
                          const json_t *changes, struct err *err)
 {
     char key[ASSIGNMENT_KEY_BYTES];
     struct deadline checked;
+    uint64_t student = row->student->id;
+    const json_t *discard = json_object_get(changes, "discard");
+    const json_t *restore = json_object_get(changes, "restore");
     const json_t *deadline = json_object_get(changes, "deadline");
     const json_t *revoke = json_object_get(changes, "revoke");
     if (check_object(changes, err) || (deadline && deadline_read(&checked, deadline, err)))
         return err->code;
-    if (json_object_size(changes) != (size_t)(deadline != NULL) + json_is_boolean(revoke))
+    if (json_object_size(changes) !=
+        (size_t)(deadline != NULL) + json_is_boolean(revoke) + (discard || restore))
         return err_refuse(err, ERR_UNPROCESSABLE, "bad-assignment",
-                          "a student has only the fields deadline and revoke (true or false)");
+                          "a student has only the fields deadline, revoke (true or false), and "
+                          "either discard or restore");
+    if (set_discarded(self, doc, row, discard ? discard : restore, discard != NULL, err))
+        return err->code;
     if (deadline)
         change_json(self, doc, assignment_key(ASSIGNMENT_EXTENSION, student, key), deadline);
     if (json_is_true(revoke))

@@ -49,8 +49,8 @@ struct doc_project graft_files(const struct doc_project *student, const struct d
 }
 
 void graft_draft(const struct assignment *assignment, const struct assignee *student,
-                 uint64_t at_ms, const struct doc_project *files, const struct doc_req *earlier,
-                 struct delta *out)
+                 struct ledger_place place, const struct doc_project *files,
+                 const struct doc_req *earlier, struct delta *out)
 {
     owned_mem char *user = mem_printf("student %s", student->name);
     struct doc_project project = assignee_project(student);
@@ -60,7 +60,8 @@ void graft_draft(const struct assignment *assignment, const struct assignee *stu
     const struct doc_req req = {.name = assignment->settings.name,
                                 .hand_in = {.assignment = assignment->id,
                                             .student = student->id,
-                                            .at_ms = at_ms,
+                                            .at_ms = place.at_ms,
+                                            .order_ms = place.order_ms,
                                             .tests = assignment->tests.id,
                                             .max_bytes = files ? 0 : assignment->settings.max_bytes,
                                             .by_staff = by_staff},

@@ -2,7 +2,7 @@
 #ifndef NODE_ASSIGNMENTS_GRAFT_H
 #define NODE_ASSIGNMENTS_GRAFT_H
 
-#include "node/assignments/assignment.h"
+#include "node/assignments/ledger.h"
 
 /* Fills `out` (delta_fini) with the plans and results of `count` projects of `from`, beginning with
  * `first`, renumbered to begin with `to`. Borrows their texts. `is_kept` marks them as a rerun's.
@@ -15,8 +15,8 @@ void graft_work(const struct doc *from, uint32_t first, uint32_t count, uint32_t
  * `earlier` is the request of an earlier run of the attempt, or NULL. A first run with
  * `files` is from a download, and so the staff's. */
 void graft_draft(const struct assignment *assignment, const struct assignee *student,
-                 uint64_t at_ms, const struct doc_project *files, const struct doc_req *earlier,
-                 struct delta *out);
+                 struct ledger_place place, const struct doc_project *files,
+                 const struct doc_req *earlier, struct delta *out);
 
 /* Returns the project of a draft with the files of another. Borrows from both. */
 struct doc_project graft_files(const struct doc_project *student, const struct doc_project *files);

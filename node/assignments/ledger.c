@@ -10,13 +10,26 @@
 
 static int compare(uint64_t a, uint64_t b) { return (a > b) - (a < b); }
 
-static int by_attempt(const void *a, const void *b)
+static int by_time(const void *a, const void *b)
 {
     const struct marking *left = a, *right = b;
     int order = compare(left->of.student, right->of.student);
     order = order ? order : compare(left->of.at_ms, right->of.at_ms);
     order = order ? order : compare(left->created_ms, right->created_ms);
     return order ? order : compare(left->id, right->id);
+}
+
+static uint64_t order_of(const struct marking *run)
+{
+    return run->of.order_ms ? run->of.order_ms : run->of.at_ms;
+}
+
+static int by_order(const void *a, const void *b)
+{
+    const struct marking *left = a, *right = b;
+    int order = compare(left->of.student, right->of.student);
+    order = order ? order : compare(order_of(left), order_of(right));
+    return order ? order : by_time(a, b);
 }
 
 static uint32_t late_days(const struct deadline *deadline, uint64_t at_ms)
@@ -44,7 +57,7 @@ static void choose_runs(struct ledger_attempt *self, const struct assignment *as
             self->files = run;
         if (run->of.tests == tests->previous && run->state == MARKING_MARKED && !self->previous)
             self->previous = run;
-        if (run->of.tests != tests->id)
+        if (run->of.tests != tests->id || run->state == MARKING_WITHDRAWN)
             continue;
         self->faults += run->state == MARKING_FAULT && run->created_ms >= assignment->retry_ms;
         if (!self->run || run->state < self->run->state || self->run->state == MARKING_FAULT)
@@ -59,6 +72,7 @@ static void judge(struct ledger_attempt *self, const struct assignment *assignme
 {
     const struct settings *settings = &assignment->settings;
     bool by_staff = self->files->of.by_staff;
+    self->is_discarded = assignment_discard(assignment, &self->files->of) == DISCARD_IN_FORCE;
     if (!by_staff)
         self->late_days =
             late_days(assignment_deadline(assignment, row->student), self->files->of.at_ms);
@@ -66,8 +80,9 @@ static void judge(struct ledger_attempt *self, const struct assignment *assignme
         self->state = self->files->state;
         return;
     }
-    self->is_permitted = by_staff || ((settings->accepts_late || self->late_days == 0) &&
-                                      (settings->attempts == 0 || row->used < settings->attempts));
+    bool is_within_rules = (settings->accepts_late || self->late_days == 0) &&
+                           (settings->attempts == 0 || row->used < settings->attempts);
+    self->is_permitted = !self->is_discarded && (by_staff || is_within_rules);
     row->permitted += self->is_permitted;
     row->used += self->is_permitted && !by_staff;
     if (self->run)
@@ -137,6 +152,7 @@ static void fill_row(struct ledger *self, struct ledger_row *row, size_t run_cou
         attempt->number = (uint32_t)row->attempt_count;
         choose_runs(attempt, self->assignment, runs + at, next - at);
         judge(attempt, self->assignment, row);
+        self->discarded += attempt->is_discarded;
         if (!attempt->is_permitted)
             continue;
         count_attempt(row, &self->assignment->settings, attempt);
@@ -163,6 +179,16 @@ static const char *why_withheld(const struct ledger *self)
     return shared.free_marks >= SYMPTOMS_CLASS_MIN ? SYMPTOMS_FREE_MARKS : NULL;
 }
 
+/* A run that a discard has cancelled still has the attempt's files. Any other cancelled run was
+ * refused by the mesh. */
+bool ledger_takes_run(const struct assignment *assignment, const struct marking *run)
+{
+    return run->of.assignment == assignment->id && run->of.student &&
+           (run->state != MARKING_WITHDRAWN ||
+            (doc_hash_is_set(&run->tree) &&
+             assignment_discard(assignment, &run->of) != DISCARD_NEVER));
+}
+
 void ledger_init(struct ledger *out, const struct assignment *assignment,
                  const struct marking *runs, size_t count)
 {
@@ -174,12 +200,12 @@ void ledger_init(struct ledger *out, const struct assignment *assignment,
                            .attempts = mem_new_array(count + 1, sizeof *out->attempts)};
     for (const struct marking *run = runs; run < runs + count; run++) {
         has_hidden = has_hidden || (run->id == assignment->tests.id && run->has_hidden);
-        if (run->of.assignment == assignment->id && run->of.student &&
-            run->state != MARKING_WITHDRAWN)
+        if (ledger_takes_run(assignment, run))
             out->runs[kept++] = *run;
     }
     out->strays = kept; /* until the rows take theirs */
-    qsort(out->runs, kept, sizeof *out->runs, by_attempt);
+    qsort(out->runs, kept, sizeof *out->runs,
+          assignment->settings.has_new_rules ? by_order : by_time);
     for (size_t i = 0; i < assignment->student_count; i++) {
         out->rows[i] =
             (struct ledger_row){.student = &assignment->students[i], .has_hidden = has_hidden};
@@ -211,14 +237,52 @@ int ledger_admit(const struct ledger *self, const struct ledger_row *row, uint64
                  struct err *err)
 {
     const struct settings *settings = &self->assignment->settings;
-    const struct deadline *deadline = assignment_deadline(self->assignment, row->student);
-    if (!settings->accepts_late && late_days(deadline, now_ms) > 0)
-        return err_refuse(err, ERR_CONFLICT, "deadline-passed", "the deadline was %s",
-                          deadline->text);
+    if (assignment_admit(self->assignment, row->student, now_ms, err))
+        return ERR_CONFLICT;
     if (settings->attempts > 0 && row->used >= settings->attempts)
         return err_refuse(err, ERR_CONFLICT, "no-attempts-left",
                           "the limit on attempts is %u, and all are used", settings->attempts);
     return 0;
+}
+
+static bool has_attempt_at(const struct ledger_row *row, uint64_t at_ms)
+{
+    for (size_t a = 0; a < row->attempt_count; a++)
+        if (row->attempts[a].files->of.at_ms == at_ms)
+            return true;
+    return false;
+}
+
+/* The time identifies an attempt. An earlier millisecond makes no student late. */
+struct ledger_place ledger_next_place(const struct ledger *self, const struct ledger_row *row,
+                                      uint64_t now_ms, bool has_older_member)
+{
+    struct ledger_place place = {.at_ms = now_ms};
+    while (has_attempt_at(row, place.at_ms))
+        place.at_ms--;
+    if (has_older_member && !self->assignment->settings.has_new_rules)
+        return place;
+    for (size_t a = 0; a < row->attempt_count; a++) {
+        uint64_t known_ms = order_of(row->attempts[a].files);
+        if (known_ms >= place.at_ms && known_ms >= place.order_ms)
+            place.order_ms = known_ms + 1;
+    }
+    return place;
+}
+
+bool ledger_is_misordered(const struct ledger_row *row)
+{
+    for (size_t a = 1; a < row->attempt_count; a++)
+        if (by_order(row->attempts[a - 1].files, row->attempts[a].files) > 0)
+            return true;
+    return false;
+}
+
+/* A clone may finish first, so that the attempt has files if it is restored. */
+bool ledger_must_stop(const struct ledger_attempt *attempt)
+{
+    return attempt->is_discarded && attempt->run && attempt->run->state == MARKING_RUNNING &&
+           doc_hash_is_set(&attempt->run->tree);
 }
 
 bool ledger_is_due(const struct ledger_attempt *attempt, uint64_t now_ms)

@@ -4,7 +4,9 @@
  * An attempt is the group of runs with one student and one time of arrival. It is permitted if the
  * staff added it, or if it is within the limit and was not refused for being late. An attempt
  * without files is not permitted, and does not count against the limit. Its repository is never
- * cloned again, whoever is at fault: a later clone could have commits that were not handed in. */
+ * cloned again, whoever is at fault: a later clone could have commits that were not handed in.
+ *
+ * A discarded attempt keeps its number, is not permitted, and does not count against the limit. */
 #ifndef NODE_ASSIGNMENTS_LEDGER_H
 #define NODE_ASSIGNMENTS_LEDGER_H
 
@@ -21,6 +23,7 @@ struct ledger_attempt {
     enum marking_state state;       /* MARKING_RUNNING also while it waits for a run */
     uint32_t faults;                /* of the mesh, since the tests changed or the last retry */
     bool is_permitted;
+    bool is_discarded;
     uint32_t late_days;
     uint32_t mark_e5; /* if MARKING_MARKED: after the deduction */
 };
@@ -43,6 +46,7 @@ struct ledger {
     size_t handed_in;                    /* students with an attempt that counts */
     size_t pending;                      /* permitted attempts that wait for a mark */
     size_t stalled;                      /* those that wait for edits_retry() instead */
+    size_t discarded;                    /* attempts */
     size_t strays; /* runs of students whom the roster lacks; they are ignored */
     /* Why no mark of an attempt may be shown: the counted ones share a symptom (symptoms.h).
      * Static, and follows "because"; or NULL. */
@@ -52,6 +56,9 @@ struct ledger {
     struct marking *runs;
     struct ledger_attempt *attempts;
 };
+
+/* Says whether a run is part of an attempt at this assignment. */
+bool ledger_takes_run(const struct assignment *assignment, const struct marking *run);
 
 /* Copies `runs`, which may be in any order. The check among them says whether tests are hidden. */
 void ledger_init(struct ledger *out, const struct assignment *assignment,
@@ -66,9 +73,25 @@ const struct ledger_row *ledger_find(const struct ledger *self, uint64_t student
 uint64_t ledger_evaluation(const struct ledger_attempt *attempt);
 
 /* Says whether a hand-in that arrives now would be permitted. `err` may be NULL. Errors:
- * ERR_CONFLICT deadline-passed or no-attempts-left. */
+ * those of assignment_admit(); ERR_CONFLICT no-attempts-left. */
 int ledger_admit(const struct ledger *self, const struct ledger_row *row, uint64_t now_ms,
                  struct err *err) ERR_CHECKED;
+
+/* As in struct doc_hand_in. */
+struct ledger_place {
+    uint64_t at_ms, order_ms;
+};
+
+/* Places a new attempt after all that `row` has. The old rules ignore the order, so it is left out
+ * where it would hide the attempt from an older member of the mesh. */
+struct ledger_place ledger_next_place(const struct ledger *self, const struct ledger_row *row,
+                                      uint64_t now_ms, bool has_older_member);
+
+/* Says whether the new rules would give the attempts of `row` another order. */
+bool ledger_is_misordered(const struct ledger_row *row);
+
+/* Says whether the attempt is discarded, and its `run` should be cancelled now. */
+bool ledger_must_stop(const struct ledger_attempt *attempt);
 
 /* Says whether an attempt needs a new run now: the tests have changed, or the mesh spoiled the last
  * run some time ago. That time grows from 5 s to an hour. */

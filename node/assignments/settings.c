@@ -12,6 +12,7 @@
 #define HAND_IN_MAX   ((int64_t)1 << 30)
 #define TIME_ZONE_MAX 64
 #define FIRST_YEAR    2000
+#define TIME_WANTED   "null, or a time with its offset, such as 2027-03-01T23:59:00+01:00"
 
 static int bad(struct err *err, const char *key, const char *wanted)
 {
@@ -73,8 +74,7 @@ int deadline_read(struct deadline *out, const json_t *value, struct err *err)
 {
     struct deadline read = {.text = json_string_value(value)};
     if (!json_is_null(value) && (!read.text || !read_time(read.text, &read.ms)))
-        return bad(err, "deadline",
-                   "null, or a time with its offset, such as 2027-03-01T23:59:00+01:00");
+        return bad(err, "deadline", TIME_WANTED);
     *out = read;
     return 0;
 }
@@ -105,6 +105,16 @@ static bool set_name(struct settings *self, const json_t *value)
 {
     self->name = json_string_value(value);
     return is_line(value, SETTINGS_NAME_MAX);
+}
+
+static bool set_deadline(struct settings *self, const json_t *value)
+{
+    return deadline_read(&self->deadline, value, NULL) == 0;
+}
+
+static bool set_closes(struct settings *self, const json_t *value)
+{
+    return deadline_read(&self->closes, value, NULL) == 0;
 }
 
 static bool set_time_zone(struct settings *self, const json_t *value)
@@ -157,6 +167,12 @@ static bool set_published(struct settings *self, const json_t *value)
     return json_is_boolean(value);
 }
 
+static bool set_attempt_rules(struct settings *self, const json_t *value)
+{
+    self->has_new_rules = json_integer_value(value) == 2;
+    return is_within(value, 1, 2);
+}
+
 int settings_set(struct settings *self, const char *key, const json_t *value, struct err *err)
 {
     static const struct {
@@ -165,6 +181,8 @@ int settings_set(struct settings *self, const char *key, const json_t *value, st
         const char *wanted;
     } rows[] = {
         {"name", set_name, "one line of at most 200 bytes"},
+        {"deadline", set_deadline, TIME_WANTED},
+        {"closes", set_closes, TIME_WANTED},
         {"time_zone", set_time_zone, "null, or a name such as Europe/Lisbon"},
         {"late", set_late, "\"refuse\", or the percentage to deduct for each day, from 0 to 100"},
         {"attempts", set_attempts, "a whole number from 0 (no limit) to 1000"},
@@ -173,10 +191,9 @@ int settings_set(struct settings *self, const char *key, const json_t *value, st
         {"scale", set_scale, "null, or a whole number from 1 to 1000"},
         {"groups", set_groups, "true or false"},
         {"published", set_published, "true or false"},
+        {"attempt_rules", set_attempt_rules, "1 or 2"},
     };
     struct settings changed = *self;
-    if (strcmp(key, "deadline") == 0)
-        return deadline_read(&self->deadline, value, err);
     for (size_t i = 0; i < countof(rows); i++) {
         if (strcmp(key, rows[i].key) != 0)
             continue;
@@ -185,10 +202,11 @@ int settings_set(struct settings *self, const char *key, const json_t *value, st
         *self = changed;
         return 0;
     }
-    return err_refuse(err, ERR_UNPROCESSABLE, "bad-assignment",
-                      "unknown setting \"%.40s\"; known are name, deadline, time_zone, late, "
-                      "attempts, counts, max_bytes, scale, groups and published",
-                      key);
+    return err_refuse(
+        err, ERR_UNPROCESSABLE, "bad-assignment",
+        "unknown setting \"%.40s\"; known are name, deadline, closes, time_zone, "
+        "late, attempts, counts, max_bytes, scale, groups, published and attempt_rules",
+        key);
 }
 
 void settings_put(const struct settings *self, const struct deadline *deadline,

@@ -17,7 +17,8 @@ struct deadline {
 struct settings {
     const char *name;
     struct deadline deadline;
-    const char *time_zone; /* a label for people; or NULL */
+    struct deadline closes; /* the last moment at which a hand-in is accepted */
+    const char *time_zone;  /* a label for people; or NULL */
     bool accepts_late;
     uint32_t late_e2;  /* deducted for each day that has begun: hundredths of a percent */
     uint32_t attempts; /* 0: no limit */
@@ -26,6 +27,7 @@ struct settings {
     uint32_t scale; /* 0: as the tests say */
     bool has_groups;
     bool is_published;
+    bool has_new_rules; /* "attempt_rules" is 2; assignments of earlier releases have 1 */
 };
 
 #define SETTINGS_DEFAULT ((struct settings){.name = "", .max_bytes = (uint64_t)10 << 20})

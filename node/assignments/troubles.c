@@ -19,6 +19,8 @@ const char *troubles_of_attempt(const struct ledger_attempt *attempt)
         [MARKING_STALLED] =
             "The mesh failed each time it ran the tests, and has stopped trying. This is not your "
             "fault, and the attempt keeps its time. Ask your instructor to run it again."};
+    if (attempt->is_discarded)
+        return "The staff discarded this attempt. It does not count, and uses up no attempt.";
     return texts[attempt->state];
 }
 
@@ -97,6 +99,45 @@ void troubles_of_node(const struct ledger *ledger, struct gap_causes causes, str
         opt_list_add(out, TROUBLES_LOST_TESTS);
 }
 
+/* Returns NULL if the new rules would treat the student as the old ones do. */
+static const char *why_rules_differ(const struct ledger *ledger, const struct ledger_row *row)
+{
+    struct assignment switched = *ledger->assignment;
+    switched.settings.has_new_rules = true;
+    if (assignment_deadline(&switched, row->student)->ms !=
+        assignment_deadline(ledger->assignment, row->student)->ms)
+        return "the extension leaves less time than the class has";
+    return ledger_is_misordered(row) ? "the nodes' clocks put the attempts in the wrong order"
+                                     : NULL;
+}
+
+static void add_old_rules(const struct ledger *ledger, struct opt_list *out)
+{
+    struct opt_list names = {0};
+    for (size_t i = 0; i < ledger->assignment->student_count; i++) {
+        const char *why = why_rules_differ(ledger, &ledger->rows[i]);
+        if (!why)
+            continue;
+        owned_mem char *name = mem_printf("%s (%s)", ledger->rows[i].student->name, why);
+        opt_list_add(&names, name);
+    }
+    add_list("This assignment has the old attempt rules. The new ones (`testmesh assignment set "
+             "--attempt-rules 2`) would differ for these students",
+             &names, out);
+    opt_list_fini(&names);
+}
+
+void troubles_of_release(const struct ledger *ledger, const char *older, struct opt_list *out)
+{
+    if (!older || assignment_version(ledger->assignment) < DOC_VERSION_ATTEMPTS)
+        return;
+    owned_mem char *text = mem_printf(
+        "%s runs an earlier release, which ignores `closes`, discarded attempts and attempt rules "
+        "2. That node may accept hand-ins after the end and show other marks; upgrade or stop it",
+        older);
+    opt_list_add(out, text);
+}
+
 void troubles_of_class(const struct ledger *ledger, struct opt_list *out)
 {
     if (ledger->withheld) {
@@ -114,6 +155,8 @@ void troubles_of_class(const struct ledger *ledger, struct opt_list *out)
                  "Attempts of these students have no mark after repeated faults of the mesh; "
                  "remove the cause, then run them again with `testmesh assignment retry`",
                  out);
+    if (!ledger->assignment->settings.has_new_rules)
+        add_old_rules(ledger, out);
     add_list("This node cannot read these stored parts of the assignment, and ignores them",
              &ledger->assignment->unread, out);
     if (ledger->strays > 0) {

@@ -17,4 +17,7 @@ void troubles_of_class(const struct ledger *ledger, struct opt_list *out);
 /* Adds the warnings of gaps.h, and names the lost parts of the assignment for the staff. */
 void troubles_of_node(const struct ledger *ledger, struct gap_causes causes, struct opt_list *out);
 
+/* Warns if the member at the address `older` cannot apply the assignment's rules. NULL: all can. */
+void troubles_of_release(const struct ledger *ledger, const char *older, struct opt_list *out);
+
 #endif

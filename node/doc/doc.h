@@ -548,6 +548,7 @@ void delta_each_blob(const struct delta *self, doc_blob_fn *fn, void *arg);
 #define DOC_VERSION_HAND_IN 4 /* the first that knows assignments */
 #define DOC_VERSION_RECIPES 5 /* the first that knows recipes */
 #define DOC_VERSION_RUNNERS 5 /* and DOC_MARKING_REAL_RUNNERS */
+#define DOC_VERSION_ATTEMPTS 5 /* and attempt rules 2, `closes` and discarded attempts */
 
 /* The values of `doc_req.rules`. Each includes the one before. */
 #define DOC_RULES         1

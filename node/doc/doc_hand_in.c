@@ -12,6 +12,7 @@ void put_hand_in(struct json_out *json, const struct doc_hand_in *self)
     json_out_key_uint(json, "assignment", self->assignment);
     put_count(json, "student", self->student);
     put_count(json, "at_ms", self->at_ms);
+    put_count(json, "order_ms", self->order_ms);
     put_count(json, "tests", self->tests);
     put_count(json, "max_bytes", self->max_bytes);
     put_flag(json, "by_staff", self->by_staff);
@@ -27,6 +28,7 @@ struct doc_hand_in take_hand_in(struct take *in, const void *req_json)
     return (struct doc_hand_in){.assignment = assignment,
                                 .student = take_uint(in, from, "student", ID_EVAL_MAX),
                                 .at_ms = take_uint(in, from, "at_ms", ID_EVAL_MAX),
+                                .order_ms = take_uint(in, from, "order_ms", ID_EVAL_MAX),
                                 .tests = take_uint(in, from, "tests", ID_EVAL_MAX),
                                 .max_bytes = take_uint(in, from, "max_bytes", ID_EVAL_MAX),
                                 .by_staff = take_flag(in, from, "by_staff")};

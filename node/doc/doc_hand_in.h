@@ -14,6 +14,7 @@ struct doc_hand_in {
     uint64_t assignment; /* 0: the evaluation belongs to none */
     uint64_t student;    /* 0, as are the next fields: the check of the tests, or the whole class */
     uint64_t at_ms;      /* wall clock: the arrival of the last byte */
+    uint64_t order_ms;   /* replaces `at_ms` in the order of attempts; 0 if the clock sufficed */
     uint64_t tests;      /* the check that has its tests */
     uint64_t max_bytes;  /* of the files of a repository that is yet to be cloned; 0: no limit */
     bool by_staff;       /* from a platform's download */

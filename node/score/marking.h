@@ -13,7 +13,7 @@ enum marking_state {
     MARKING_NO_FILES, /* the repository cannot be cloned, and the student can correct that */
     MARKING_RUNNING,
     MARKING_FAULT,      /* of the mesh */
-    MARKING_WITHDRAWN,  /* the mesh refused the hand-in, and the student was told so */
+    MARKING_WITHDRAWN,  /* cancelled: the mesh refused the hand-in, or staff discarded it */
     MARKING_NOT_CLONED, /* by a fault of the mesh */
     MARKING_STALLED,    /* only of an attempt (ledger.h): too many of its runs were faults */
     MARKING_STATES

@@ -26,7 +26,7 @@ struct remarker {
     uint64_t resume_ms; /* monotonic */
 };
 
-static bool is_ours(const struct backend *backend, uint64_t assignment)
+static bool is_ours(const struct backend *backend, uint64_t assignment, unsigned version)
 {
     const struct swim *swim = host_members(backend->config.host);
     uint64_t self = host_self(backend->config.host);
@@ -34,7 +34,7 @@ static bool is_ours(const struct backend *backend, uint64_t assignment)
     const uint64_t *alive = swim_alive(swim, &count);
     for (size_t i = 0; i < count; i++) {
         struct swim_view view;
-        if (swim_member(swim, alive[i], &view) && view.version >= DOC_VERSION_HAND_IN &&
+        if (swim_member(swim, alive[i], &view) && view.version >= version &&
             !(view.member.flags & (WIRE_FLAG_DRAINING | WIRE_FLAG_WORKER)) &&
             hash_weight(assignment, alive[i]) > hash_weight(assignment, self))
             return false;
@@ -63,7 +63,9 @@ static void add_run(struct remarker *self, const struct ledger *ledger,
     if (!doc)
         return;
     doc_project(doc, 0, &files);
-    graft_draft(ledger->assignment, row->student, earlier->of.at_ms, &files, doc->req, &draft);
+    graft_draft(ledger->assignment, row->student,
+                (struct ledger_place){earlier->of.at_ms, earlier->of.order_ms}, &files, doc->req,
+                &draft);
     hand_ins_add(&self->batch, &draft, earlier->id);
 }
 
@@ -101,6 +103,20 @@ static void on_submitted(void *arg)
     self->is_submitting = false;
 }
 
+/* ---- discarding ------------------------------------------------------------------------------ */
+
+static void stop_discarded(struct remarker *self, const struct ledger *ledger)
+{
+    uint64_t runs[BATCH_MAX]; /* a cancellation ends the life of the ledger */
+    size_t count = 0;
+    for (size_t i = 0; i < ledger->assignment->student_count; i++)
+        for (size_t a = 0; a < ledger->rows[i].attempt_count && count < BATCH_MAX; a++)
+            if (ledger_must_stop(&ledger->rows[i].attempts[a]))
+                runs[count++] = ledger->rows[i].attempts[a].run->id;
+    for (size_t i = 0; i < count; i++)
+        host_cancel(self->backend->config.host, runs[i], NULL, NULL);
+}
+
 /* ---- deleting -------------------------------------------------------------------------------- */
 
 static void on_purged(void *arg, bool is_stored)
@@ -136,13 +152,18 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
         return;
     owned_mem uint64_t *ids = classes_list(backend, &count);
     for (size_t i = 0; i < count; i++) {
-        if (!is_ours(backend, ids[i]))
+        if (!is_ours(backend, ids[i], DOC_VERSION_ATTEMPTS)) /* without computing a ledger */
             continue;
         const struct ledger *ledger = classes_find(backend, ids[i]);
+        if (!is_ours(backend, ids[i],
+                     ledger ? assignment_version(ledger->assignment) : DOC_VERSION_HAND_IN))
+            continue;
         if (ledger && ledger->pending > 0)
             add_due(self, ledger);
         else if (assignment_is_deleted(store_find(backend->config.store, ids[i], NULL)))
             purge_some(self, ids[i]);
+        if (ledger && ledger->discarded > 0)
+            stop_discarded(self, ledger);
     }
     self->is_submitting = true;
     hand_ins_start(&self->batch, backend, on_submitted, self);

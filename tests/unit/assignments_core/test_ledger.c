@@ -103,7 +103,10 @@ static void an_extension_and_the_staff_are_not_refused(void **unused)
 
     owned_json *extension = json_pack("{s:s}", "deadline", "2027-03-02T00:00:00Z");
     assert_int_equal(
-        edits_change_student(&course.edits, course.doc, late.of.student, extension, &err), 0);
+        edits_change_student(&course.edits, course.doc,
+                             &(struct ledger_row){.student = course.assignment.students}, extension,
+                             &err),
+        0);
     course_store(&course);
     LEDGER(extended, course, late, added);
     assert_int_equal(extended.rows[0].permitted, 2);

@@ -105,8 +105,8 @@ static void fill(struct submit_input *input, const struct scenario *scenario)
         input->kind = scenario->kind;
     if (scenario->kind == SUBMIT_HAND_IN)
         graft_draft(&(struct assignment){.id = COURSE, .settings.name = "a", .tests.id = EARLIER},
-                    &(struct assignee){.id = ANA, .name = "A", .project = "A", .is_group = true}, 1,
-                    NULL, NULL, &input->draft);
+                    &(struct assignee){.id = ANA, .name = "A", .project = "A", .is_group = true},
+                    (struct ledger_place){.at_ms = 1}, NULL, NULL, &input->draft);
 }
 
 static void world_init(struct world *self, const struct scenario *scenario)
