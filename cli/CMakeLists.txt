@@ -37,6 +37,7 @@ testmesh_room(cli
         dev.c
         diff.c
         doctor.c
+        edit.c
         eval.c
         exec.c
         export.c

@@ -1,5 +1,5 @@
 /* adjust: sets a project's mark by hand. */
-#include "cli/client.h"
+#include "cli/edit.h"
 #include "cli/text.h"
 #include "cli/verb.h"
 #include "cli/which.h"
@@ -14,6 +14,7 @@ struct adjust_options {
     struct verb_shared shared;
     char *comment;
     bool undo;
+    bool is_dry_run;
 };
 
 static const struct opt_row rows[] = {
@@ -28,6 +29,7 @@ static const struct opt_row rows[] = {
      .type = OPT_BOOL,
      .help = "Remove the adjustment, so that the automatic mark counts again",
      .offset = offsetof(struct adjust_options, undo)},
+    EDIT_DRY_RUN_ROW(struct adjust_options),
 };
 
 static const struct opt_table table = {
@@ -109,18 +111,27 @@ static int run(const void *options, const struct opt_list *operands, const struc
     if (read_wish(self, opt_list_at(operands, 2), &body, &err) != 0)
         return verb_fail(&err);
     owned_http *http = verb_connect(&self->shared, &err);
-    owned_mem char *id = which_evaluation(http, &self->shared, operands->items[0], &err);
+    owned_mem char *id = self->is_dry_run && http != NULL
+                             ? which_assignment(http, operands->items[0], &err)
+                             : which_evaluation(http, &self->shared, operands->items[0], &err);
+    if (id == NULL && self->is_dry_run && err.code == ERR_NOT_FOUND)
+        err_wrap(&err, "--dry-run needs an assignment");
     if (id == NULL)
         return verb_fail(&err);
-    buf_printf(&path, "/evaluation/%s/marks/", id);
+    if (!self->is_dry_run)
+        buf_printf(&path, "/evaluation/%s", id);
+    buf_puts(&path, "/marks/");
     http_escape(operands->items[1], "", &path);
     const struct http_request request = {.method = self->undo ? "DELETE" : "PUT",
                                          .path = buf_str(&path),
                                          .json = self->undo ? NULL : buf_str(&body)};
+    if (self->is_dry_run)
+        return edit_preview(http, id, request, &err) != 0 ? verb_fail(&err) : CLI_PASSED;
     owned_json *response = client_ask_json(http, &request, &err);
     if (response == NULL)
         return verb_fail(&err);
     print_response(response);
+    edit_print(response);
     return CLI_PASSED;
 }
 

@@ -2,6 +2,7 @@
 #include "cli/assignment_text.h"
 #include "cli/check.h"
 #include "cli/client.h"
+#include "cli/edit.h"
 #include "cli/follow.h"
 #include "cli/help.h"
 #include "cli/instructor.h"
@@ -41,6 +42,7 @@ struct assignment_options {
     int counts;
     uint64_t max_bytes;
     char *base, *output;
+    bool is_dry_run;
 };
 
 #define TEXT_ROW(flag_, member_, metavar_, help_)                                                  \
@@ -101,6 +103,7 @@ static const struct opt_row rows[] = {
      .metavar = "FILE",
      .help = "With links: the file for the links",
      .offset = offsetof(struct assignment_options, output)},
+    EDIT_DRY_RUN_ROW(struct assignment_options),
     VERB_TIMEOUT_ROW(struct assignment_options, "Stop waiting for results after this time"),
     VERB_JSON_ROW(struct assignment_options, "With ls and show: print JSON"),
 };
@@ -128,6 +131,7 @@ static const struct opt_table table = {
              "evaluations take it, too. The exit codes of new and tests are those of `check`.",
     .examples = "new week-3 --tests tests --roster grades.csv\n"
                 "links week-3 -o links.csv\n"
+                "set week-3 --attempts 3 --dry-run\n"
                 "extend week-3 'Ana Silva' '2027-03-04 23:59'\n",
     .rows = rows,
     .row_count = countof(rows),
@@ -164,13 +168,21 @@ static int update(struct call *self, struct http_request request, struct err *er
     return 0;
 }
 
+static int preview(const struct call *self, struct http_request request, struct err *err)
+{
+    return edit_preview(self->http, json_in_str(self->assignment, "id", ""), request, err);
+}
+
 static int update_and_print(struct call *self, struct http_request request, struct err *err)
 {
     owned_buf out = BUF_INIT;
+    if (self->options->is_dry_run)
+        return preview(self, request, err);
     if (update(self, request, err) != 0)
         return err->code;
     assignment_put_head(self->assignment, &out);
     verb_say(&out);
+    edit_print(self->assignment);
     return 0;
 }
 
@@ -276,6 +288,8 @@ static int send_tests(struct call *self, const char *path, const char *tests, js
         parts[count] = (struct http_part){"roster", options->roster, .file_name = "roster.csv"};
     if (post(self, path, parts, err) != 0)
         return err->code;
+    if (options->is_dry_run)
+        return 0;
     putchar('\n');
     self->code = check_follow(
         self->http, json_in_str(json_object_get(self->assignment, "tests"), "evaluation", ""),
@@ -344,6 +358,8 @@ static int change_tests(struct call *self, struct err *err)
     bool had_solution = has_solution(self);
     if (send_tests(self, "/tests", self->operands[0], settings, err) != 0)
         return err->code;
+    if (self->options->is_dry_run)
+        return 0;
     if (had_solution && !has_solution(self))
         (void)fputs("warning: the earlier tests had a solution and these have none, which can "
                     "change the weights; --solution names one\n",
@@ -455,57 +471,66 @@ static int links(struct call *self, struct err *err)
                : file_replace(file, answer.body.data, answer.body.len, 0600, err);
 }
 
-/* Returns the response, owned, or NULL. Appends the student's name to `line`. */
-static json_t *change_student(struct call *self, const json_t *change, struct buf *line,
-                              struct err *err)
+/* Appends what an edit has done to `student`, which is the node's response. */
+typedef void outcome_fn(const struct call *self, const json_t *student, struct buf *line);
+
+static int change_student(struct call *self, const json_t *change, outcome_fn *put_outcome,
+                          struct err *err)
 {
     const json_t *student = assignment_find_student(self->assignment, self->operands[0], err);
-    owned_mem char *route = path_of(self, "/students/");
     owned_mem char *body = json_dumps(change, 0);
-    owned_buf path = BUF_INIT;
+    owned_buf rest = BUF_INIT;
+    owned_buf line = BUF_INIT;
     if (student == NULL)
-        return NULL;
-    buf_puts(&path, route);
-    http_escape(json_in_str(student, "id", ""), "", &path);
-    text_safe(json_in_str(student, "name", ""), NAME_SHOWN, line);
-    return client_ask_json(
-        self->http, &(struct http_request){.method = "PUT", .path = buf_str(&path), .json = body},
-        err);
+        return err->code;
+    buf_puts(&rest, "/students/");
+    http_escape(json_in_str(student, "id", ""), "", &rest);
+    struct http_request request = {.method = "PUT", .path = buf_str(&rest), .json = body};
+    if (self->options->is_dry_run)
+        return preview(self, request, err);
+    owned_mem char *path = path_of(self, request.path);
+    request.path = path;
+    owned_json *response = client_ask_json(self->http, &request, err);
+    if (response == NULL)
+        return err->code;
+    text_safe(json_in_str(student, "name", ""), NAME_SHOWN, &line);
+    put_outcome(self, response, &line);
+    buf_putc(&line, '\n');
+    verb_print(&line);
+    if (json_object_get(change, "revoke") == NULL) /* scripts read the link from the last line */
+        edit_print(response);
+    return 0;
+}
+
+static void put_extension(const struct call *self, const json_t *student, struct buf *line)
+{
+    const char *deadline = json_in_str(student, "deadline", NULL);
+    buf_puts(line, deadline != NULL ? ": the deadline is " : ": no extension");
+    if (deadline != NULL)
+        moment_put(deadline, zone_of(self), line);
 }
 
 static int extend(struct call *self, struct err *err)
 {
     owned_json *change = json_object();
-    owned_buf line = BUF_INIT;
     if (set_deadline(self, change, self->operands[1], err) != 0)
         return err->code;
-    owned_json *student = change_student(self, change, &line, err);
-    const char *deadline = json_in_str(change, "deadline", NULL);
-    if (student == NULL)
-        return err->code;
-    buf_puts(&line, deadline != NULL ? ": the deadline is " : ": no extension");
-    if (deadline != NULL)
-        moment_put(deadline, zone_of(self), &line);
-    buf_putc(&line, '\n');
-    verb_print(&line);
-    return 0;
+    return change_student(self, change, put_extension, err);
+}
+
+static void put_new_link(const struct call *self, const json_t *student, struct buf *line)
+{
+    const char *base = base_of(self);
+    int len = (int)strlen(base);
+    buf_printf(line, ": the old link is void. The new one:\n%.*s/hand-in#",
+               len - (len > 0 && base[len - 1] == '/'), base);
+    text_safe(json_in_str(student, "link", ""), NAME_SHOWN, line);
 }
 
 static int revoke_link(struct call *self, struct err *err)
 {
     owned_json *change = json_pack("{s:b}", "revoke", true);
-    owned_buf line = BUF_INIT;
-    owned_json *student = change_student(self, change, &line, err);
-    if (student == NULL)
-        return err->code;
-    const char *base = base_of(self);
-    int len = (int)strlen(base);
-    buf_printf(&line, ": the old link is void. The new one:\n%.*s/hand-in#",
-               len - (len > 0 && base[len - 1] == '/'), base);
-    text_safe(json_in_str(student, "link", ""), NAME_SHOWN, &line);
-    buf_putc(&line, '\n');
-    verb_print(&line);
-    return 0;
+    return change_student(self, change, put_new_link, err);
 }
 
 /* Names are not taken, as with `testmesh rm`. */
@@ -541,15 +566,15 @@ static const struct command {
     {"ls", "", 0, " json ", list},
     {"show", "ASSIGNMENT", 1, " json ", show},
     {"links", "ASSIGNMENT", 1, " base output ", links},
-    {"set", "ASSIGNMENT", 1, " name" RULES_FLAGS, set},
-    {"extend", "ASSIGNMENT STUDENT TIME|none", 3, " time-zone ", extend},
+    {"set", "ASSIGNMENT", 1, " dry-run name" RULES_FLAGS, set},
+    {"extend", "ASSIGNMENT STUDENT TIME|none", 3, " dry-run time-zone ", extend},
     {"revoke", "ASSIGNMENT STUDENT", 2, " base ", revoke_link},
-    {"roster", "ASSIGNMENT FILE", 2, "", add_roster},
-    {"add", "ASSIGNMENT DOWNLOAD", 2, "", add_download},
-    {"tests", "ASSIGNMENT PATH", 2, TESTS_FLAGS, change_tests},
-    {"retry", "ASSIGNMENT", 1, "", retry},
-    {"publish", "ASSIGNMENT", 1, "", publish},
-    {"unpublish", "ASSIGNMENT", 1, "", unpublish},
+    {"roster", "ASSIGNMENT FILE", 2, " dry-run ", add_roster},
+    {"add", "ASSIGNMENT DOWNLOAD", 2, " dry-run ", add_download},
+    {"tests", "ASSIGNMENT PATH", 2, " dry-run" TESTS_FLAGS, change_tests},
+    {"retry", "ASSIGNMENT", 1, " dry-run ", retry},
+    {"publish", "ASSIGNMENT", 1, " dry-run ", publish},
+    {"unpublish", "ASSIGNMENT", 1, " dry-run ", unpublish},
     {"rm", "ID", 1, "", delete_all},
 };
 

@@ -120,7 +120,6 @@ void assignment_put_head(const json_t *assignment, struct buf *out)
     buf_putc(out, '\n');
     if (json_in_int(json_object_get(assignment, "tests"), "marking_rules", -1) == 0)
         buf_puts(out, "  tests      follow the earlier rules of marking\n");
-    put_lines(json_object_get(assignment, "notes"), "note: ", out);
     put_lines(json_object_get(assignment, "warnings"), "warning: ", out);
 }
 

@@ -11,7 +11,7 @@ void assignment_put_list(const json_t *items, size_t width, struct buf *out);
 
 /* The others take the JSON of one assignment. */
 
-/* Appends its name, rules and progress, and the notes of the request that returned it. */
+/* Appends its name, rules, progress and warnings. */
 void assignment_put_head(const json_t *assignment, struct buf *out);
 
 /* Appends a table of the students with their marks. */
