@@ -43,6 +43,7 @@ static void put_attempt(const struct ledger *ledger, const struct ledger_row *ro
                      is_withheld ? "No mark yet: " RESULT_WITHHELD "."
                                  : troubles_of_attempt(attempt));
     json_out_key_bool(out, "permitted", attempt->is_permitted);
+    json_out_key_bool(out, "discarded", attempt->is_discarded);
     json_out_key(out, "counts");
     if (is_hidden && attempt->is_permitted && ledger->assignment->settings.counts_best)
         json_out_null(out);
@@ -75,6 +76,10 @@ void assignment_json_head(const struct assignment_shown *self, struct json_out *
     const struct assignment *assignment = self->ledger->assignment;
     put_id(out, "id", assignment->id);
     settings_put(&assignment->settings, &assignment->settings.deadline, out);
+    json_out_key_str(out, "closes", assignment->settings.closes.text);
+    json_out_key_bool(out, "is_open", assignment_admit(assignment, NULL, self->now_ms, NULL) == 0);
+    json_out_key_uint(out, "open_extensions", assignment_open_extensions(assignment, self->now_ms));
+    json_out_key_uint(out, "attempt_rules", assignment->settings.has_new_rules ? 2 : 1);
     json_out_key_bool(out, "groups", assignment->settings.has_groups);
     json_out_key_uint(out, "scale", assignment->tests.scale);
     document_put_time(out, "created_at", assignment->created_ms);
@@ -140,6 +145,7 @@ void assignment_json_students(const struct assignment_shown *self, const struct 
     const struct ledger *ledger = self->ledger;
     struct opt_list warnings = {0};
     troubles_of_node(ledger, self->causes, &warnings);
+    troubles_of_release(ledger, self->older, &warnings);
     troubles_of_class(ledger, &warnings);
     json_out_key(out, "warnings");
     json_out_open_array(out);
@@ -177,6 +183,7 @@ void assignment_json_page(const struct assignment_shown *self, const struct ledg
     if (!hides_marks(ledger, row))
         standing_init(&standing, ledger, row, settings->is_published ? self->review : NULL);
     settings_put(settings, assignment_deadline(ledger->assignment, row->student), out);
+    json_out_key_str(out, "closes", assignment_closes(ledger->assignment, row->student)->text);
     json_out_key_uint(out, "scale", ledger->assignment->tests.scale);
     json_out_key_str(out, "student", row->student->name);
     json_out_key_str(out, "project", row->student->project);
