@@ -38,7 +38,8 @@ struct assignment_options {
     bool trusts_tests;
     uint64_t test_timeout_ms;
     char *python;
-    char *name, *deadline, *time_zone, *late, *attempts;
+    char *name, *deadline, *time_zone, *late, *attempts, *closes, *attempt_rules;
+    bool closes_now;
     int counts;
     uint64_t max_bytes;
     char *base, *output;
@@ -70,6 +71,12 @@ static const struct opt_row rows[] = {
     INSTRUCTOR_PYTHON_ROW(struct assignment_options),
     TEXT_ROW("name", name, "TEXT", "With set: a new name"),
     TEXT_ROW("deadline", deadline, "TIME", "The deadline, such as \"2027-03-01 23:59\", or none"),
+    TEXT_ROW("closes", closes, "TIME",
+             "The end of hand-ins, even late ones; or now, or none. Accepted hand-ins stay"),
+    {.flag = "close",
+     .type = OPT_BOOL,
+     .help = "With publish: also end hand-ins now",
+     .offset = offsetof(struct assignment_options, closes_now)},
     TEXT_ROW(
         "time-zone", time_zone, "ZONE",
         "Time zone of the deadline, such as Europe/Lisbon; by default the assignment's, else this "
@@ -86,6 +93,8 @@ static const struct opt_row rows[] = {
      .help = "The attempt that counts: last or best; a new assignment takes the last",
      .is_explained = true,
      .offset = offsetof(struct assignment_options, counts)},
+    TEXT_ROW("attempt-rules", attempt_rules, "N",
+             "With set: 2 gives an assignment of an earlier release the current rules"),
     {.flag = "max-size",
      .type = OPT_BYTES,
      .fallback = "0",
@@ -105,7 +114,7 @@ static const struct opt_row rows[] = {
      .offset = offsetof(struct assignment_options, output)},
     EDIT_DRY_RUN_ROW(struct assignment_options),
     VERB_TIMEOUT_ROW(struct assignment_options, "Stop waiting for results after this time"),
-    VERB_JSON_ROW(struct assignment_options, "With ls and show: print JSON"),
+    VERB_JSON_ROW(struct assignment_options, "With ls, show and attempts: print JSON"),
 };
 
 static const struct opt_table table = {
@@ -119,6 +128,9 @@ static const struct opt_table table = {
              "  links ASSIGNMENT\n"
              "  set ASSIGNMENT, with the options that change\n"
              "  extend ASSIGNMENT STUDENT TIME|none\n"
+             "  attempts ASSIGNMENT STUDENT\n"
+             "  discard ASSIGNMENT STUDENT NUMBER (of an attempt)\n"
+             "  restore ASSIGNMENT STUDENT NUMBER (undoes discard)\n"
              "  revoke ASSIGNMENT STUDENT (replaces a link)\n"
              "  roster ASSIGNMENT FILE (adds students)\n"
              "  add ASSIGNMENT DOWNLOAD (adds hand-ins)\n"
@@ -218,16 +230,36 @@ static int set_text(json_t *object, const char *key, const char *text, struct er
     return err_set(err, ERR_INVALID, "the %s is not UTF-8", key);
 }
 
-static int set_deadline(const struct call *self, json_t *object, const char *text, struct err *err)
+static int set_time(const struct call *self, json_t *object, const char *key, const char *text,
+                    struct err *err)
 {
     owned_buf moment = BUF_INIT;
     if (text == NULL)
         return 0;
     if (strcmp(text, "none") != 0 && moment_read(text, zone_of(self), &moment, err) != 0)
         return err->code;
-    json_object_set_new(object, "deadline",
-                        moment.len > 0 ? json_string(buf_str(&moment)) : json_null());
+    json_object_set_new(object, key, moment.len > 0 ? json_string(buf_str(&moment)) : json_null());
     return 0;
+}
+
+/* A node without "attempt_rules" would blame the request. */
+static int check_node(const struct call *self, const char *feature, struct err *err)
+{
+    if (self->assignment == NULL || json_object_get(self->assignment, "attempt_rules") != NULL)
+        return 0;
+    return err_set(err, ERR_INVALID, "%.200s is too old for %s; nothing was changed",
+                   http_url(self->http), feature);
+}
+
+/* The node's clock says when "now" is. */
+static int set_closes(const struct call *self, json_t *settings, const char *text, struct err *err)
+{
+    if (text == NULL)
+        return 0;
+    if (check_node(self, "closing hand-ins", err) != 0)
+        return err->code;
+    return strcmp(text, "now") == 0 ? set_text(settings, "closes", text, err)
+                                    : set_time(self, settings, "closes", text, err);
 }
 
 /* The node checks the value, and refuses a text where it wants a number. */
@@ -247,7 +279,10 @@ static int set_rules(const struct call *self, json_t *settings, struct err *err)
         json_object_set_new(settings, "max_bytes", json_integer((json_int_t)options->max_bytes));
     if (moment_check_zone(options->time_zone, err) != 0 ||
         set_text(settings, "time_zone", options->time_zone, err) != 0 ||
-        set_deadline(self, settings, options->deadline, err) != 0 ||
+        set_time(self, settings, "deadline", options->deadline, err) != 0 ||
+        set_closes(self, settings, options->closes, err) != 0 ||
+        (options->attempt_rules != NULL && check_node(self, "--attempt-rules", err) != 0) ||
+        set_number(settings, "attempt_rules", options->attempt_rules, err) != 0 ||
         set_number(settings, "late", options->late, err) != 0 ||
         set_number(settings, "attempts", options->attempts, err) != 0)
         return err->code;
@@ -417,7 +452,18 @@ static int set(struct call *self, struct err *err)
 static int set_published(struct call *self, bool is_published, struct err *err)
 {
     owned_json *settings = json_pack("{s:b}", "published", is_published);
-    return put(self, settings, err);
+    owned_buf offer = BUF_INIT;
+    if (set_closes(self, settings, self->options->closes_now ? "now" : NULL, err) != 0 ||
+        put(self, settings, err) != 0)
+        return err->code;
+    if (!is_published || self->options->is_dry_run ||
+        !json_in_bool(self->assignment, "is_open", false))
+        return 0;
+    buf_puts(&offer, "To close hand-ins: testmesh assignment set ");
+    text_safe(json_in_str(self->assignment, "id", ""), NAME_SHOWN, &offer);
+    buf_puts(&offer, " --closes now\n");
+    verb_print(&offer);
+    return 0;
 }
 
 static int publish(struct call *self, struct err *err) { return set_published(self, true, err); }
@@ -505,7 +551,7 @@ static int change_student(struct call *self, const json_t *change, outcome_fn *p
 static void put_extension(const struct call *self, const json_t *student, struct buf *line)
 {
     const char *deadline = json_in_str(student, "deadline", NULL);
-    buf_puts(line, deadline != NULL ? ": the deadline is " : ": no extension");
+    buf_puts(line, deadline != NULL ? ": extended to " : ": no extension");
     if (deadline != NULL)
         moment_put(deadline, zone_of(self), line);
 }
@@ -513,9 +559,60 @@ static void put_extension(const struct call *self, const json_t *student, struct
 static int extend(struct call *self, struct err *err)
 {
     owned_json *change = json_object();
-    if (set_deadline(self, change, self->operands[1], err) != 0)
+    if (set_time(self, change, "deadline", self->operands[1], err) != 0)
         return err->code;
     return change_student(self, change, put_extension, err);
+}
+
+static int list_attempts(struct call *self, struct err *err)
+{
+    const json_t *student = assignment_find_student(self->assignment, self->operands[0], err);
+    owned_buf query = BUF_INIT;
+    owned_buf out = BUF_INIT;
+    if (student == NULL)
+        return err->code;
+    buf_puts(&query, "?student=");
+    http_escape(json_in_str(student, "id", ""), "", &query);
+    if (update(self, (struct http_request){.path = buf_str(&query)}, err) != 0)
+        return err->code;
+    assignment_put_attempts(self->assignment, verb_width(), &out);
+    if (self->options->shared.json)
+        verb_print_json(self->assignment);
+    else
+        verb_say(&out);
+    return 0;
+}
+
+static int change_attempt(struct call *self, const char *action, outcome_fn *put_outcome,
+                          struct err *err)
+{
+    owned_json *change = json_object();
+    if (check_node(self, action, err) != 0 ||
+        set_number(change, action, self->operands[1], err) != 0)
+        return err->code;
+    return change_student(self, change, put_outcome, err);
+}
+
+static void put_discarded(const struct call *self, const json_t *student, struct buf *line)
+{
+    (void)student;
+    buf_printf(line, ": attempt %s is discarded", self->operands[1]);
+}
+
+static void put_restored(const struct call *self, const json_t *student, struct buf *line)
+{
+    (void)student;
+    buf_printf(line, ": attempt %s is restored", self->operands[1]);
+}
+
+static int discard(struct call *self, struct err *err)
+{
+    return change_attempt(self, "discard", put_discarded, err);
+}
+
+static int restore(struct call *self, struct err *err)
+{
+    return change_attempt(self, "restore", put_restored, err);
 }
 
 static void put_new_link(const struct call *self, const json_t *student, struct buf *line)
@@ -553,7 +650,7 @@ static int delete_all(struct call *self, struct err *err)
 /* ---- choosing the command -------------------------------------------------------------------- */
 
 #define TESTS_FLAGS " solution scale trust-tests test-timeout python timeout "
-#define RULES_FLAGS " deadline time-zone late attempts counts max-size "
+#define RULES_FLAGS " deadline closes time-zone late attempts counts max-size "
 
 static const struct command {
     const char *name;
@@ -566,14 +663,17 @@ static const struct command {
     {"ls", "", 0, " json ", list},
     {"show", "ASSIGNMENT", 1, " json ", show},
     {"links", "ASSIGNMENT", 1, " base output ", links},
-    {"set", "ASSIGNMENT", 1, " dry-run name" RULES_FLAGS, set},
+    {"set", "ASSIGNMENT", 1, " dry-run name attempt-rules" RULES_FLAGS, set},
     {"extend", "ASSIGNMENT STUDENT TIME|none", 3, " dry-run time-zone ", extend},
+    {"attempts", "ASSIGNMENT STUDENT", 2, " json ", list_attempts},
+    {"discard", "ASSIGNMENT STUDENT NUMBER", 3, " dry-run ", discard},
+    {"restore", "ASSIGNMENT STUDENT NUMBER", 3, " dry-run ", restore},
     {"revoke", "ASSIGNMENT STUDENT", 2, " base ", revoke_link},
     {"roster", "ASSIGNMENT FILE", 2, " dry-run ", add_roster},
     {"add", "ASSIGNMENT DOWNLOAD", 2, " dry-run ", add_download},
     {"tests", "ASSIGNMENT PATH", 2, " dry-run" TESTS_FLAGS, change_tests},
     {"retry", "ASSIGNMENT", 1, " dry-run ", retry},
-    {"publish", "ASSIGNMENT", 1, " dry-run ", publish},
+    {"publish", "ASSIGNMENT", 1, " dry-run close ", publish},
     {"unpublish", "ASSIGNMENT", 1, " dry-run ", unpublish},
     {"rm", "ID", 1, "", delete_all},
 };

@@ -74,6 +74,22 @@ void assignment_put_list(const json_t *items, size_t width, struct buf *out)
     tabular_put(&table, width, false, out);
 }
 
+/* An older node does not say whether hand-ins are open. */
+static void put_opening(const json_t *assignment, struct buf *out)
+{
+    const json_t *is_open = json_object_get(assignment, "is_open");
+    int64_t extensions = json_in_int(assignment, "open_extensions", 0);
+    if (is_open == NULL)
+        return;
+    buf_printf(out, "\n  hand-ins   %s", json_is_true(is_open) ? "open" : "closed");
+    if (json_in_str(assignment, "closes", NULL) != NULL) {
+        buf_puts(out, "; closing time ");
+        put_time(assignment, assignment, "closes", out);
+    }
+    if (extensions > 0)
+        buf_printf(out, "; extensions that still run: %" PRId64, extensions);
+}
+
 static void put_rules(const json_t *assignment, struct buf *out)
 {
     const json_t *late = json_object_get(assignment, "late");
@@ -84,12 +100,14 @@ static void put_rules(const json_t *assignment, struct buf *out)
         buf_printf(out, "; each day after it costs %g %% of the scale", json_number_value(late));
     else if (json_in_str(assignment, "deadline", NULL) != NULL)
         buf_puts(out, "; later hand-ins are refused");
+    put_opening(assignment, out);
     if (attempts > 0)
         buf_printf(out, "\n  attempts   %" PRId64 "; the ", attempts);
     else
         buf_puts(out, "\n  attempts   unlimited; the ");
     put_field(assignment, "counts", out);
-    buf_puts(out, " one counts\n");
+    buf_printf(out, " one counts%s\n",
+               json_in_int(assignment, "attempt_rules", 0) == 1 ? "; attempt rules 1" : "");
 }
 
 static void put_lines(const json_t *texts, const char *lead, struct buf *out)
@@ -169,6 +187,47 @@ void assignment_put_students(const json_t *assignment, size_t width, struct buf 
         put_mark(student, "mark", &mark);
         tabular_add(&table, TEXT_PLAIN, "%s", buf_str(&mark));
         tabular_add(&table, TEXT_PLAIN, "%s", remarks.len > 0 ? remarks.data + strlen("; ") : "");
+    }
+    tabular_put(&table, width, false, out);
+}
+
+static const char *effect_of(const json_t *attempt)
+{
+    if (json_in_bool(attempt, "discarded", false))
+        return "discarded";
+    if (!json_in_bool(attempt, "permitted", true))
+        return "not permitted";
+    return json_in_bool(attempt, "counts", false) ? "counts" : "does not count";
+}
+
+void assignment_put_attempts(const json_t *assignment, size_t width, struct buf *out)
+{
+    static const struct tabular_column columns[] = {
+        {.title = "attempt", .kind = TABULAR_NUMBER},
+        {.title = "received"},
+        {.title = "evaluation"},
+        {.title = "mark", .kind = TABULAR_NUMBER},
+        {.title = "", .kind = TABULAR_NOTE},
+    };
+    const json_t *student = json_array_get(json_object_get(assignment, "students"), 0);
+    const json_t *history = json_object_get(student, "history");
+    owned_tabular table = {.columns = columns, .column_count = countof(columns)};
+    for (size_t i = 0; i < json_array_size(history); i++) {
+        const json_t *attempt = json_array_get(history, i);
+        owned_buf received = BUF_INIT;
+        owned_buf mark = BUF_INIT;
+        put_time(assignment, attempt, "received_at", &received);
+        if (json_is_number(json_object_get(attempt, "mark")))
+            put_mark(attempt, "mark", &mark);
+        else
+            put_field(attempt, "status", &mark);
+        tabular_add(&table, TEXT_PLAIN, "%" PRId64, json_in_int(attempt, "number", 0));
+        tabular_add(&table, TEXT_PLAIN, "%s", buf_str(&received));
+        tabular_add(&table, TEXT_PLAIN, "%s", json_in_str(attempt, "evaluation", ""));
+        tabular_add(&table, TEXT_PLAIN, "%s", buf_str(&mark));
+        tabular_add(&table, TEXT_PLAIN, "%s%s%s", effect_of(attempt),
+                    json_in_int(attempt, "late_days", 0) > 0 ? "; late" : "",
+                    json_in_bool(attempt, "by_staff", false) ? "; from a download" : "");
     }
     tabular_put(&table, width, false, out);
 }

@@ -17,6 +17,9 @@ void assignment_put_head(const json_t *assignment, struct buf *out);
 /* Appends a table of the students with their marks. */
 void assignment_put_students(const json_t *assignment, size_t width, struct buf *out);
 
+/* Appends a table of the attempts of its first student, as `?student=` lists them. */
+void assignment_put_attempts(const json_t *assignment, size_t width, struct buf *out);
+
 /* Appends the marks that differ from those under the previous tests, and how many they are. */
 void assignment_put_changes(const json_t *assignment, struct buf *out);
 

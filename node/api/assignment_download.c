@@ -1,9 +1,10 @@
 /* assignment_download: adds a platform's download to an assignment. Each project becomes an attempt
- * of its student, so the request can be repeated: files that a student already has are skipped. */
+ * of its student, unless repeats.h skips it, so the request can be repeated. */
 #include "node/api/assignment_request.h"
 #include "node/api/handlers.h"
 #include "node/assignments/graft.h"
 #include "node/assignments/pairing.h"
+#include "node/assignments/repeats.h"
 #include "node/marks/student.h"
 #include "node/report/document.h"
 #include "proto/base/clock.h"
@@ -23,19 +24,6 @@ static void on_added(void *arg)
                "%zu of %zu submissions were not added; send the download again: %.300s",
                self->batch.refused, hand_ins_count(&self->batch), self->batch.why.text);
     assignment_request_refuse(self, &err);
-}
-
-/* Returns an attempt with these files that is late or not permitted, or one that is neither. Only
- * the latter stands for the download's, to which no deadline and no limit applies. */
-static const struct ledger_attempt *find_files(const struct ledger_row *row,
-                                               const struct hash *tree, bool is_in_order)
-{
-    for (const struct ledger_attempt *at = row->attempts; at < row->attempts + row->attempt_count;
-         at++)
-        if ((at->is_permitted && at->late_days == 0) == is_in_order &&
-            memcmp(&at->files->tree, tree, sizeof *tree) == 0)
-            return at;
-    return NULL;
 }
 
 /* A project that fits no student gets a student of its own. */
@@ -97,30 +85,47 @@ static const struct ledger_row *row_of(const struct paired *self, const struct p
                        pair->student ? pair->student->id : enrolled_id(&person, false));
 }
 
+/* The pairs of one student are adjacent. */
+static const char *why_repeated(const struct paired *self, const struct pairing *pair,
+                                const struct ledger_row *row)
+{
+    const struct pairing *first = pair, *end = pair + 1;
+    while (pair->student && first > self->pairs && first[-1].student == pair->student)
+        first--;
+    while (pair->student && end < self->pairs + self->count && end->student == pair->student)
+        end++;
+    size_t count = (size_t)(end - first);
+    owned_mem struct hash *sent = mem_new_array(count, sizeof *sent);
+    for (size_t i = 0; i < count; i++)
+        sent[i] = self->projects[first[i].project].tree;
+    return repeats_why_skipped(self->ledger, row, &sent[pair - first], sent, count);
+}
+
 /* Returns NULL if the project becomes an attempt. Moodle numbers groups and people separately, so a
  * group's folder can have the number of an unrelated student. */
-static const char *why_not(const struct pairing *pair, const struct doc_project *project,
-                           const struct ledger_row *row)
+static const char *why_not(const struct paired *paired, const struct pairing *pair,
+                           const struct doc_project *project, const struct ledger_row *row)
 {
     const char *platform = project->student.platform;
     if (!row)
         return "it fits no student";
     if (pair->has_other_name && platform && platform_of_key(platform) == PLATFORM_MOODLE)
         return "the roster has its id under another name";
-    return find_files(row, &project->tree, true) ? "the student has an attempt with these files"
-                                                 : NULL;
+    return why_repeated(paired, pair, row);
 }
 
 static void note_added(struct edits *edits, const struct pairing *pair,
                        const struct doc_project *project, const struct ledger_row *row,
                        const struct settings *settings)
 {
-    const struct ledger_attempt *same = find_files(row, &project->tree, false);
+    const struct ledger_attempt *same = repeats_find_penalised(row, &project->tree);
     if (same)
         edits_note(edits, mem_printf("%s has the files of attempt %u of %s, which is %s; as a "
                                      "download they count in full.",
                                      project->name, same->number, row->student->name,
-                                     same->late_days > 0 ? "late" : "over the limit"));
+                                     same->is_discarded    ? "discarded"
+                                     : same->late_days > 0 ? "late"
+                                                           : "over the limit"));
     if (project->student.is_late)
         edits_note(edits,
                    mem_printf("%s is late on the platform, but a download gets no deduction.",
@@ -146,7 +151,7 @@ static void add_attempts(struct assignment_request *self)
     for (const struct pairing *at = paired.pairs; at < paired.pairs + paired.count; at++) {
         const struct doc_project *project = &paired.projects[at->project];
         const struct ledger_row *row = row_of(&paired, at);
-        const char *why = why_not(at, project, row);
+        const char *why = why_not(&paired, at, project, row);
         struct delta draft;
         if (why) {
             edits_note(&self->edits, mem_printf("%s was not added: %s", project->name, why));

@@ -2,10 +2,12 @@
 
 #include "node/doc/put.h"
 #include "node/marks/table.h"
+#include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "runner/intake/layout.h"
 
 #include <string.h>
+#include <strings.h>
 
 #define LAST_REV    (ID_EVAL_MAX / 2) /* later than any time in ms */
 #define MEMBERS_MAX 100
@@ -19,6 +21,7 @@ void edits_fini(struct edits *self)
     }
     free(self->facts);
     free(self->older);
+    json_decref(self->now);
     opt_list_fini(&self->notes);
     *self = (struct edits){0};
 }
@@ -84,6 +87,17 @@ static int check_members(const struct edits *self, const char *what, struct err 
                        : 0;
 }
 
+/* Replaces "now" with the last whole second that has passed. Returns borrowed. */
+static const json_t *resolve_now(struct edits *self, const json_t *value)
+{
+    char text[CLOCK_TEXT];
+    if (!json_is_string(value) || strcasecmp(json_string_value(value), "now") != 0)
+        return value;
+    if (!self->now)
+        self->now = json_sprintf("%.19sZ", clock_format(self->now_ms - 1, text));
+    return self->now;
+}
+
 /* An older member warns about each setting that it does not know, so an unchanged one is not
  * stored. */
 static int set_one(struct edits *self, const struct doc *doc, const char *key, const json_t *value,
@@ -91,6 +105,8 @@ static int set_one(struct edits *self, const struct doc *doc, const char *key, c
 {
     const struct settings before = *settings;
     owned_mem char *fact = mem_printf(ASSIGNMENT_SETTING "%s", key);
+    if (strcmp(key, "closes") == 0)
+        value = resolve_now(self, value);
     if (settings_set(settings, key, value, err))
         return err->code;
     if (strcmp(key, "closes") == 0 || strcmp(key, "attempt_rules") == 0) {
@@ -307,6 +323,21 @@ static int set_discarded(struct edits *self, const struct doc *doc, const struct
     return 0;
 }
 
+static void note_early_extension(struct edits *self, const struct doc *doc,
+                                 const struct assignee *student, const struct deadline *extension)
+{
+    owned_assignment assignment;
+    const struct deadline *deadline = &assignment.settings.deadline;
+    if (!assignment_read(&assignment, doc) || (deadline->text && deadline->ms <= extension->ms))
+        return;
+    edits_note(self,
+               mem_printf("The class has %s deadline, %s %s.", deadline->text ? "a later" : "no",
+                          assignment.settings.has_new_rules
+                              ? "which also applies to"
+                              : "but under attempt rules 1 the extension is the deadline of",
+                          student->name));
+}
+
 int edits_change_student(struct edits *self, const struct doc *doc, const struct ledger_row *row,
                          const json_t *changes, struct err *err)
 {
@@ -328,6 +359,8 @@ int edits_change_student(struct edits *self, const struct doc *doc, const struct
         return err->code;
     if (deadline)
         change_json(self, doc, assignment_key(ASSIGNMENT_EXTENSION, student, key), deadline);
+    if (deadline && checked.text)
+        note_early_extension(self, doc, row->student, &checked);
     if (json_is_true(revoke))
         change(self, doc, assignment_key(ASSIGNMENT_LINK, student, key), "");
     return 0;

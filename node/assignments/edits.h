@@ -14,6 +14,7 @@ struct edits {
     struct doc_fact *facts;
     size_t count, capacity;
     struct opt_list notes; /* for the instructor */
+    json_t *now;           /* private: the time that stands for "now" */
 };
 
 void edits_fini(struct edits *self);
@@ -24,8 +25,9 @@ void edits_fini(struct edits *self);
 
 void edits_create(struct edits *self, const char *owner);
 
-/* Stores the keys of the object `changes`, and applies them to `settings`, which borrows from it.
- * A new assignment gets the newest attempt rules that all members know. */
+/* Stores the keys of the object `changes`, and applies them to `settings`, which borrows from it
+ * and from `self`. "closes" may be "now". A new assignment gets the newest attempt rules that all
+ * members know. */
 int edits_set(struct edits *self, const struct doc *doc, const json_t *changes,
               struct settings *settings, struct err *err) ERR_CHECKED;
 

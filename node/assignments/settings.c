@@ -182,7 +182,7 @@ int settings_set(struct settings *self, const char *key, const json_t *value, st
     } rows[] = {
         {"name", set_name, "one line of at most 200 bytes"},
         {"deadline", set_deadline, TIME_WANTED},
-        {"closes", set_closes, TIME_WANTED},
+        {"closes", set_closes, "\"now\", " TIME_WANTED},
         {"time_zone", set_time_zone, "null, or a name such as Europe/Lisbon"},
         {"late", set_late, "\"refuse\", or the percentage to deduct for each day, from 0 to 100"},
         {"attempts", set_attempts, "a whole number from 0 (no limit) to 1000"},
