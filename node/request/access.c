@@ -93,8 +93,9 @@ static int check_part(enum access_action action, const struct access_subject *su
                       struct err *err)
 {
     if (action == ACCESS_CHANGE && subject->part != ACCESS_ALONE)
-        return err_refuse(err, ERR_CONFLICT, "part-of-assignment",
-                          "it belongs to an assignment; change or delete the assignment");
+        return err_refuse(
+            err, ERR_CONFLICT, "part-of-assignment",
+            "it belongs to an assignment; discard the attempt, or change or delete the assignment");
     if (action == ACCESS_ADJUST && subject->part == ACCESS_IN_ASSIGNMENT)
         return err_refuse(err, ERR_CONFLICT, "part-of-assignment",
                           "it belongs to an assignment; adjust the mark under the assignment's id");

@@ -1,5 +1,6 @@
 /* An assignment through a partition and a power cut. Both sides accept the last attempt of a
- * student, and adjust her mark; one side publishes, and the other changes a setting. */
+ * student, and adjust her mark; one side publishes, and the other changes a setting. Both accept
+ * an attempt of a second student, and one side discards its own. The clocks differ by minutes. */
 #include "tests/sim/scenario.h"
 
 #include "node/assignments/edits.h"
@@ -87,20 +88,39 @@ static void adjust(struct sim *sim, unsigned at, uint32_t points)
     note(sim, at, review_id(ASSIGNMENT), change.facts, change.count);
 }
 
+/* Discards the first attempt of Rui that the node knows, and returns its evaluation. */
+static uint64_t discard(struct sim *sim, unsigned at)
+{
+    struct err err = ERR_INIT;
+    owned_seen seen;
+    owned_edits edits = {.now_ms = node_wall_ms(sim, &sim->nodes[at])};
+    owned_json *change = json_pack("{s:i}", "discard", 1);
+    if (!see(&seen, &sim->nodes[at]) ||
+        edits_change_student(&edits, disk_find(&sim->nodes[at].disk, ASSIGNMENT),
+                             &seen.ledger.rows[1], change, &err)) {
+        check_violation(sim, "scenario", "no attempt was discarded: %s", err.text);
+        return 0;
+    }
+    note(sim, at, ASSIGNMENT, edits.facts, edits.count);
+    return seen.ledger.rows[1].attempts[0].files->id;
+}
+
 static bool is_answered(struct sim *sim, void *eval)
 {
     (void)sim;
     return !((const struct sim_eval *)eval)->is_pending;
 }
 
-/* Returns whether the node admitted it, and the mesh accepted it. */
-static bool hand_in(struct sim *sim, unsigned at, size_t student)
+/* Returns the evaluation; 0 unless the node admitted it, and the mesh accepted it. */
+static uint64_t hand_in(struct sim *sim, unsigned at, size_t student)
 {
     owned_seen seen;
     uint64_t now_ms = node_wall_ms(sim, &sim->nodes[at]);
     if (!see(&seen, &sim->nodes[at]) ||
         ledger_admit(&seen.ledger, &seen.ledger.rows[student], now_ms, NULL))
-        return false;
+        return 0;
+    struct ledger_place place =
+        ledger_next_place(&seen.ledger, &seen.ledger.rows[student], now_ms, false);
     struct sim_eval *eval = load_make(sim, 1);
     struct doc_project *project = arena_take(eval->arena, sizeof *project);
     *project = (struct doc_project){
@@ -109,11 +129,14 @@ static bool hand_in(struct sim *sim, unsigned at, size_t student)
     eval->req.projects = project;
     eval->req.hand_in = (struct doc_hand_in){.assignment = ASSIGNMENT,
                                              .student = seen.assignment.students[student].id,
-                                             .at_ms = now_ms,
+                                             .at_ms = place.at_ms,
+                                             .order_ms = place.order_ms,
                                              .tests = TESTS};
     load_submit(sim, eval, at);
     return scenario_until(sim, is_answered, eval, 60 * SIM_S, "a hand-in is answered") &&
-           eval->is_acked;
+                   eval->is_acked
+               ? eval->id
+               : 0;
 }
 
 /* ---- what must hold -------------------------------------------------------------------------- */
@@ -135,8 +158,9 @@ static void put_marks(const struct sim_node *node, const struct seen *seen, stru
     }
 }
 
-/* A1: all nodes show the same attempts and marks. A2: no change is lost, and the limit holds. */
-static void check_agreement(struct sim *sim)
+/* A1: all nodes show the same attempts and marks. A2: no change is lost, and the limit holds.
+ * A3: the evaluation `oldest` is the first attempt of Ana, and Rui's discard hits `discarded`. */
+static void check_agreement(struct sim *sim, uint64_t oldest, uint64_t discarded)
 {
     owned_buf first = BUF_INIT;
     for (unsigned n = 0; n < sim->node_count; n++) {
@@ -158,6 +182,9 @@ static void check_agreement(struct sim *sim)
             !seen.assignment.settings.is_published || !seen.assignment.settings.counts_best ||
             !review_find(disk_find(&node->disk, review_id(ASSIGNMENT)), "Ana", 20, &adjustment))
             check_violation(sim, "A2", "%s has %s", node->label, buf_str(&first));
+        else if (ana->attempts[0].files->id != oldest || seen.ledger.discarded != 1 ||
+                 seen.ledger.rows[1].counted->files->id == discarded)
+            check_violation(sim, "A3", "%s has %s", node->label, buf_str(&first));
     }
 }
 
@@ -177,16 +204,19 @@ void play_assignment(struct sim *sim)
     unsigned left = (unsigned)rand_below(&sim->user_rand, 2), right = 2 + left;
     scenario_wait(sim, 3 * SIM_S);
     edit(sim, left, "{\"attempts\": 2}", "Ana\nRui\n");
-    if (!hand_in(sim, left, 0) ||
+    uint64_t oldest = hand_in(sim, left, 0);
+    if (!oldest ||
         !scenario_until(sim, knows_first_attempt, NULL, 30 * SIM_S, "all know the first attempt"))
         check_violation(sim, "scenario", "the first attempt was refused");
     for (unsigned cut = 0; cut < 4; cut++)
         faults_cut(sim, cut % 2, 2 + cut / 2, true);
     scenario_wait(sim, 30 * SIM_S);
-    if (!hand_in(sim, left, 0) || !hand_in(sim, right, 0) || !hand_in(sim, right, 1))
+    if (!hand_in(sim, left, 0) || !hand_in(sim, right, 0) || !hand_in(sim, left, 1) ||
+        !hand_in(sim, right, 1))
         check_violation(sim, "scenario", "a side of the partition refused an attempt");
     if (hand_in(sim, right, 0))
         check_violation(sim, "A2", "one node accepted more attempts than the limit");
+    uint64_t discarded = discard(sim, right);
     adjust(sim, left, 12);
     adjust(sim, right, 14);
     edit(sim, left, "{\"published\": true}", NULL);
@@ -194,5 +224,5 @@ void play_assignment(struct sim *sim)
     node_crash(sim, rand_below(&sim->user_rand, 2) ? left : right, NODE_POWER);
     scenario_wait(sim, sim_draw(&sim->user_rand, 0, 10 * SIM_S));
     scenario_end(sim);
-    check_agreement(sim);
+    check_agreement(sim, oldest, discarded);
 }

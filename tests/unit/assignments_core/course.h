@@ -57,7 +57,8 @@ static inline void course_set(struct course *self, const char *text)
     struct err err = ERR_INIT;
     struct settings settings = SETTINGS_DEFAULT;
     owned_json *changes = json_in_parse(text, strlen(text), &err);
-    assert_int_equal(edits_set(&self->edits, self->doc, changes, &settings, &err), 0);
+    const struct doc *doc = assignment_is_one(self->doc) ? self->doc : NULL;
+    assert_int_equal(edits_set(&self->edits, doc, changes, &settings, &err), 0);
 }
 
 static inline void course_enrol(struct course *self, const char *text, bool has_groups)

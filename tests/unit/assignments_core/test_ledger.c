@@ -1,8 +1,11 @@
 #include "tests/unit/assignments_core/course.h"
 
 #include "node/assignments/ledger.h"
+#include "node/assignments/repeats.h"
 #include "node/assignments/troubles.h"
 #include "proto/base/rand.h"
+
+#include <ctype.h>
 
 #define DEADLINE    "\"deadline\": \"2027-03-01T12:00+01:00\""
 #define DEADLINE_MS UINT64_C(1803898800000)
@@ -234,6 +237,177 @@ static void what_cannot_be_placed_or_read_is_named(void **unused)
     expect_warning(&unread, "ignores them: setting/late, ");
 }
 
+/* ---- attempt rules, closing and discarding --------------------------------------------------- */
+
+static void set(struct course *course, const char *text)
+{
+    course_set(course, text);
+    assert_true(course_store(course));
+}
+
+/* Changes the first student, who has these runs. Returns the code of the error. */
+static int change(struct course *course, const struct marking *runs, size_t count, const char *text)
+{
+    struct err err = ERR_INIT;
+    owned_json *changes = json_in_parse(text, strlen(text), &err);
+    owned_ledger ledger;
+    ledger_init(&ledger, &course->assignment, runs, count);
+    if (edits_change_student(&course->edits, course->doc, ledger.rows, changes, &err) == 0)
+        assert_true(course_store(course));
+    return err.code;
+}
+
+static void an_extension_never_leaves_less_time_than_the_class_has(void **unused)
+{
+    (void)unused;
+    owned_course course;
+    course_init(&course, "{\"attempt_rules\": 1, \"late\": 20, " DEADLINE "}", "Ana\n", false);
+    const struct marking work = run(&course, DEADLINE_MS, MARKING_MARKED, 20);
+    assert_int_equal(change(&course, &work, 1, "{\"deadline\": \"2027-02-28T00:00Z\"}"), 0);
+    for (int round = 0; round < 2; round++) {
+        LEDGER(old, course, work);
+        assert_int_equal(old.rows[0].counted->mark_e5, 12 * POINT);
+        expect_warning(&old, "Ana (the extension");
+        set(&course, "{\"attempt_rules\": 2}");
+        LEDGER(switched, course, work);
+        assert_int_equal(switched.rows[0].counted->mark_e5, 20 * POINT);
+        expect_warning(&switched, NULL);
+        set(&course, "{\"attempt_rules\": 1, \"deadline\": null}");
+    }
+}
+
+static void closing_refuses_new_work_and_keeps_accepted_work(void **unused)
+{
+    (void)unused;
+    struct err err = ERR_INIT;
+    owned_course course;
+    course_init(&course, "{}", "Ana\nRui\n", false);
+    const struct marking work = run(&course, DEADLINE_MS + 2 * DAY_MS, MARKING_MARKED, 20);
+    assert_int_equal(change(&course, &work, 1, "{\"deadline\": \"2027-03-02T11:00Z\"}"), 0);
+    course.edits.now_ms = DEADLINE_MS + 1;
+    set(&course, "{\"closes\": \"now\"}");
+    LEDGER(ledger, course, work);
+    assert_int_equal(ledger.rows[0].counted->mark_e5, 20 * POINT);
+    for (size_t i = 0; i < 2; i++) {
+        uint64_t last_ms = i == 0 ? DEADLINE_MS + DAY_MS : DEADLINE_MS;
+        assert_int_equal(ledger_admit(&ledger, &ledger.rows[i], last_ms, NULL), 0);
+        assert_int_equal(ledger_admit(&ledger, &ledger.rows[i], last_ms + 1, &err), ERR_CONFLICT);
+        assert_string_equal(err.reason, "hand-ins-closed");
+        assert_int_equal(assignment_open_extensions(&course.assignment, last_ms + 1), i);
+    }
+}
+
+static void a_discard_stays_with_its_attempt_and_can_be_undone(void **unused)
+{
+    (void)unused;
+    static const char *const bad[] = {"{\"discard\": 0}", "{\"discard\": 2}",
+                                      "{\"restore\": \"1\"}", "{\"discard\": 1, \"restore\": 1}"};
+    owned_course course;
+    course_init(&course, "{\"attempts\": 2}", "Ana\n", false);
+    struct marking first = run(&course, 10, MARKING_MARKED, 20),
+                   stray = run(&course, 20, MARKING_RUNNING, 0), cloning = stray;
+    for (size_t i = 0; i < countof(bad); i++)
+        assert_int_equal(change(&course, &stray, 1, bad[i]), ERR_UNPROCESSABLE);
+    assert_int_equal(change(&course, &stray, 1, "{\"discard\": 1}"), 0);
+    cloning.tree = (struct hash){0};
+    LEDGER(early, course, cloning);
+    assert_false(ledger_must_stop(early.rows[0].attempts));
+    LEDGER(healed, course, first, stray);
+    assert_true(healed.rows[0].counted->number == 1 && healed.rows[0].used == 1 &&
+                healed.pending == 0);
+    assert_true(ledger_must_stop(&healed.rows[0].attempts[1]));
+    stray.state = MARKING_WITHDRAWN;
+    LEDGER(stopped, course, first, stray);
+    assert_true(stopped.rows[0].attempts[1].is_discarded);
+    assert_false(ledger_is_due(&stopped.rows[0].attempts[1], DAY_MS));
+    assert_int_equal(change(&course, stopped_runs, 2, "{\"restore\": 2}"), 0);
+    LEDGER(restored, course, first, stray);
+    assert_true(ledger_is_due(restored.rows[0].counted, DAY_MS));
+    LEDGER(again, course, first, stray, run(&course, 20, MARKING_MARKED, 5));
+    assert_int_equal(again.rows[0].counted->mark_e5, 5 * POINT);
+}
+
+static void a_slow_clock_decides_lateness_but_not_the_order(void **unused)
+{
+    (void)unused;
+    owned_course course;
+    course_init(&course, "{\"late\": 10, " DEADLINE "}", "Ana\n", false);
+    struct marking first = run(&course, DEADLINE_MS + 50, MARKING_MARKED, 10),
+                   second = run(&course, DEADLINE_MS, MARKING_MARKED, 20);
+    LEDGER(before, course, first);
+    assert_int_equal(ledger_next_place(&before, before.rows, first.of.at_ms + 1, false).order_ms,
+                     0);
+    assert_true(ledger_next_place(&before, before.rows, first.of.at_ms, false).at_ms <
+                first.of.at_ms);
+    second.of.order_ms = ledger_next_place(&before, before.rows, DEADLINE_MS, true).order_ms;
+    LEDGER(after, course, second, first);
+    assert_int_equal(after.rows[0].counted->mark_e5, 20 * POINT);
+    assert_true(ledger_next_place(&after, after.rows, 1, false).order_ms > second.of.order_ms);
+    set(&course, "{\"attempt_rules\": 1}");
+    LEDGER(old, course, second, first);
+    assert_int_equal(old.rows[0].counted->mark_e5, 8 * POINT);
+    expect_warning(&old, "Ana (the nodes' clocks");
+    assert_int_equal(ledger_next_place(&old, old.rows, 1, true).order_ms, 0);
+}
+
+/* A letter stands for files: a capital in a download, a small one in the student's own hand-in. */
+static void a_repeated_download_displaces_only_another_download(void **unused)
+{
+    (void)unused;
+    static const struct {
+        const char *history, *edit;
+        bool adds_a;
+    } cases[] = {{"b", "{}", true},
+                 {"A", "{}", false},
+                 {"a", "{}", false},
+                 {"AB", "{}", true},
+                 {"aB", "{}", true},
+                 {"Ab", "{}", false},
+                 {"ABc", "{}", false},
+                 {"ABA", "{}", false},
+                 {"AG", "{}", false},
+                 {"AB", "{\"discard\": 2}", false},
+                 {"AB", "{\"discard\": 1}", false},
+                 {"ABc", "{\"discard\": 3}", true},
+                 {"a", "{\"discard\": 1}", true}};
+    const struct hash sent[] = {{.bytes = {'A'}}, {.bytes = {'G'}}}; /* by two members of a group */
+    for (size_t c = 0; c < countof(cases); c++) {
+        owned_course course;
+        owned_ledger ledger;
+        struct marking runs[3];
+        size_t count = strlen(cases[c].history);
+        course_init(&course, "{}", "Ana\n", false);
+        for (size_t i = 0; i < count; i++) {
+            runs[i] = run(&course, i + 1, MARKING_MARKED, 0);
+            runs[i].tree.bytes[0] = (uint8_t)toupper(cases[c].history[i]);
+            runs[i].of.by_staff = isupper(cases[c].history[i]);
+        }
+        assert_int_equal(change(&course, runs, count, cases[c].edit), 0);
+        ledger_init(&ledger, &course.assignment, runs, count);
+        assert_int_equal(!repeats_why_skipped(&ledger, ledger.rows, sent, sent, 2),
+                         cases[c].adds_a);
+        course.assignment.settings.has_new_rules = false;
+        if (count > 1)
+            assert_non_null(repeats_why_skipped(&ledger, ledger.rows, sent, sent, 2));
+    }
+}
+
+static void an_older_member_gets_no_fact_that_it_would_ignore(void **unused)
+{
+    (void)unused;
+    struct err err = ERR_INIT;
+    owned_edits edits = {.now_ms = DEADLINE_MS, .older = mem_strdup("old:1")};
+    static const char *const texts[] = {"{}", "{\"closes\": null, \"attempt_rules\": 1}",
+                                        "{\"closes\": \"now\"}", "{\"attempt_rules\": 2}"};
+    for (size_t i = 0; i < countof(texts); i++) {
+        struct settings settings = SETTINGS_DEFAULT;
+        owned_json *changes = json_in_parse(texts[i], strlen(texts[i]), &err);
+        assert_int_equal(edits_set(&edits, NULL, changes, &settings, &err),
+                         i < 2 ? 0 : ERR_UNAVAILABLE);
+        assert_int_equal(edits.count, 0);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -245,6 +419,12 @@ int main(void)
         cmocka_unit_test(a_clone_that_the_mesh_spoils_costs_no_attempt_and_is_not_repeated),
         cmocka_unit_test(after_many_faults_an_attempt_waits_for_the_staff),
         cmocka_unit_test(what_cannot_be_placed_or_read_is_named),
+        cmocka_unit_test(an_extension_never_leaves_less_time_than_the_class_has),
+        cmocka_unit_test(closing_refuses_new_work_and_keeps_accepted_work),
+        cmocka_unit_test(a_discard_stays_with_its_attempt_and_can_be_undone),
+        cmocka_unit_test(a_slow_clock_decides_lateness_but_not_the_order),
+        cmocka_unit_test(a_repeated_download_displaces_only_another_download),
+        cmocka_unit_test(an_older_member_gets_no_fact_that_it_would_ignore),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
