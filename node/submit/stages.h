@@ -40,6 +40,12 @@ extern const struct submit_stage stage_conceal;
 extern const struct submit_stage stage_check;
 extern const struct submit_stage stage_add_controls;
 
+/* stages_replace.c */
+extern const struct submit_stage stage_find_previous;
+extern const struct submit_stage stage_fetch_previous;
+extern const struct submit_stage stage_inherit;
+extern const struct submit_stage stage_compare_previous;
+
 /* stages_rerun.c */
 extern const struct submit_stage stage_read_earlier;
 extern const struct submit_stage stage_read_logs;

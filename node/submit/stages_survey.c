@@ -94,7 +94,9 @@ static int on_report(struct submit *self, const struct submit_event *event,
     (void)facts;
     if (event->err)
         return (*err = *event->err).code;
-    return given_take_survey(tests_of(self)->given, event->report, err);
+    struct given *given = tests_of(self)->given;
+    int rc = given_take_survey(given, event->report, err);
+    return rc && given->inherited_line == 1 ? err_wrap(err, "with the previous testmesh.ini") : rc;
 }
 
 const struct submit_stage stage_survey = {ask, on_report};

@@ -5,12 +5,13 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#define STAGES_MAX 16
+#define STAGES_MAX 20
 
 #define BEGIN  &stage_admit, &stage_look_up_key
 #define UNPACK &stage_unpack_projects, &stage_unpack_tests, &stage_unpack_solution
 #define CHECK                                                                                      \
-    &stage_survey, &stage_check, &stage_derive_solution, &stage_add_controls, &stage_conceal
+    &stage_find_previous, &stage_fetch_previous, &stage_inherit, &stage_survey, &stage_check,      \
+        &stage_compare_previous, &stage_derive_solution, &stage_add_controls, &stage_conceal
 #define ACCEPT &stage_store, &stage_build_request, &stage_announce
 
 /* The last stage of each row decides the outcome. A stage skips an archive that was not sent. */

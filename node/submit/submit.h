@@ -123,7 +123,8 @@ struct submit {
     enum doc_marking rules;    /* chosen for the survey; the mesh may change afterwards */
     char *top_name;            /* for a project at the top of the archive */
     struct git_url token_url;  /* the first repository: only its host gets the token */
-    struct hash base;          /* of a rerun with changes: the bundle that they apply to */
+    struct hash base;          /* the bundle that a rerun changes, or that tests inherit from */
+    uint64_t replaced;         /* the check of an assignment's previous tests; or 0 */
     const struct doc *earlier; /* of a rerun; set only within one step */
     struct submit_bundle *bundles;
     struct secret secret; /* borrows from the input */

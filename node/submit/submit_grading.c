@@ -16,9 +16,17 @@
 
 static_assert(PLACEMENT_MAX <= DOC_PLACEMENT_MAX, "a document holds the rules");
 
+bool submit_grading_inherits(const struct submit_grading *self, unsigned line)
+{
+    return self->inherited_line > 0 && line >= self->inherited_line;
+}
+
 static int refuse(const struct submit_grading *self, const struct ini_row *row, const char *why,
                   struct err *err)
 {
+    if (submit_grading_inherits(self, row->line))
+        return err_refuse(err, ERR_UNPROCESSABLE, "bad-settings", GIVEN_INHERITED ": %.100s %s",
+                          row->key, why);
     return err_refuse(err, ERR_UNPROCESSABLE, "bad-settings", "%.200s, line %u: %.100s %s",
                       self->path, row->line, row->key, why);
 }
@@ -29,6 +37,11 @@ static void note(struct submit_grading *self, const char *path, char *why_owned)
         mem_grow(self->notes, &self->note_capacity, self->note_count + 1, sizeof *self->notes);
     self->notes[self->note_count++] =
         (struct submit_note){.path = mem_strdup(path), .why = why_owned};
+}
+
+void submit_grading_note(struct submit_grading *self, const char *text)
+{
+    note(self, SURVEY_PATH, mem_strdup(text));
 }
 
 bool submit_read_points(const char *text, uint32_t *milli)
@@ -368,6 +381,13 @@ static int take_given(struct submit_grading *self, const struct given *given, st
     if (!given->settings)
         return 0;
     self->doc.settings_path = self->path = given->settings_path;
+    self->inherited_line = given->inherited_line;
+    if (self->inherited_line == 1)
+        submit_grading_note(self, "there is no testmesh.ini, so the previous one is inherited");
+    else if (self->inherited_line > 1)
+        submit_grading_note(self, "testmesh.ini has no [hidden], so the previous section is "
+                                  "inherited, as is conceal unless the file sets it; an empty "
+                                  "[hidden] hides nothing");
     struct err why = ERR_INIT;
     int rc = ini_read(given->settings, take_row, self, &why);
     if (rc == ERR_INVALID) /* the reader's own: it knows no file */

@@ -35,6 +35,7 @@ struct submit_grading {
     size_t note_capacity;
     const char *path;             /* of the file at hand */
     const char *solution_problem; /* with its key `solution`; or NULL */
+    unsigned inherited_line;      /* as in struct given */
 };
 
 /* `given`: what came with the tests, borrowed for as long as `self` lives; NULL for no tests.
@@ -42,6 +43,12 @@ struct submit_grading {
  * ERR_UNPROCESSABLE "bad-settings" with file and line, or "tests-refused". */
 int submit_grading_read(struct submit_grading *self, const struct given *given,
                         const struct submit_options *options, struct err *err) ERR_CHECKED;
+
+/* Whether that line of testmesh.ini comes from the previous tests. */
+bool submit_grading_inherits(const struct submit_grading *self, unsigned line);
+
+/* Adds a note about the tests as a whole. Copies `text`. */
+void submit_grading_note(struct submit_grading *self, const char *text);
 
 /* Notes the names of form fields that nobody reads: one may be a known name with a slip. */
 void submit_grading_note_fields(struct submit_grading *self, const struct opt_list *names);

@@ -149,7 +149,8 @@ static void unpack(struct submit_job *self)
     struct err err = ERR_INIT;
     const char *name = submit_archive_name(effect->archive);
     owned_mem char *out =
-        mem_printf("%s/%s%s", self->folder, effect->is_of_survey ? "survey/" : "", name);
+        mem_printf("%s/%s%s%s", self->folder, effect->is_of_survey ? "survey/" : "", name,
+                   effect->base ? "-with-base" : "");
     owned_mem char *archive = effect->is_of_survey ? mem_printf("%s.tar", out)
                                                    : submit_job_archive_path(self, effect->archive);
     assert(!effect->base || self->fetched_path);

@@ -7,6 +7,7 @@
 #include <assert.h>
 #include <stdint.h>
 #include <string.h>
+#include <strings.h>
 
 struct reader {
     ini_row_fn *fn;
@@ -14,6 +15,7 @@ struct reader {
     struct err *err;
     bool is_lenient; /* ini_read_all() */
     size_t value_max;
+    const char *wanted; /* the section at which the reading ends with 1; or NULL */
     struct buf section;
     struct buf key;
     struct buf value;
@@ -138,7 +140,7 @@ static int take_section(struct reader *self, const char *text, size_t len)
     self->section_line = self->line;
     buf_clear(&self->section);
     keep(&self->section, text + 1, (size_t)(end - text) - 1);
-    return 0;
+    return self->wanted && strcasecmp(buf_str(&self->section), self->wanted) == 0;
 }
 
 /* A key ends at the first "=" or colon, or at a comment. The name of a test may contain colons and
@@ -246,6 +248,20 @@ void ini_read_all(const char *text, ini_row_fn *fn, void *arg)
 {
     int rc = read_lines((struct reader){fn, arg, .is_lenient = true, .value_max = SIZE_MAX}, text);
     assert(rc == 0);
+}
+
+static int skip_row(void *arg, const struct ini_row *row, struct err *err)
+{
+    (void)arg;
+    (void)row;
+    (void)err;
+    return 0;
+}
+
+bool ini_has_section(const char *text, const char *name)
+{
+    struct reader reader = {skip_row, .is_lenient = true, .value_max = SIZE_MAX, .wanted = name};
+    return read_lines(reader, text) != 0;
 }
 
 void ini_put_row(struct json_out *json, const struct ini_row *row)

@@ -48,6 +48,9 @@ int ini_read(const char *text, ini_row_fn *fn, void *arg, struct err *err) ERR_C
  * kind INI_MISTAKE, whose value is the reason, and values have any length. `fn` must return 0. */
 void ini_read_all(const char *text, ini_row_fn *fn, void *arg);
 
+/* Whether the text has the section, even an empty one. Ignores letter case and mistakes. */
+bool ini_has_section(const char *text, const char *name);
+
 /* Adds a row to the open list, for Python: [section, key, value, line, text]. The section is named
  * as in the table of keys. Mistakes and the rows of unknown sections are left out. */
 void ini_put_row(struct json_out *json, const struct ini_row *row);

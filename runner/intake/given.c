@@ -343,6 +343,7 @@ void given_write(struct json_out *json, const struct given *self)
     if (self->settings) {
         json_out_key_str(json, "settings", self->settings);
         json_out_key_str(json, "settings_path", self->settings_path);
+        json_out_key_uint(json, "inherited_line", self->inherited_line);
     }
     if (self->without_toml) {
         json_out_key(json, "without_toml");
@@ -435,6 +436,7 @@ struct given *given_from_json(const json_t *project)
     if (settings && is_path(path) && strlen(settings) <= (size_t)3 * GIVEN_SETTINGS_MAX) {
         self->settings = mem_strdup(settings);
         self->settings_path = mem_strdup(path);
+        self->inherited_line = (unsigned)json_in_int(from, "inherited_line", 0);
     }
     if (take_choice(from, self) && (!other || take_choice(other, self->without_toml)) &&
         !settings == !self->settings &&

@@ -17,6 +17,10 @@
 #define GIVEN_MODULES_MAX  4096
 #define GIVEN_SETTINGS_MAX 65536 /* bytes of a file with settings */
 
+/* For refusals of inherited settings (inherit.h). */
+#define GIVEN_INHERITED   "in the settings inherited from the previous testmesh.ini"
+#define GIVEN_SEND_HIDDEN "send a testmesh.ini that has a section [hidden]"
+
 /* The solution that the settings name (solution.h); zero if they name none. */
 struct given_solution {
     struct hash bundle, tree;
@@ -35,6 +39,7 @@ struct given {
     bool has_pytest;     /* pytest's settings came along */
     /* If they have a pytest.toml: `modules`, `files` and `has_pytest` without it; else NULL. */
     struct given *without_toml;
+    unsigned inherited_line; /* `settings` are inherited (inherit.h) from this line on; or 0 */
     struct given_solution solution;
     json_t *survey; /* the report of given_take_survey(), owned; or NULL */
 };

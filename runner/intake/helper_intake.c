@@ -6,6 +6,7 @@
 #include "runner/intake/changes.h"
 #include "runner/intake/foreign.h"
 #include "runner/intake/given.h"
+#include "runner/intake/inherit.h"
 #include "runner/intake/layout_internal.h"
 #include "runner/intake/limits.h"
 #include "runner/intake/lockin.h"
@@ -78,7 +79,11 @@ static int look_into_tests(struct task *self, const char *name, struct bundle_fa
     if (fd < 0)
         return err_set(err, ERR_IO, "open a bundle again: %m");
     facts->given = given_read(fd, err);
-    return facts->given ? solution_take_out(self->out_fd, name, &self->writer, facts, err) : err->code;
+    if (!facts->given ||
+        (self->spec.overlay && self->base_path &&
+         inherit_settings(self->base_fd, self->out_fd, name, &self->writer, facts, err)))
+        return err->code;
+    return solution_take_out(self->out_fd, name, &self->writer, facts, err);
 }
 
 static struct inflate_sources sources(const struct task *self)
@@ -216,7 +221,7 @@ static int read_upload(struct task *self, struct err *err)
 static int add_base(struct task *self, struct err *err)
 {
     const struct unpack_spec unpacking = unpacking_of(self);
-    if (!self->base_path)
+    if (!self->base_path || self->spec.overlay)
         return 0;
     int rc = unpack(&self->base, &self->base_source, &unpacking, err);
     if (rc)

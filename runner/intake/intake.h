@@ -91,7 +91,8 @@ struct intake_spec {
     const char *const *paths;  /* files and folders that a project may have, to be looked for */
     size_t path_count;         /* at most INTAKE_PATHS_MAX */
     /* The zip has only what changed of one project since this bundle; NULL: it has everything. The
-     * result is that of a zip with the whole project at its top. */
+     * result is that of a zip with the whole project at its top. For an overlay, it is the tests
+     * whose settings are inherited (inherit.h). */
     const char *base_path;
     const char *const *removed; /* files and folders of the bundle that are gone */
     size_t removed_count;

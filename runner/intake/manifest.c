@@ -37,6 +37,7 @@ static const char *const reasons[] = {
     "archive-bad-crc",
     "archive-bad-data",
     "disk-full",
+    "bad-settings",
     "special-file",
     "link-outside",
     "repo-url",

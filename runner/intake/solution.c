@@ -204,6 +204,7 @@ int solution_take_out(int dir_fd, const char *name, struct bundle_writer *writer
         struct bundle_facts rest = {0};
         rc = split(self, dir_fd, name, &rest, err);
         if (!rc) {
+            rest.given->inherited_line = given->inherited_line;
             given_free(given);
             *facts = rest;
         }
