@@ -1,5 +1,9 @@
 """The last minutes before a deadline: students hand in to three nodes, and wait for their feedback. The tests are one
-visible and one hidden file, both trivial. Then the instructor opens the page of a large class.
+visible and one hidden file, both trivial. Then they do so again, and five of them hand in an endless loop. Then the
+instructor opens the page of a large class.
+
+The loops are the first hand-ins, and each file then has twelve tests, so the loops outlast all other hand-ins. The
+figures are those of the other students.
 
 The time to feedback is from the first byte of a hand-in until the student has read the results of the visible tests.
 The time of the class page is that of its request, right after a hand-in; the slowest one counts. Running all
@@ -27,7 +31,8 @@ from course import STAFF, Course, ask, mesh_with_tokens  # noqa: E402
 from mesh import Mesh  # noqa: E402
 from node import PROGRAM, Node  # noqa: E402
 
-ABOUT = "300 students hand in within 120 s: without a receipt, median feedback / 5 s, page of a large class / 1 s"
+ABOUT = ("300 students hand in within 120 s: without a receipt, median feedback / 5 s, the same beside five endless "
+         "loops / one test's limit, page of a large class / 1 s")
 GOAL = 1.0
 FEEDBACK_S = 5
 PAGE_S = 1
@@ -36,10 +41,12 @@ COPY_ATTEMPT = Path(PROGRAM).with_name("copy-attempt")
 TESTS = {"test_visible.py": "import calc\n\n\ndef test_add():\n    assert calc.add(1, 2) == 3\n",
          "test_hidden.py": "import calc\n\n\ndef test_negative():\n    assert calc.add(-1, -2) == -3\n",
          "testmesh.ini": "[hidden]\ntest_hidden.py = count\n"}
+LOOP = "def add(a, b):\n    while True:\n        pass\n"
+LOOP_TESTS = 12  # of each file
 
 
-def create(node: Node, students: int) -> Course:
-    return Course.create(node, STAFF, TESTS, "".join(f"Student {number:04}\n" for number in range(students)))
+def create(node: Node, students: int, tests: dict[str, str] = TESTS) -> Course:
+    return Course.create(node, STAFF, tests, "".join(f"Student {number:04}\n" for number in range(students)))
 
 
 def read(node: Node, token: str, path: str, form: Any = None) -> Any:
@@ -49,7 +56,7 @@ def read(node: Node, token: str, path: str, form: Any = None) -> Any:
     return answer.json()
 
 
-def hand_in(node: Node, link: str) -> tuple[float | None, float | None]:
+def hand_in(node: Node, link: str, visible: int = 1) -> tuple[float | None, float | None]:
     """Returns the seconds until the receipt and until the feedback; None for what did not come."""
     code = f"# {secrets.token_hex(8)}\ndef add(a, b):\n    return a + b\n"  # so that no cache knows it
     began, receipt_s = time.monotonic(), None
@@ -58,7 +65,7 @@ def hand_in(node: Node, link: str) -> tuple[float | None, float | None]:
         receipt_s = time.monotonic() - began
         read(node, link, path + "?wait=180")
         outcomes = [test["outcome"] for test in read(node, link, path + "/tests")["items"]]
-        if outcomes != ["passed"]:
+        if outcomes != ["passed"] * visible:
             raise OSError(f"{path}: the student sees {outcomes}")
     except OSError as error:
         print(error, flush=True)
@@ -72,19 +79,41 @@ def spread(seconds: list[float]) -> str:
             f"p99 {ordered[len(ordered) * 99 // 100]:.2f} s, worst {ordered[-1]:.2f} s")
 
 
-def rush(nodes: list[Node], options: argparse.Namespace) -> dict[str, tuple[float, float]]:
-    links = list(create(nodes[0], options.students).links.values())
+def measure(nodes: list[Node], links: list[str], within_s: float, goal_s: float,
+            visible: int = 1) -> dict[str, tuple[float, float]]:
     began, futures = time.monotonic(), []
     with ThreadPoolExecutor(len(links)) as pool:
         for number, link in enumerate(links):
-            time.sleep(max(0.0, began + options.within * number / len(links) - time.monotonic()))
-            futures.append(pool.submit(hand_in, nodes[number % len(nodes)], link))
+            time.sleep(max(0.0, began + within_s * number / len(links) - time.monotonic()))
+            futures.append(pool.submit(hand_in, nodes[number % len(nodes)], link, visible))
     receipts, feedback = ([seconds for seconds in column if seconds is not None]
                           for column in zip(*(future.result() for future in futures), strict=True))
     print(f"receipts: {spread(receipts)}\nfeedback: {spread(feedback)}", flush=True)
     return {"without a receipt": (len(links) - len(receipts), 0),
             "without feedback": (len(links) - len(feedback), 0),
-            "feedback": (statistics.median(feedback or [float("inf")]) / FEEDBACK_S, GOAL)}
+            "feedback": (statistics.median(feedback or [float("inf")]) / goal_s, GOAL)}
+
+
+def rush(nodes: list[Node], options: argparse.Namespace) -> dict[str, tuple[float, float]]:
+    return measure(nodes, list(create(nodes[0], options.students).links.values()), options.within, FEEDBACK_S)
+
+
+def rush_with_loops(nodes: list[Node], options: argparse.Namespace) -> dict[str, tuple[float, float]]:
+    module = "import calc\n" + "".join(f"\n\ndef test_{number}():\n    assert calc.add({number}, 0) == {number}\n"
+                                       for number in range(LOOP_TESTS))
+    settings = f"{TESTS['testmesh.ini']}[testmesh]\ntest_timeout = {options.test_timeout}s\n"
+    course = create(nodes[0], options.students,
+                    {"test_visible.py": module, "test_hidden.py": module, "testmesh.ini": settings})
+    links = list(course.links.values())
+    for number, link in enumerate(links[:options.loops]):
+        read(nodes[number % len(nodes)], link, "/attempts", [("file", "calc.py", f"# {number}\n{LOOP}")])
+    print(f"with {options.loops} endless loops and a limit of {options.test_timeout} s:", flush=True)
+    ratios = measure(nodes, links[options.loops:], options.within, options.test_timeout, LOOP_TESTS)
+    print(f"attempts that still run: {course.read()['pending']}; "
+          f"slots: {[read(node, STAFF, '/load')['slots'] for node in nodes]}", flush=True)
+    answer = course.ask("DELETE", course.path)
+    assert answer.status < 300, answer
+    return {f"loops, {what}": ratio for what, ratio in ratios.items()}
 
 
 def require_copy_attempt() -> None:
@@ -137,6 +166,8 @@ def run(arguments: list[str]) -> dict[str, tuple[float, float]]:
     parser = argparse.ArgumentParser(prog="bench/run deadline", description=__doc__)
     parser.add_argument("--students", type=int, default=300, help="at the deadline; 0 skips this part")
     parser.add_argument("--within", type=float, default=120, help="seconds from the first hand-in to the last")
+    parser.add_argument("--loops", type=int, default=5, help="students with an endless loop; 0 skips this part")
+    parser.add_argument("--test-timeout", type=int, default=6, help="seconds for one test, in the part with loops")
     parser.add_argument("--class-size", type=int, default=1000, help="students of the large class; 0 skips this part")
     parser.add_argument("--attempts", type=int, default=10, help="of each student of the large class")
     parser.add_argument("--nodes", type=int, default=3)
@@ -148,6 +179,7 @@ def run(arguments: list[str]) -> dict[str, tuple[float, float]]:
         with mesh_with_tokens(Path(folder), options.nodes, *shared) as mesh:
             mesh.start()
             return {**(rush(mesh.nodes, options) if options.students else {}),
+                    **(rush_with_loops(mesh.nodes, options) if options.students and options.loops else {}),
                     **(class_page(mesh, options) if options.class_size else {})}
 
 

@@ -109,6 +109,7 @@ static void on_offer(struct agent *self, const struct wire_offer *offer,
     eval->queued = offer->queued;
     eval->weight = offer->weight ? offer->weight : 1;
     agent_eval_join(self, eval, event->submitter);
+    eval->party->is_link |= event->is_link;
 }
 
 static void on_peer_lost(struct agent *self, const struct agent_event *event)
@@ -300,6 +301,7 @@ static void on_ready(struct agent *self, const struct agent_event *event)
 static void settle(struct agent *self, uint64_t now_ms, struct agent_out *out)
 {
     agent_time_out_claims(self, now_ms, out);
+    uint64_t resume_ms = agent_resume_what_fits(self, out);
     agent_start_what_fits(self, now_ms, out);
     agent_claim_more(self, now_ms, out);
     agent_resend(self, now_ms, out);
@@ -311,6 +313,8 @@ static void settle(struct agent *self, uint64_t now_ms, struct agent_out *out)
     uint64_t next = agent_claim_deadline(self);
     if (self->waiting.first && self->waiting.first->since_ms + AGENT_WAIT_MS < next)
         next = self->waiting.first->since_ms + AGENT_WAIT_MS;
+    if (resume_ms < next)
+        next = resume_ms;
     if (self->resend_ms < next)
         next = self->resend_ms;
     if (self->beat_ms > 0 && self->beat_ms < next)
@@ -333,7 +337,7 @@ static void take_event(struct agent *self, const struct agent_event *event, stru
         on_ready(self, event);
         break;
     case AGENT_WANTS_SLOT:
-        agent_on_wants_slot(self, event);
+        agent_on_wants_slot(self, event, out);
         break;
     case AGENT_BEGUN:
         agent_on_begun(self, event);
@@ -369,6 +373,9 @@ void agent_step(struct agent *self, const struct agent_event *event, struct agen
 {
     outbox_clear(&out->said);
     out->count = 0;
+    self->now_ms = event->now_ms;
+    if (self->busy > 0 && self->busy >= self->slot_count)
+        self->full_ms = event->now_ms;
     take_event(self, event, out);
     settle(self, event->now_ms, out);
     outbox_close(&out->said);

@@ -19,6 +19,11 @@
  *   (BEAT) and gets its result. An ASSIGN under a lower ballot than the highest known is refused.
  * - What waits here for a slot (a batch of short ones) longer than AGENT_WAIT_MS goes back to its
  *   leader: the estimate was wrong, and another node may be idle.
+ * - A student's link gets a second slot only if no other submitter waits.
+ * - A session yields its slot after a test that timed out, and its submitter claims nothing until
+ *   the session has resumed. New work of submitters with no larger share goes first, and a free
+ *   slot is kept for such work for up to a second. If no session has resumed for AGENT_YIELD_TURNS
+ *   times the last turn of the next one, that session goes first.
  *
  * A CHORE is prepared without a slot until it asks for one (AGENT_WANTS_SLOT).
  *
@@ -41,6 +46,8 @@
 #define AGENT_CLAIM_MAX_MS  800 /* … at first and at most */
 #define AGENT_CLAIM_EACH_MS 20  /* … and this for each evaluation, when the answer was NOWORK */
 #define AGENT_WAIT_MS       500
+#define AGENT_YIELD_TURNS   4
+#define AGENT_YIELDED_MAX   64 /* sessions that wait to resume; a further one keeps its slot */
 
 struct agent_config {
     uint64_t self;
@@ -55,7 +62,7 @@ enum agent_event_kind {
     AGENT_MESSAGE, /* peer, msg: OFFER, NOWORK, ASSIGN or CANCEL of a leader; or WORK, the rumor of
                       an OFFER, with `peers`: the mesh's size */
     AGENT_READY,   /* eval, p, is_ready: without a chore: found ready, or no longer ready */
-    AGENT_WANTS_SLOT, /* work: a chore that asks for a slot */
+    AGENT_WANTS_SLOT, /* work: a chore that asks for a slot, or a module whose session yields */
     AGENT_BEGUN,      /* work: the tests of a module have begun to run */
     AGENT_WAITS,      /* work: it waits for its turn again, as if it had not begun */
     AGENT_FREED,      /* work: its slot is free; a module's record is on the way to the disk, or a
@@ -78,6 +85,7 @@ struct agent_event {
     uint32_t slots;
     uint32_t peers;
     uint64_t submitter; /* MESSAGE, of an OFFER or WORK: whose it is; 0: nobody else's */
+    bool is_link;       /* the submitter is a student's link */
     uint32_t p;
     bool is_ready;
     struct work work;
@@ -87,7 +95,8 @@ struct agent_event {
 
 enum agent_effect_kind {
     AGENT_PREPARE,   /* begin the chore `work`; takes no slot before AGENT_WANTS_SLOT */
-    AGENT_GIVE_SLOT, /* the chore `work` has `slot` until AGENT_FREED or AGENT_ENDED */
+    AGENT_GIVE_SLOT, /* the chore `work` has `slot` until AGENT_FREED or AGENT_ENDED; also for
+                        each module of a session that resumes */
     AGENT_START,     /* run the module `work` in `slot`, after those that this step starts there */
     AGENT_STOP,      /* end `work` early, module or chore; its AGENT_ENDED still frees the slot */
     AGENT_RESULT,    /* tell `owner` of `ending`; repeated until AGENT_ACKED */

@@ -145,7 +145,8 @@ void agent_start_what_fits(struct agent *self, uint64_t now_ms, struct agent_out
 
 static bool is_open(const struct agent_eval *eval)
 {
-    return eval->has_offer && !eval->is_owner_lost && !eval->is_dropped;
+    return eval->has_offer && !eval->is_owner_lost && !eval->is_dropped &&
+           eval->party->yielded == 0;
 }
 
 /* May one more slot be asked for? Not for more than its leader said that there is. */
@@ -157,8 +158,7 @@ static bool has_more(const struct agent_eval *eval)
     return is_open(eval) && eval->claimed + eval->wanted < most;
 }
 
-/* What each submitter has here, of all its evaluations. */
-static void sum_up(struct agent *self)
+void agent_sum_up(struct agent *self)
 {
     for (size_t i = 0; i < self->eval_count; i++)
         self->evals[i]->party->here = self->evals[i]->party->chores = 0;
@@ -169,16 +169,48 @@ static void sum_up(struct agent *self)
     }
 }
 
+static bool has_full_share(const struct agent_eval *eval, uint32_t here)
+{
+    return eval->party->is_link && here > 0;
+}
+
+static int compare_shares(const struct agent_eval *a, uint32_t here_a, const struct agent_eval *b,
+                          uint32_t here_b)
+{
+    uint64_t share_a = (uint64_t)here_a * b->weight;
+    uint64_t share_b = (uint64_t)here_b * a->weight;
+    int order = has_full_share(a, here_a) - has_full_share(b, here_b);
+    return order != 0 ? order : (share_a > share_b) - (share_a < share_b);
+}
+
+int agent_compare_shares(const struct agent_eval *a, const struct agent_eval *b)
+{
+    return compare_shares(a, a->party->here, b, b->party->here);
+}
+
+/* A hand-in needs a slot several times, with short gaps: to be prepared, and for each session. */
+uint64_t agent_kept_from(const struct agent *self, const struct agent_eval *eval)
+{
+    uint64_t until_ms = self->full_ms + AGENT_COMING_MS;
+    for (size_t i = 0; i < self->eval_count && self->now_ms < until_ms && !self->is_draining; i++) {
+        const struct agent_eval *other = self->evals[i];
+        bool waits = is_open(other) || other->chores > 0 || other->coming_ms > self->now_ms;
+        if (waits && other->party != eval->party && other->party->yielded == 0 &&
+            !has_full_share(other, other->party->here) && agent_compare_shares(other, eval) <= 0)
+            return until_ms;
+    }
+    return 0;
+}
+
 /* Between submitters: negative where `a` has less than `b`, of `here_a` and `here_b`, or had. */
 static int compare_parties(const struct agent_eval *a, uint32_t here_a, const struct agent_eval *b,
                            uint32_t here_b)
 {
-    uint64_t share_a = (uint64_t)here_a * b->weight;
-    uint64_t share_b = (uint64_t)here_b * a->weight;
+    int order = compare_shares(a, here_a, b, here_b);
     if (a->party == b->party)
         return 0;
-    if (share_a != share_b)
-        return share_a < share_b ? -1 : 1;
+    if (order != 0)
+        return order;
     if (a->party->served != b->party->served)
         return a->party->served < b->party->served ? -1 : 1;
     return a->party->serial < b->party->serial ? -1 : 1;
@@ -238,13 +270,16 @@ static bool is_kept(struct agent *self, const struct agent_eval *next, uint32_t 
     for (size_t i = 0; i < self->eval_count && slots > 0; i++) {
         const struct agent_eval *eval = self->evals[i];
         if (eval->coming_ms <= now_ms || eval->party->id == 0 || eval->party->here > 0 ||
-            eval->is_dropped || compare_parties(eval, 0, next, next->party->here) >= 0)
+            eval->is_dropped || eval->party->yielded > 0 ||
+            compare_parties(eval, 0, next, next->party->here) >= 0)
             continue;
         until_ms = eval->coming_ms < until_ms ? eval->coming_ms : until_ms;
         slots--;
     }
     self->kept_ms = slots > 0 ? 0 : until_ms;
-    return slots == 0;
+    if (slots > 0 && has_full_share(next, next->party->here))
+        self->kept_ms = agent_kept_from(self, next);
+    return self->kept_ms > 0;
 }
 
 static void send_claim(struct agent *self, struct agent_eval *eval, uint64_t now_ms,
@@ -305,9 +340,9 @@ bool agent_is_slot_wanted(struct agent *self, uint32_t slot)
     if (self->busy < self->slot_count)
         return false;
     struct agent_eval *holder = self->slots[slot].eval;
-    bool is_wanted = false;
     holder->here--; /* as if the slot were free */
-    sum_up(self);
+    agent_sum_up(self);
+    bool is_wanted = agent_yielded_wants_slot(self, holder);
     for (size_t i = 0; i < self->eval_count && !is_wanted; i++) {
         const struct agent_eval *eval = self->evals[i];
         is_wanted = eval != holder && (is_open(eval) || has_chore_without_slot(self, eval)) &&
@@ -326,7 +361,7 @@ void agent_claim_more(struct agent *self, uint64_t now_ms, struct agent_out *out
     uint32_t left = free_slots(self);
     if (left == 0 && self->chores + self->claimed_chores >= self->config.chores)
         return;
-    sum_up(self);
+    agent_sum_up(self);
     for (; left > 0; left--) {
         struct agent_eval *eval = fairest(self, now_ms);
         if (!eval || is_kept(self, eval, left, now_ms))

@@ -149,7 +149,7 @@ void agent_on_freed(struct agent *self, const struct agent_event *event)
 static struct agent_entry *find_in_slot(struct agent *self, const struct work *work)
 {
     struct agent_entry *entry = agent_entry_find(self, work);
-    if (entry && work_is_same(&entry->work, work) && entry->slot != AGENT_NO_SLOT)
+    if (entry && work_is_same(&entry->work, work) && entry->slot < AGENT_SLOTS_MAX)
         return entry;
     self->stats.ignored++;
     return NULL;
@@ -169,8 +169,14 @@ void agent_on_waits(struct agent *self, const struct agent_event *event)
         agent_slot_wait(self, entry);
 }
 
-void agent_on_wants_slot(struct agent *self, const struct agent_event *event)
+void agent_on_wants_slot(struct agent *self, const struct agent_event *event, struct agent_out *out)
 {
+    if (event->work.m != WORK_CHORE) {
+        const struct agent_entry *module = find_in_slot(self, &event->work);
+        if (module)
+            agent_yield(self, module, out);
+        return;
+    }
     struct agent_entry *entry = agent_entry_find(self, &event->work);
     if (!entry || entry->phase != WORK_PREPARING || entry->wants_slot ||
         entry->slot != AGENT_NO_SLOT) {

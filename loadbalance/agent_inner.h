@@ -1,5 +1,6 @@
 /* agent_inner: what the parts of agent share. agent.c: events; agent_ends.c: ends; agent_claim.c:
- * what it asks for, and what starts; agent_send.c: what it tells; agent_items.c: what it keeps. */
+ * what it asks for, and what starts; agent_send.c: what it tells; agent_items.c: what it keeps;
+ * agent_yield.c: sessions that wait to resume. */
 #ifndef LOADBALANCE_AGENT_INNER_H
 #define LOADBALANCE_AGENT_INNER_H
 
@@ -14,6 +15,9 @@
                                 */
 #define AGENT_COMING_MS 1000 /* that a slot is kept, at most */
 #define AGENT_CLAIM_SLOTS 255  /* that a claim can name */
+
+/* The slots, then the places of sessions that have yielded. */
+#define AGENT_PLACES (AGENT_SLOTS_MAX + AGENT_YIELDED_MAX + 1)
 
 /* An attempt that is here. */
 struct agent_entry {
@@ -48,6 +52,8 @@ struct agent_slot {
     struct agent_eval *eval;   /* of a session, while `count` > 0; NULL: a chore */
     uint64_t waiting_ms;       /* predicted, of those that have not begun */
     struct agent_entry *begun; /* the last that has; NULL: it is over */
+    uint64_t since_ms;         /* when it was taken */
+    uint64_t patience_ms;      /* of a session that has yielded: how long new work goes first */
 };
 
 /* Who has sent evaluations, which share one turn. One whose submitter is not known has its own. */
@@ -58,6 +64,8 @@ struct agent_party {
     uint64_t served; /* predicted ms per weight, from the agent's `party_turn` when it came */
     uint32_t here;   /* slots that its modules have, claimed and wanted: while claims are made */
     uint32_t chores; /* likewise */
+    uint32_t yielded; /* sessions that wait to resume */
+    bool is_link;
 };
 
 struct agent_eval {
@@ -74,6 +82,7 @@ struct agent_eval {
     size_t entries;
     uint32_t here;     /* slots that its modules have, and slots claimed */
     uint32_t claimed;  /* slots, of `here` */
+    uint32_t yielded;  /* sessions that wait to resume */
     uint32_t chores;   /* in work or claimed */
     uint64_t claim_ms; /* not before */
     uint64_t coming_ms; /* a project is being prepared here: a slot may be kept for it until then */
@@ -112,9 +121,10 @@ struct agent {
     struct agent_list waiting; /* modules, oldest first */
     struct agent_list active;  /* modules in a slot or on their way to the disk, chores */
     struct agent_list ended;   /* with a result */
-    struct agent_slot slots[AGENT_SLOTS_MAX];
+    struct agent_slot slots[AGENT_PLACES];
     uint32_t slot_count;
     uint32_t busy;
+    uint32_t yielded; /* sessions that wait to resume */
     uint32_t chores;  /* in work */
     uint32_t wanting; /* chores that wait for a slot */
     uint32_t unbegun; /* modules in slots */
@@ -127,6 +137,9 @@ struct agent {
     uint64_t serial;
     uint64_t turn;
     uint64_t party_turn;
+    uint64_t now_ms;     /* of the last event */
+    uint64_t full_ms;    /* when all slots were last busy */
+    uint64_t resumed_ms; /* when a session last resumed */
     uint64_t kept_ms; /* until then the free slots are kept for what comes; 0: they are not */
     uint64_t beat_ms;   /* next; 0: nothing to say */
     uint64_t resend_ms; /* next; UINT64_MAX: nothing */
@@ -154,7 +167,8 @@ void agent_on_ended(struct agent *self, const struct agent_event *event, struct 
 void agent_on_freed(struct agent *self, const struct agent_event *event);
 void agent_on_begun(struct agent *self, const struct agent_event *event);
 void agent_on_waits(struct agent *self, const struct agent_event *event);
-void agent_on_wants_slot(struct agent *self, const struct agent_event *event);
+void agent_on_wants_slot(struct agent *self, const struct agent_event *event,
+                         struct agent_out *out);
 void agent_on_acked(struct agent *self, const struct agent_event *event);
 
 /* ---- agent_items.c -----------------------------------------------------------------------------
@@ -198,6 +212,27 @@ void agent_charge(struct agent *self, struct agent_entry *entry);
 void agent_start_what_fits(struct agent *self, uint64_t now_ms, struct agent_out *out);
 void agent_claim_more(struct agent *self, uint64_t now_ms, struct agent_out *out);
 uint64_t agent_claim_deadline(const struct agent *self);
+
+/* Computes `here` and `chores` of each submitter. The next two functions need them. */
+void agent_sum_up(struct agent *self);
+
+/* Negative if the submitter of `a` has the smaller share of the slots; 0 for equal shares. */
+int agent_compare_shares(const struct agent_eval *a, const struct agent_eval *b);
+
+/* Until when the free slots are kept from `eval`, because another submitter with no larger share
+ * waits; 0: they are not kept. */
+uint64_t agent_kept_from(const struct agent *self, const struct agent_eval *eval);
+
+/* ---- agent_yield.c --------------------------------------------------------------------------- */
+
+/* Takes the slot from the session of `entry`, which must be a module in a slot. */
+void agent_yield(struct agent *self, const struct agent_entry *entry, struct agent_out *out);
+
+/* Whether a session that has yielded goes before `holder`. Needs agent_sum_up(). */
+bool agent_yielded_wants_slot(const struct agent *self, const struct agent_eval *holder);
+
+/* Returns the time of the next try, ms; UINT64_MAX: the next event. */
+uint64_t agent_resume_what_fits(struct agent *self, struct agent_out *out);
 
 /* ---- agent_send.c ------------------------------------------------------------------------------
  */

@@ -37,6 +37,8 @@ void agent_eval_join(struct agent *self, struct agent_eval *eval, uint64_t submi
         return;
     struct agent_party *party = party_get(self, submitter);
     party->evals++;
+    party->yielded += eval->yielded;
+    eval->party->yielded -= eval->yielded;
     party_leave(self, eval->party);
     eval->party = party;
 }
@@ -220,26 +222,40 @@ uint32_t agent_slot_find(const struct agent *self)
     uint32_t slot = 0;
     while (self->slots[slot].count > 0)
         slot++;
-    assert(slot < self->slot_count && self->busy < self->slot_count);
+    assert(self->busy == 0 || (slot < self->slot_count && self->busy < self->slot_count));
     return slot;
 }
 
 static bool is_module(const struct agent_entry *entry) { return entry->work.m != WORK_CHORE; }
 
+/* Counts the slot of `entry` as taken (sign 1) or free (-1). */
+static void count_slot(struct agent *self, const struct agent_entry *entry, int sign)
+{
+    uint32_t one = (uint32_t)sign;
+    if (entry->slot < AGENT_SLOTS_MAX) {
+        self->busy += one;
+        entry->eval->here += is_module(entry) ? one : 0;
+    } else {
+        self->yielded += one;
+        entry->eval->yielded += one;
+        entry->eval->party->yielded += one;
+    }
+}
+
 void agent_slot_take(struct agent *self, struct agent_entry *entry, uint32_t slot)
 {
     struct agent_slot *to = &self->slots[slot];
+    entry->slot = slot;
     if (to->count++ == 0) {
-        self->busy++;
+        count_slot(self, entry, 1);
         to->eval = is_module(entry) ? entry->eval : NULL;
-        entry->eval->here += is_module(entry);
+        to->since_ms = self->now_ms;
     }
     to->waiting_ms += entry->estimate_ms;
     self->unbegun++;
     self->wanting -= entry->wants_slot;
     entry->wants_slot = false;
     entry->started_ms = 0;
-    entry->slot = slot;
 }
 
 void agent_slot_begin(struct agent *self, struct agent_entry *entry, uint64_t now_ms)
@@ -280,9 +296,7 @@ void agent_slot_leave(struct agent *self, struct agent_entry *entry)
     }
     if (slot->begun == entry)
         slot->begun = NULL;
-    if (--slot->count == 0) {
-        self->busy--;
-        entry->eval->here -= is_module(entry);
-    }
+    if (--slot->count == 0)
+        count_slot(self, entry, -1);
     entry->slot = AGENT_NO_SLOT;
 }

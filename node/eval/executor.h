@@ -23,6 +23,8 @@ struct executor;
 
 /* Called from the loop, never from within a call to the executor. */
 struct executor_events {
+    /* A chore needs a slot. Or the session of a module yields its slot, because a test timed out.
+     * Both wait for executor_give_slot(). */
     void (*wants_slot)(void *arg, const struct work *work);
 
     /* The module's own tests begin to run. May be NULL. */

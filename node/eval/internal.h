@@ -159,6 +159,9 @@ void attempt_drop(struct attempt *attempt);
 /* Begins with the next turn of the loop, together with others of the same slot. */
 void shift_add(struct attempt *attempt);
 void shift_stop(struct executor *executor, const struct work *work);
+
+/* Continues the shift of `work` in `slot`. Does nothing unless that shift has yielded. */
+void shift_resume(struct executor *executor, const struct work *work, unsigned slot);
 void shift_free_all(struct executor *executor);
 
 #endif

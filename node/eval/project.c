@@ -346,6 +346,10 @@ static void on_environment(void *arg, struct prepared *prepared)
 
 void executor_give_slot(struct executor *self, const struct work *work, unsigned slot)
 {
+    if (work->m != WORK_CHORE) {
+        shift_resume(self, work, slot);
+        return;
+    }
     struct project *project = executor_project(self, work->eval, work->p);
     if (!project || !project->is_preparing || project->is_cancelled ||
         !work_is_same(&project->chore, work))

@@ -1,7 +1,7 @@
 /* shift: what one slot does: modules of one project, those that were started in it in one turn of
  * the loop. The modules of one suite share a session; the batches of a search run each by itself.
  * A module whose run was disturbed goes to the end of the shift, and runs once more in a quiet
- * session.
+ * session. After a test that timed out, the shift yields its slot before it starts another process.
  */
 #include "node/eval/internal.h"
 
@@ -31,6 +31,8 @@ struct shift {
     size_t first; /* of the session */
     size_t next;  /* to begin */
     bool has_begun;
+    bool must_yield;         /* before its next process */
+    bool has_yielded;        /* `slot` is not its own */
     struct session *session; /* from `first` up to `next`, or … */
     struct job *job;         /* … the one before `next` */
     struct event *soon;
@@ -99,7 +101,7 @@ static void on_timer(evutil_socket_t fd, short what, void *arg)
     (void)what;
     struct shift *self = arg;
     extend(self);
-    if (self->session)
+    if (self->session && !self->has_yielded)
         look(self);
 }
 
@@ -233,6 +235,28 @@ static void on_left(void *arg, size_t module, bool is_deferred)
         attempt_end(attempt, is_deferred ? WORK_DEFERRED : WORK_LEFT, BLAME_NONE, NULL);
 }
 
+static void on_timed_out(void *arg)
+{
+    struct shift *self = arg;
+    self->must_yield = true;
+}
+
+static bool has_slot(void *arg, size_t module)
+{
+    struct shift *self = arg;
+    const struct executor_config *config = &self->project->owner->config;
+    if (!self->must_yield)
+        return !self->has_yielded;
+    struct work work = self->modules[self->first + module]->work;
+    self->must_yield = false;
+    self->has_yielded = true;
+    config->events->wants_slot(config->arg, &work);
+    if (self->has_yielded)
+        log_info("module_yielded", "eval=%" PRIu64 " project=%u module=%u", work.eval, work.p,
+                 work.m);
+    return false;
+}
+
 static void on_session_done(void *arg)
 {
     struct shift *self = arg;
@@ -276,8 +300,8 @@ static enum suite gather(struct shift *self, const struct doc *doc)
 
 static void run_suite(struct shift *self, const struct doc *doc)
 {
-    static const struct session_callbacks callbacks = {on_turn, on_waits, on_progress,
-                                                       on_over, on_left,  on_session_done};
+    static const struct session_callbacks callbacks = {
+        on_turn, on_waits, on_progress, on_over, on_left, on_session_done, on_timed_out, has_slot};
     struct executor *executor = self->project->owner;
     enum suite which = gather(self, doc);
     uint32_t p = self->project->p;
@@ -420,6 +444,19 @@ void shift_stop(struct executor *executor, const struct work *work)
     struct shift *self = executor->shifts;
     while (self && !stop(self, work))
         self = self->next_one;
+}
+
+void shift_resume(struct executor *executor, const struct work *work, unsigned slot)
+{
+    for (struct shift *self = executor->shifts; self; self = self->next_one)
+        for (size_t i = 0; self->has_yielded && i < self->count; i++) {
+            if (!self->modules[i] || !work_is_same(&self->modules[i]->work, work))
+                continue;
+            self->has_yielded = false;
+            self->slot = slot;
+            if (self->session)
+                session_resume(self->session, slot);
+        }
 }
 
 static const struct capture *printed(const struct shift *self, uint32_t m)

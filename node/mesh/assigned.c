@@ -30,6 +30,7 @@ bool assigned_offer(struct mesh *self, uint64_t peer, const struct wire_msg *msg
         step_agent(self, (struct agent_event){.kind = AGENT_MESSAGE,
                                               .peer = peer,
                                               .submitter = doc->req->who,
+                                              .is_link = mesh_is_by_link(doc),
                                               .msg = msg});
     return true;
 }

@@ -128,6 +128,7 @@ static void on_told(struct mesh *self, const struct wire_msg *msg)
         step_agent(self, (struct agent_event){.kind = AGENT_MESSAGE,
                                               .peer = work->fence.owner,
                                               .submitter = doc->req->who,
+                                              .is_link = mesh_is_by_link(doc),
                                               .msg = step_copy(self, msg, sizeof *msg),
                                               .peers = (uint32_t)peers});
 }

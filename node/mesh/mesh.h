@@ -111,7 +111,8 @@ enum mesh_event_kind {
     MESH_CLONED,         /* work, delta: one source (or its failure), its bundle durable here */
     MESH_CLONE_PROGRESS, /* work, clone: how far it is; whenever it changes, but not too often */
 
-    MESH_WANTS_SLOT, /* work: a chore that can go on when it gets a slot */
+    MESH_WANTS_SLOT, /* work: a chore that can go on when it gets a slot; or a module whose
+                        session yields its slot */
     MESH_BEGUN,      /* work: the tests of a module have begun to run */
     MESH_WAITS,      /* work: they are to run again, behind others: until MESH_BEGUN comes again */
     MESH_FREED,      /* work: its slot is free, its end will come */
@@ -202,7 +203,7 @@ enum mesh_effect_kind {
                            no document names, is nobody's: its host forgets it unasked */
 
     MESH_PREPARE,   /* work: begin a chore; its bundles are here */
-    MESH_GIVE_SLOT, /* work, slot: a chore may go on */
+    MESH_GIVE_SLOT, /* work, slot: a chore, or the session of a module, may go on */
     MESH_START,     /* work, slot: run a module, after those that this step starts there */
     MESH_STOP,      /* work: its result is not wanted */
     MESH_SEND_ENV,  /* eval, peer: it needs the values of `doc_req.env`, before the next frame */

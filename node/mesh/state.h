@@ -142,6 +142,12 @@ static inline bool mesh_is_git(const struct doc *doc)
 
 static inline bool mesh_is_over(const struct doc *doc) { return doc->cancel || doc_is_final(doc); }
 
+/* Whether a student's link sent it. The submitter of downloads and retries is the assignment. */
+static inline bool mesh_is_by_link(const struct doc *doc)
+{
+    return doc->req->hand_in.student != 0 && doc->req->who != doc->req->hand_in.assignment;
+}
+
 static inline bool mesh_is_same_hash(const struct hash *a, const struct hash *b)
 {
     return memcmp(a, b, sizeof *a) == 0;

@@ -1,5 +1,6 @@
 #include "node/request/auth.h"
 
+#include "node/assignments/student_link.h"
 #include "proto/base/clock.h"
 #include "proto/base/file.h"
 #include "proto/base/log.h"
@@ -251,7 +252,8 @@ void auth_user(const struct auth *self, const struct http_exchange *x, char out[
 {
     const struct accounts_row *row = auth_account(self, x);
     char cookie[SESSION_MAX];
-    const char *token = self->users.count > 0 ? sent(x, cookie) : NULL;
+    bool is_link = http_bearer(x) && student_link_is_one(http_bearer(x));
+    const char *token = self->users.count > 0 || is_link ? sent(x, cookie) : NULL;
     const struct token *session = token ? find_session(self, token) : NULL;
     out[0] = '\0';
     if (!row && !token)

@@ -8,6 +8,7 @@
 #include "runner/job/environment.h"
 #include "runner/job/job_inner.h"
 
+#include <assert.h>
 #include <event2/event.h>
 #include <stdio.h>
 #include <string.h>
@@ -334,6 +335,18 @@ struct job *engine_start(struct engine *self, const struct job_spec *spec,
     engine_admit_jobs(self);
     arm(self);
     return job;
+}
+
+void job_resume(struct job *self, unsigned slot)
+{
+    struct err err = ERR_INIT;
+    assert(job_is_suspended(self) && slot < SLOTS_MAX);
+    self->is_suspended = false;
+    self->spec.slot = slot;
+    self->slot = slot_at(self->engine, slot);
+    if (job_prepare(self, &err) != 0)
+        job_lose(self, err.text);
+    engine_admit_jobs(self->engine);
 }
 
 int engine_warm(struct engine *self, const struct job_environment *environment, struct err *err)

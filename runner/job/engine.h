@@ -312,6 +312,10 @@ struct job_callbacks {
      * begun. So the last one is left for `done`, with the process's fault. `result` is lent as that
      * of `done` is. */
     void (*passed)(void *arg, struct job *job, size_t module, struct job_result *result);
+    /* A process of the instructor's tests was killed at a time limit. Either `done` follows at
+     * once, or tests are left and the job is suspended. Not called for a notebook. May be NULL: the
+     * job then continues by itself. */
+    void (*timed_out)(void *arg, struct job *job);
     /* The end, with no process of the job alive. `job` is freed when it returns. */
     void (*done)(void *arg, struct job *job, struct job_result *result);
 };
@@ -334,6 +338,13 @@ struct job *engine_start(struct engine *self, const struct job_spec *spec,
 
 /* Ends the job; `done` still comes, with outcome cancelled. Harmless when it is ending already. */
 void job_cancel(struct job *self);
+
+/* A suspended job has no process, descriptor or slot, and its limits do not count. It waits for
+ * job_resume() or job_cancel(). */
+bool job_is_suspended(const struct job *self);
+
+/* Starts the next process of a suspended job in `slot`. Errors come through `done`. */
+void job_resume(struct job *self, unsigned slot);
 
 /* The time so far that its limits did not count: it waited for its start or for a processor, or
  * the node was paused. */

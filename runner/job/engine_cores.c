@@ -54,7 +54,7 @@ void engine_admit_jobs(struct engine *self)
     size_t count = 0;
     size_t capacity = 0;
     for (struct job *job = self->jobs; job; job = job->next) {
-        if (!job->is_held || job->soon)
+        if (!job->is_held || job->is_suspended || job->soon)
             continue;
         held = mem_grow(held, &capacity, count + 1, sizeof(struct job *));
         held[count++] = job;

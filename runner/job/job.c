@@ -50,7 +50,11 @@ static void finish(struct job *self)
     if (end.struck != JOB_LIMIT_NONE)
         self->timed = NULL; /* the limit is the cause, not the time of the test that ran */
     job_end_turn(self, 0);
-    if (job_goes_on(self, &end))
+    bool has_timed_out = self->callbacks.timed_out && self->spec.given && !self->was_interrupted &&
+                         (end.late_ms > 0 || end.struck == JOB_LIMIT_WALL);
+    if (has_timed_out)
+        self->callbacks.timed_out(self->arg, self);
+    if (job_goes_on(self, &end, has_timed_out))
         return;
     self->finished = true;
     self->ended_ms = clock_mono_ms();
@@ -235,6 +239,7 @@ void job_send(struct job *self)
     self->sent = true;
     self->cold = server_is_once(self->server);
     close_theirs(self);
+    job_skip_suspension(self);
     own_time_begin(&self->own_time);
     self->process_mark = self->stage_mark = job_mark(self);
     if (!self->started_ms) {

@@ -67,6 +67,7 @@ struct job {
     unsigned cgroup_count; /* lists that it joins */
 
     bool is_held;     /* it waits for a core, and has no server yet */
+    bool is_suspended; /* it is held until job_resume() */
     bool is_confined; /* it was moved away from the cores of quiet jobs */
     bool has_moved;   /* it is quiet, and has chosen its own processors */
 
@@ -106,6 +107,7 @@ struct job {
     struct own_span start_mark;   /* when its first process was sent */
     struct own_span process_mark; /* when the current one was */
     struct own_span import_mark;  /* when that sent its first record */
+    struct own_span suspend_mark; /* when it was suspended; zeros once a process is sent */
     uint64_t progress_ms;
     bool progress_due;
     bool begun;
@@ -133,6 +135,7 @@ struct job {
     bool late;        /* it was over its time, and the process is ended for that */
     uint64_t late_ms; /* what such tests took, in all processes */
     uint32_t late_limit_ms; /* the limit that the last one was over */
+    bool was_interrupted;   /* a notebook's cell was over its time */
     bool cancelled;
     uint64_t earlier_cpu_us;
 
@@ -168,8 +171,11 @@ void job_tell(struct job *self, struct job_end *end);
 
 /* Of a module: has the tests behind one that died or was over its time run in another
  * process. Returns false when there are none, and the job is at its end; `end` is then what is left
- * to say. */
-bool job_goes_on(struct job *self, struct job_end *end);
+ * to say. With `suspends`, that process waits for job_resume(). */
+bool job_goes_on(struct job *self, struct job_end *end, bool suspends);
+
+/* Called when a process is sent: takes the time since a suspension out of the job's time. */
+void job_skip_suspension(struct job *self);
 
 /* Reads what was printed so far. */
 void job_read_output(struct job *self);

@@ -75,12 +75,38 @@ static bool has_next(struct job *self, struct job_end *end)
                               : verdict_next(&self->verdict, end);
 }
 
-bool job_goes_on(struct job *self, struct job_end *end)
+static void suspend(struct job *self)
+{
+    self->is_suspended = self->is_held = true;
+    self->server = NULL;
+    self->supervise.verdict = (struct supervise_verdict){0};
+    self->together.sharing_ms = 0;
+    self->suspend_mark = job_mark(self);
+    engine_admit_jobs(self->engine);
+}
+
+bool job_is_suspended(const struct job *self) { return self->is_suspended && !self->soon; }
+
+void job_skip_suspension(struct job *self)
+{
+    if (self->suspend_mark.wall_us == 0)
+        return;
+    struct own_span span = job_since(self, &self->suspend_mark);
+    own_mark_skip(&self->start_mark, &span);
+    self->started_ms += span.wall_us / 1000;
+    self->suspend_mark = (struct own_span){0};
+}
+
+bool job_goes_on(struct job *self, struct job_end *end, bool suspends)
 {
     struct err err = ERR_INIT;
     if (!self->sent || !has_next(self, end) || !has_time(self, end))
         return false;
     forget_process(self);
+    if (suspends) {
+        suspend(self);
+        return true;
+    }
     if (job_prepare(self, &err) != 0) {
         snprintf(self->lost_text, sizeof(self->lost_text), "%s", err.text);
         *end = (struct job_end){.lost = true, .text = self->lost_text};

@@ -118,6 +118,7 @@ static void watch_turn(struct job *self)
     if (self->payload > 0 && self->timed && self->timed->is_interruptible) {
         struct verdict *verdict = self->timed;
         verdict->is_interruptible = false;
+        self->was_interrupted = true;
         job_end_turn(self, limit_ms);
         self->timed = verdict;
         self->turn_mark = job_mark(self);

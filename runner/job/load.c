@@ -123,6 +123,8 @@ struct engine_load engine_load(const struct engine *self)
 {
     struct engine_load load = {0};
     for (const struct job *job = self->jobs; job; job = job->next) {
+        if (job->is_suspended)
+            continue;
         load.jobs++;
         load.held += held_by(job);
         if (job->walked_bytes > load.largest_bytes)

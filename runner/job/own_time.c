@@ -125,6 +125,17 @@ struct own_span own_time_since(const struct own_time *self, const struct own_spa
                              .machine_us = minus(total->machine_us, mark->machine_us)};
 }
 
+void own_mark_skip(struct own_span *mark, const struct own_span *span)
+{
+    mark->wall_us += span->wall_us;
+    mark->cpu_us += span->cpu_us;
+    mark->paused_us += span->paused_us;
+    mark->queued_us += span->queued_us;
+    mark->waited_us += span->waited_us;
+    mark->proven_us += span->proven_us;
+    mark->machine_us += span->machine_us;
+}
+
 uint64_t own_span_counted_ms(const struct own_span *span, unsigned slowest)
 {
     assert(slowest > 0);

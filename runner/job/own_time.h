@@ -72,6 +72,9 @@ struct own_span own_time_at(const struct own_time *self, uint64_t now_ms);
 struct own_span own_time_since(const struct own_time *self, const struct own_span *mark,
                                uint64_t now_ms);
 
+/* Moves `mark` on, so that spans from it leave out `span`, which must lie after it. */
+void own_mark_skip(struct own_span *mark, const struct own_span *span);
+
 /* The time that a limit counts of a span: at least its CPU time (but no more than its length), and
  * at least one part in `slowest` (> 0) of the time without pauses. */
 uint64_t own_span_counted_ms(const struct own_span *span, unsigned slowest);

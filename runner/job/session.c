@@ -45,7 +45,8 @@ struct session {
     size_t count;
     struct session_plan plan; /* with one more module, which is over, for `places` */
     struct ending *endings;
-    uint64_t started_ms;
+    uint64_t started_ms;  /* moved on by the time without a slot */
+    uint64_t yielded_ms;  /* since when it has no slot; 0: it has one */
     uint32_t start_ms;    /* the most that the start of a shared process has cost */
     bool is_wanted;       /* its slot, at the last look */
     bool is_hurried;      /* its node is about to stop */
@@ -141,6 +142,15 @@ static void forget_job(struct session *self, const struct job *job)
     self->forgiven_ms += job_forgiven_ms(job);
     self->job = NULL;
     self->is_sharing = false;
+}
+
+static void on_timed_out(void *arg, struct job *job)
+{
+    (void)job;
+    struct session *self = arg;
+    if (self->callbacks->timed_out)
+        self->callbacks->timed_out(self->arg);
+    go_on(self);
 }
 
 static void end_without(struct session *self, size_t at, enum outcome outcome, const char *why)
@@ -312,8 +322,8 @@ static void on_alone_done(void *arg, struct job *job, struct job_result *result)
 
 static void run_alone(struct session *self, size_t at)
 {
-    static const struct job_callbacks callbacks = {.progress = on_alone_progress,
-                                                   .done = on_alone_done};
+    static const struct job_callbacks callbacks = {
+        .progress = on_alone_progress, .timed_out = on_timed_out, .done = on_alone_done};
     struct err err = ERR_INIT;
     struct job_spec spec = self->spec;
     spec.kind = JOB_RUN;
@@ -459,6 +469,7 @@ static bool start_shared(struct session *self, bool holds,
                                             .turn = on_turn,
                                             .held = on_held,
                                             .passed = on_passed,
+                                            .timed_out = on_timed_out,
                                             .done = done};
     const struct job_asked *asked = &self->spec.asked;
     bool has_divided = shares_divided(self);
@@ -599,16 +610,43 @@ static void leave(struct session *self)
     go_on(self);
 }
 
+/* A session without a wanted module needs no slot to end. */
+static bool waits_for_slot(struct session *self)
+{
+    size_t at = 0;
+    while (at < self->count &&
+           (self->parts[at].is_unwanted || self->plan.modules[at] == SESSION_OVER))
+        at++;
+    uint64_t now_ms = clock_mono_ms();
+    bool waits =
+        at < self->count && self->callbacks->has_slot && !self->callbacks->has_slot(self->arg, at);
+    self->started_ms += self->yielded_ms ? now_ms - self->yielded_ms : 0;
+    self->yielded_ms = waits ? now_ms : 0;
+    return waits;
+}
+
+static void resume_job(struct session *self)
+{
+    job_resume(self->job, self->spec.slot);
+    if (self->alone < self->count && self->plan.modules[self->alone] != SESSION_OVER)
+        self->callbacks->turn(self->arg, self->alone);
+}
+
 static void on_soon(evutil_socket_t fd, short what, void *arg)
 {
     (void)fd;
     (void)what;
     struct session *self = arg;
     if (self->job) {
-        leave_out_unwanted(self);
+        if (!job_is_suspended(self->job))
+            leave_out_unwanted(self);
+        else if (!waits_for_slot(self))
+            resume_job(self);
         return;
     }
     end_unwanted(self);
+    if (waits_for_slot(self))
+        return;
     (void)session_look(self, self->is_wanted);
     release_unbegun(self);
     struct session_next next = session_plan_next(&self->plan, self->is_late);
@@ -691,6 +729,14 @@ void session_cancel(struct session *self, size_t module)
     self->parts[module].is_unwanted = true;
     if (self->job && self->plan.modules[module] != SESSION_OVER && !stop_if_unwanted(self))
         go_on(self); /* what is taken away together is left out together */
+    else if (!self->job && self->yielded_ms)
+        go_on(self);
+}
+
+void session_resume(struct session *self, unsigned slot)
+{
+    self->spec.slot = slot;
+    go_on(self);
 }
 
 uint32_t session_look(struct session *self, bool is_wanted)
@@ -699,7 +745,8 @@ uint32_t session_look(struct session *self, bool is_wanted)
     self->is_wanted = is_wanted;
     for (size_t i = 0; i < self->count && self->plan.deaths < SESSION_DEATHS_MAX; i++)
         standing.has_failure = standing.has_failure || self->plan.modules[i] == SESSION_ALONE;
-    struct session_age age = {.lasted_ms = clock_mono_ms() - self->started_ms,
+    uint64_t until_ms = self->yielded_ms ? self->yielded_ms : clock_mono_ms();
+    struct session_age age = {.lasted_ms = until_ms - self->started_ms,
                               .start_ms = self->is_hurried ? 0 : self->start_ms,
                               .is_pressed = is_wanted || standing.has_failure || standing.is_worn,
                               .holds = self->together.holds};

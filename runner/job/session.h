@@ -58,6 +58,11 @@ struct session_callbacks {
     void (*left)(void *arg, size_t module, bool is_deferred);
     /* The last word; the session is freed when it returns. */
     void (*done)(void *arg);
+    /* As in job_callbacks. May be NULL, together with `has_slot`. */
+    void (*timed_out)(void *arg);
+    /* Asked before each job, and before a job continues after `timed_out`; `module` is any wanted
+     * one. After false the session has no process, and no limit counts, until session_resume(). */
+    bool (*has_slot)(void *arg, size_t module);
 };
 
 /* Copies `spec` and borrows `callbacks`. Never fails: what cannot run is over with OUTCOME_LOST.
@@ -69,6 +74,9 @@ struct session *session_start(struct event_base *base, struct engine *engine,
 /* The result of a module is not wanted, or another session has it now: the process leaves it out if
  * it has not begun. It is over with the process at the latest, with OUTCOME_CANCELLED or better. */
 void session_cancel(struct session *self, size_t module);
+
+/* Continues in `slot`, from the loop. May be called from within `has_slot`. */
+void session_resume(struct session *self, unsigned slot);
 
 /* To be called about once a second. `is_wanted`: others wait for its slot. A session that has had
  * its time (session_plan_is_late()) begins no other module. Returns what the start of its shared

@@ -343,8 +343,8 @@ static void on_look(evutil_socket_t fd, short what, void *arg)
 
 static void start_session(void)
 {
-    static const struct session_callbacks session_callbacks = {on_turn, on_waits, on_session_progress,
-                                                               on_over, on_left, on_session_done};
+    static const struct session_callbacks session_callbacks = {
+        on_turn, on_waits, on_session_progress, on_over, on_left, on_session_done, NULL, NULL};
     uint32_t *known_ms = mem_new_array(run.module_count, sizeof *known_ms);
     size_t *places = mem_new_array(run.module_count, sizeof *places);
     for (size_t i = 0; i < run.module_count; i++) {

@@ -218,6 +218,25 @@ static void cpu_time_counts_once(void **state)
     assert_int_equal(end(&world).cpu_us, 1040000);
 }
 
+static void a_skipped_span_neither_counts_nor_excuses(void **state)
+{
+    (void)state;
+    struct world world;
+    begin(&world, 1);
+    struct own_span start = world.clock.total;
+    run(&world, 10, (struct step){.worked = 50});
+    struct own_span suspended = world.clock.total;
+    run(&world, 1000, (struct step){0});
+    run(&world, 10, (struct step){.paused = 100});
+    struct own_span span = own_time_since(&world.clock, &suspended, world.sample.now_ms);
+    own_mark_skip(&start, &span);
+    run(&world, 10, (struct step){.worked = 50});
+    span = own_time_since(&world.clock, &start, world.sample.now_ms);
+    assert_int_equal(own_span_counted_ms(&span, OWN_TIME_SLOWEST), 2000);
+    assert_int_equal(span.paused_us, 0);
+    (void)end(&world);
+}
+
 static void strict_mode_repeats_only_timeouts(void **state)
 {
     (void)state;
@@ -247,6 +266,7 @@ int main(void)
         cmocka_unit_test(a_job_that_moves_or_changes_its_threads_proves_nothing),
         cmocka_unit_test(short_processes_wait_like_the_others),
         cmocka_unit_test(cpu_time_counts_once),
+        cmocka_unit_test(a_skipped_span_neither_counts_nor_excuses),
         cmocka_unit_test(strict_mode_repeats_only_timeouts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,97 @@
+/* Sessions that give up their slot after a timeout, and when they resume. agent.h has the rules. */
+#include "loadbalance/agent_inner.h"
+
+#include <assert.h>
+
+#define PATIENCE_MAX_MS 600000
+
+/* The modules arrive as waiting ones. Leaders do not time those. */
+static void move_session(struct agent *self, uint32_t from, uint32_t to)
+{
+    assert(self->slots[from].count > 0 && self->slots[to].count == 0);
+    for (struct agent_entry *entry = self->active.first; entry; entry = entry->next) {
+        if (entry->slot != from)
+            continue;
+        agent_slot_leave(self, entry);
+        agent_slot_take(self, entry, to);
+    }
+}
+
+static void resume(struct agent *self, uint32_t place, uint32_t slot, struct agent_out *out)
+{
+    move_session(self, place, slot);
+    for (const struct agent_entry *entry = self->active.first; entry; entry = entry->next)
+        if (entry->slot == slot)
+            agent_emit(out, AGENT_GIVE_SLOT, entry);
+}
+
+void agent_yield(struct agent *self, const struct agent_entry *entry, struct agent_out *out)
+{
+    uint32_t slot = entry->slot;
+    uint32_t place = AGENT_SLOTS_MAX;
+    assert(slot < AGENT_SLOTS_MAX && self->yielded <= AGENT_YIELDED_MAX);
+    while (self->slots[place].count > 0)
+        place++;
+    uint64_t patience_ms = AGENT_YIELD_TURNS * (self->now_ms - self->slots[slot].since_ms);
+    move_session(self, slot, place);
+    self->slots[place].patience_ms = patience_ms < PATIENCE_MAX_MS ? patience_ms : PATIENCE_MAX_MS;
+    /* The beat restarts the leader's clock, whether or not the session has to wait. */
+    agent_beat(self, entry->eval->ballot.owner, self->now_ms, out);
+    if (self->yielded > AGENT_YIELDED_MAX)
+        resume(self, place, slot, out);
+}
+
+static bool is_before(const struct agent_slot *a, const struct agent_slot *b)
+{
+    int order = agent_compare_shares(a->eval, b->eval);
+    return order != 0 ? order < 0 : a->since_ms < b->since_ms;
+}
+
+/* The place of the session that resumes next. */
+static uint32_t find_next(const struct agent *self)
+{
+    uint32_t best = 0;
+    assert(self->yielded > 0);
+    for (uint32_t place = AGENT_SLOTS_MAX; place < AGENT_PLACES; place++)
+        if (self->slots[place].count > 0 &&
+            (best == 0 || is_before(&self->slots[place], &self->slots[best])))
+            best = place;
+    return best;
+}
+
+/* Counts from the last resumption, so that many endless loops delay new work no more than one. */
+static bool is_overdue(const struct agent *self, const struct agent_slot *session)
+{
+    uint64_t from_ms = session->since_ms > self->resumed_ms ? session->since_ms : self->resumed_ms;
+    return session->eval->party->here == 0 && from_ms + session->patience_ms < self->now_ms;
+}
+
+bool agent_yielded_wants_slot(const struct agent *self, const struct agent_eval *holder)
+{
+    if (self->yielded == 0)
+        return false;
+    const struct agent_slot *next = &self->slots[find_next(self)];
+    return next->eval->party != holder->party &&
+           (is_overdue(self, next) || agent_compare_shares(next->eval, holder) < 0);
+}
+
+uint64_t agent_resume_what_fits(struct agent *self, struct agent_out *out)
+{
+    /* A node that has lost all slots still finishes the sessions that it has begun. */
+    size_t slots = self->slot_count > 0 ? self->slot_count : 1;
+    size_t promised = self->claimed + self->waiting.count;
+    while (self->yielded > 0 && self->busy + promised < slots) {
+        agent_sum_up(self);
+        uint32_t place = find_next(self);
+        if (!is_overdue(self, &self->slots[place])) {
+            if (self->slot_count > 0 && self->busy + promised + self->wanting >= slots)
+                break;
+            uint64_t until_ms = agent_kept_from(self, self->slots[place].eval);
+            if (until_ms > 0)
+                return until_ms;
+        }
+        resume(self, place, agent_slot_find(self), out);
+        self->resumed_ms = self->now_ms;
+    }
+    return UINT64_MAX;
+}
