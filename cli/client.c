@@ -1,5 +1,6 @@
 #include "cli/client.h"
 
+#include "cli/text.h"
 #include "proto/base/clock.h"
 #include "proto/base/id.h"
 #include "proto/base/mem.h"
@@ -63,6 +64,22 @@ static int delete_one(struct http_client *http, const char *kind, const char *id
 }
 
 /* Ids are drawn from one set: it is the one or the other. */
+void client_put_bottleneck(struct http_client *http, const struct result *result, struct buf *out)
+{
+    enum { SHORT_S = 10, SHOWN_BYTES = 1024 };
+    if (!result->final || result->eval_time_s < SHORT_S)
+        return;
+    struct err err = ERR_INIT;
+    owned_mem char *path = mem_printf("/evaluation/%s/bottleneck", result->id);
+    owned_json *bottleneck = client_get_json(http, path, &err);
+    const char *message = json_in_str(bottleneck, "message", NULL);
+    if (message == NULL)
+        return;
+    buf_putc(out, '\n');
+    text_safe(message, SHOWN_BYTES, out);
+    buf_putc(out, '\n');
+}
+
 const char *client_delete(struct http_client *http, const char *id, bool purge, struct err *err)
 {
     struct err other = ERR_INIT;

@@ -23,6 +23,10 @@ json_t *client_get_json(struct http_client *http, const char *path, struct err *
 json_t *client_ask_json(struct http_client *http, const struct http_request *request,
                         struct err *err) ERR_CHECKED;
 
+/* Appends an empty line and the node's sentence on what limited a finished evaluation. Appends
+ * nothing for a short evaluation, or if the node gives no sentence, as earlier releases do. */
+void client_put_bottleneck(struct http_client *http, const struct result *result, struct buf *out);
+
 /* Stops an evaluation or a search, whichever has this id, or deletes it from all nodes. Returns
  * "evaluation" or "stress test", or NULL. */
 const char *client_delete(struct http_client *http, const char *id, bool purge,

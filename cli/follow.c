@@ -466,7 +466,7 @@ static void show_end(struct follow *self)
     owned_buf table = BUF_INIT;
     report_faults(&self->result, self->terminal.colour, &table);
     slowest_put(&self->result, &table);
-    slowest_suggest(&self->result, &table);
+    client_put_bottleneck(self->http, &self->result, &table);
     buf_putc(&table, '\n');
     recipes_put(&self->result, &table);
     report_table(&self->result, terminal_width(&self->terminal), self->terminal.colour, &table);

@@ -86,8 +86,6 @@ static int read_module(const json_t *object, const struct place *at, struct resu
     out->blame = mem_strdup(json_in_str(object, "blame", ""));
     out->message = mem_strdup(json_in_str(object, "message", ""));
     out->path = mem_strdup(at->module);
-    out->may_divide = !json_object_get(object, "parts") && !json_in_bool(object, "given", false) &&
-                      !json_in_bool(object, "cached", false);
     return 0;
 }
 

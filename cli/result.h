@@ -19,7 +19,6 @@ struct result_module {
     size_t project; /* index */
     char *path;
     enum result_state state;
-    bool may_divide; /* --dist load could divide it, and was not in force */
     char *outcome;   /* "" until done */
     char *blame;     /* "" for nobody */
     char *message;   /* why it ended so, "" where there is nothing to say */

@@ -53,7 +53,8 @@ static const struct opt_table table = {
     .row_count = countof(rows),
 };
 
-static void show(const struct result *result, const struct show_options *options)
+static void show(struct http_client *http, const struct result *result,
+                 const struct show_options *options)
 {
     struct terminal terminal;
     owned_buf out = BUF_INIT;
@@ -69,6 +70,7 @@ static void show(const struct result *result, const struct show_options *options
     recipes_put(result, &out);
     report_table(result, terminal_width(&terminal), terminal.colour, &out);
     notes_put(result, options->notes, &out);
+    client_put_bottleneck(http, result, &out);
     verb_say(&out);
 }
 
@@ -129,7 +131,7 @@ static int run(const void *options, const struct opt_list *operands, const struc
             return verb_fail(&err);
         verb_print(&marks.body);
     } else {
-        show(&result, self);
+        show(http, &result, self);
     }
     return result.final ? result_exit_code(&result, -1) : CLI_PASSED;
 }

@@ -5,7 +5,6 @@
 #define SHOWN      3
 #define SLOW_S     5
 #define NAME_SHOWN 512
-#define LONG_S     10 /* as in python/testmesh/plugin/verdict.py */
 
 /* Puts a module where it belongs among the slowest so far, and drops the last of them. */
 static void insert(const struct result_module **slowest, const struct result_module *module)
@@ -40,20 +39,4 @@ void slowest_put(const struct result *result, struct buf *out)
         text_safe(slowest[i]->path, NAME_SHOWN, out);
         buf_putc(out, '\n');
     }
-}
-
-void slowest_suggest(const struct result *result, struct buf *out)
-{
-    const struct result_module *slowest[SHOWN] = {NULL};
-    for (size_t i = 0; i < result->module_count; i++)
-        if (result->modules[i].state == RESULT_DONE)
-            insert(slowest, &result->modules[i]);
-    const struct result_module *file = slowest[0];
-    if (file == NULL || !file->may_divide || file->counts.passed + file->counts.failed < 2 ||
-        file->time_s < LONG_S || 3 * file->time_s < 2 * result->eval_time_s)
-        return;
-    buf_putc(out, '\n');
-    text_safe(file->path, NAME_SHOWN, out);
-    buf_puts(out, " took most of the time. If its tests are independent, --dist load divides it "
-                  "among the slots.\n");
 }

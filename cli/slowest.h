@@ -10,8 +10,4 @@
  * not more than three. */
 void slowest_put(const struct result *result, struct buf *out);
 
-/* Appends a line that suggests --dist load if one file of several tests took at least 10 s and two
- * thirds of the evaluation's time. */
-void slowest_suggest(const struct result *result, struct buf *out);
-
 #endif

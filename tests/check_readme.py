@@ -70,4 +70,5 @@ def test_every_flag_belongs_to_its_verb():
 
 def test_the_picture_shows_the_pages_of_today():
     """To renew it: build/test-venv/bin/python tests/picture.py"""
-    assert picture.hash_in(picture.PICTURE.read_bytes()) == picture.hash_of_pages()
+    for name in picture.SOURCES:
+        assert picture.hash_in(picture.path_of(name).read_bytes()) == picture.hash_of_pages(name), name

@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
-"""Makes docs/run.png, the picture in the README: the page of a class in a real browser.
+"""Makes the pictures in the README with a real browser: docs/run.png of a class, and docs/timeline.png of a run in
+which a node is killed.
 
-    build/test-venv/bin/python tests/picture.py
+    build/test-venv/bin/python tests/picture.py [run] [timeline]
 
-The picture knows of which files in web/ it was made; tests/check_readme.py asks for a new one when they change.
+A picture knows of which files in web/ it was made; tests/check_readme.py asks for a new one when they change.
 """
 from __future__ import annotations
 
@@ -16,7 +17,8 @@ import tempfile
 import zlib
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
-PICTURE = ROOT / "docs" / "run.png"
+SOURCES = {"run": ("manage.js", "matrix.js", "page.html", "run.js", "style.css", "text.js"),
+           "timeline": ("timeline.js",)}
 MARK = b"web\0"
 HEAD = 33  # bytes of a PNG up to the end of its first chunk, IHDR
 
@@ -28,10 +30,12 @@ MODULES = {
 }
 
 
-def hash_of_pages() -> bytes:
-    """Of what the page of a run is made of."""
-    names = ("manage.js", "matrix.js", "page.html", "run.js", "style.css", "text.js")
-    return hashlib.sha256(b"".join((ROOT / "web" / name).read_bytes() for name in names)).hexdigest().encode()
+def path_of(name: str) -> pathlib.Path:
+    return ROOT / "docs" / f"{name}.png"
+
+
+def hash_of_pages(name: str) -> bytes:
+    return hashlib.sha256(b"".join((ROOT / "web" / file).read_bytes() for file in SOURCES[name])).hexdigest().encode()
 
 
 def hash_in(picture: bytes) -> bytes:
@@ -39,8 +43,8 @@ def hash_in(picture: bytes) -> bytes:
     return picture[found + 8:found + 72] if found > 0 else b""
 
 
-def marked(picture: bytes) -> bytes:
-    body = b"tEXt" + MARK + hash_of_pages()
+def marked(name: str, picture: bytes) -> bytes:
+    body = b"tEXt" + MARK + hash_of_pages(name)
     chunk = struct.pack(">I", len(body) - 4) + body + struct.pack(">I", zlib.crc32(body))
     return picture[:HEAD] + chunk + picture[HEAD:]
 
@@ -55,8 +59,7 @@ def group(chance: random.Random) -> dict[str, str]:
     return files
 
 
-def main() -> None:
-    sys.path.insert(0, str(ROOT / "tests" / "lib"))
+def take_run() -> bytes:
     import zips
     from browser import Browser
     from node import Node
@@ -69,8 +72,37 @@ def main() -> None:
         page = chromium.open(f"http://{node.address}/run/{id}")
         page.locator(".matrix .f").first.wait_for()
         page.locator(".matrix .f").nth(6).hover()
-        PICTURE.write_bytes(marked(page.screenshot()))
         chromium.check_quiet()
+        return bytes(page.screenshot())
+
+
+def take_timeline() -> bytes:
+    import zips
+    from browser import Browser
+    from mesh import Mesh
+
+    chance = random.Random(5)
+    files = {f"shop/test_{number:02}.py": zips.sleeping(round(chance.uniform(0.8, 3), 1)) for number in range(56)}
+    for path in chance.sample(sorted(files), 3):
+        files[path] = zips.sleeping(0.6) + "def test_wrong():\n    assert False\n"
+    with tempfile.TemporaryDirectory() as folder, Mesh(folder, 4, ["--slots", "2"]) as mesh, Browser() as chromium:
+        node, victim = mesh[0], mesh[3]
+        node.wait_done(node.submit(zips.of_files(files)))  # the mesh learns the durations
+        id = node.submit(zips.of_files(files))
+        page = chromium.open(f"http://{node.address}/run/{id}/shop", width=1000)
+        page.locator(".lanes").wait_for()
+        node.wait_until(lambda: node.evaluation(id)["executed"] > len(files) / 3, "a third of the results")
+        victim.kill()
+        page.locator(".bottleneck").wait_for()
+        chromium.check_quiet()
+        page.locator(".timeline").evaluate("section => section.style.padding = '1rem'")
+        return bytes(page.locator(".timeline").screenshot())
+
+
+def main() -> None:
+    sys.path.insert(0, str(ROOT / "tests" / "lib"))
+    for name in sys.argv[1:] or SOURCES:
+        path_of(name).write_bytes(marked(name, {"run": take_run, "timeline": take_timeline}[name]()))
 
 
 if __name__ == "__main__":

@@ -24,6 +24,7 @@ import { doubted, reasons } from './attention.js';
 import { adjustment } from './adjust.js';
 import { commands } from './manage.js';
 import { results } from './results.js';
+import { timeline } from './timeline.js';
 
 const SUGGESTIONS_MAX = 5;
 
@@ -79,6 +80,7 @@ export function project(main, id, name) {
   const others = make('nav', { ariaLabel: 'Projects', className: 'others' });
   const [warnings, warn] = warningBox();
   const [actions, offerCommands] = commands(id, refresh);
+  const [times, showTimes] = timeline(id);
   const [body, update] = results(id, name, { chosen: view.get('test') });
   fill(main, make('div', { className: 'head' }, title, others, actions), warnings, about, why, past, adjusted);
 
@@ -129,7 +131,8 @@ export function project(main, id, name) {
         : adjustment(doc, name, refresh),
     );
     if (!body.isConnected && !doc.assignment) history(doc, name).then(marks => fill(past, marks));
-    if (!body.isConnected) main.append(body);
+    if (!body.isConnected) main.append(body, times);
+    if (names.length === 1) showTimes(doc);
     update(doc);
   }
   async function refresh() {

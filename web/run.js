@@ -32,6 +32,7 @@ import { doubted, finished, hasNoTests, reasons } from './attention.js';
 import { compared } from './compare.js';
 import { commands } from './manage.js';
 import { isBad, markCell, Matrix, nameCell, shareTests, whoFails } from './matrix.js';
+import { timeline } from './timeline.js';
 
 const FAILURES_SHOWN = 5; // in a row of the list
 let scale, unusual; // of the run; see reasons()
@@ -189,6 +190,7 @@ export function run(main, id) {
   const difference = make('section', { className: 'box', hidden: true });
   const matrix = new Matrix(id, find);
   const [warnings, warn] = warningBox();
+  const [times, showTimes] = timeline(id);
   const grid = make('div', { hidden: true }, matrix.parts);
   const plainList = make('div');
   const lacking = make(
@@ -223,6 +225,7 @@ export function run(main, id) {
     lacking,
     grid,
     plainList,
+    times,
     below,
   );
 
@@ -361,6 +364,7 @@ export function run(main, id) {
       byId('polite').textContent = now.firstChild.textContent;
       told = Date.now();
     }
+    showTimes(doc);
     askTests();
     draw();
   });

@@ -59,6 +59,8 @@ const struct route api_routes[] = {
     ROUTE("GET",    "/evaluation/:id/check",                  ACCESS_INSPECT, EVALUATION(check_show)),
     ROUTE("GET",    "/evaluation/:id/matrix",                 ACCESS_INSPECT, EVALUATION(matrix_show)),
     ROUTE("GET",    "/evaluation/:id/flaky",                  ACCESS_INSPECT, EVALUATION(flaky_show)),
+    ROUTE("GET",    "/evaluation/:id/timeline",               ACCESS_MESH,    EVALUATION(timing_timeline)),
+    ROUTE("GET",    "/evaluation/:id/bottleneck",             ACCESS_INSPECT, EVALUATION(timing_bottleneck)),
     ROUTE("GET",    "/evaluation/:id/results.csv",            ACCESS_INSPECT, EVALUATION(export_results)),
     ROUTE("GET",    "/evaluation/:id/moodle.csv",             ACCESS_INSPECT, EVALUATION(export_moodle)),
     ROUTE("GET",    "/evaluation/:id/canvas.csv",             ACCESS_INSPECT, EVALUATION(export_canvas)),

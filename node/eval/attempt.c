@@ -174,6 +174,8 @@ static struct doc_rec judge(const struct attempt *attempt, const struct doc_plan
     rec.blame = verdict->blame;
     rec.message = verdict->message[0] ? verdict->message : NULL;
     rec.ms = result->wall_ms < UINT32_MAX ? (uint32_t)result->wall_ms : UINT32_MAX;
+    if (rec.start_ms == 0) /* a quick module can be over before its turn is reported */
+        rec.start_ms = clock_wall_ms() - rec.ms;
     rec.tally = tally_of(&verdict->counts);
     rec.tally.deselected = verdict->deselected;
     rec.exit_code = verdict->exit_code;

@@ -19,6 +19,8 @@ request_doc_fn details_show;    /* .../tests */
 request_doc_fn flaky_show;
 request_doc_fn check_show;
 request_doc_fn matrix_show;
+request_doc_fn timing_timeline;
+request_doc_fn timing_bottleneck;
 request_doc_fn sources_show;
 request_doc_fn sources_zip;
 request_doc_fn code_list;

@@ -265,7 +265,7 @@ def test_hidden_tests_reach_a_student_through_no_route(guarded: Guarded, exam: s
                     shown = shown.replace(f'no module \\"{module}'.encode(), b"").replace(
                         f"no file {module}".encode(), b"")
                 assert b"xyzzy" not in shown, (path, answer.body)
-                if route.action == "INSPECT" or ("sources" in route.pattern and query == "&part=tests"):
+                if route.action in ("INSPECT", "MESH") or ("sources" in route.pattern and query == "&part=tests"):
                     assert answer.status == 403, (path, answer)
                 if b"xyzzy" in text_of(guarded.ask(STAFF, route.method, path)):
                     leaks_to_staff.add(route.pattern.replace("/evaluation/:id", ""))

@@ -64,6 +64,7 @@ def test_documents_are_as_described(node, examples, search):
     check(described(), {"$ref": "#/Search"}, search)
     check(described(), {"$ref": "#/Evaluation"}, node.evaluation(examples["id"]))
     check(described(), {"$ref": "#/Tests"}, node.get_json(f"/evaluation/{examples['id']}/tests"))
+    check(described(), {"$ref": "#/Timeline"}, node.get_json(f"/evaluation/{examples['id']}/timeline"))
     check(described(), {"$ref": "#/Problem"}, node.get("/evaluation/1").json())
 
 

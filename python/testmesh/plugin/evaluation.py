@@ -7,7 +7,7 @@ import http.client
 import json
 import time
 import urllib.parse
-from typing import IO, Any, Iterator, NamedTuple
+from typing import IO, Any, Callable, Iterator, NamedTuple
 
 import pytest
 
@@ -21,6 +21,7 @@ SERVER_ERROR = 500
 PAGE = 1000
 TOLD_S = 10  # between two lines about the progress, where no line can be written over
 GRACE_S = 0.2  # before a run is cancelled for a failure: one that is nearly over ends with all its results
+SHORT_S = 10  # a shorter evaluation gets no suggestion
 NAME_MAX = 100  # bytes of the name of an evaluation
 FIRST = "TESTMESH_FIRST"  # node/doc/first.h
 FIRST_MAX = 2000          # bytes of its value
@@ -214,6 +215,18 @@ class Evaluation:
             warned += page.get("warnings", [])
             cursor = page["next"]
         return Results(document, tests, warned)
+
+    def suggestions(self, document: dict[str, Any], name: Callable[[str], str]) -> list[str]:
+        """The node's sentence on what limited the run, if dividing a module would help. `name` gives local paths."""
+        if document.get("_run_info", {}).get("eval_time", 0) < SHORT_S:
+            return []
+        try:
+            found = self.node.ask("GET", f"/evaluation/{self.id}/bottleneck")
+        except (Busy, NoNode, Refused):  # earlier releases lack the route
+            return []
+        if found["help"] != "divide":
+            return []
+        return [name(found["module"]) + found["message"].removeprefix(found["module"])]
 
     def zips(self, document: dict[str, Any]) -> Iterator[bytes]:
         """The archives of files that the processes returned."""

@@ -115,7 +115,7 @@ class Remote:
         config, evaluation, notes = self.config, self.evaluation, self.summary.notes
         document, options = self.results.document, self.make_options()
         self._note_results()
-        notes += [] if "dist" in options else verdict.suggestions(document, self.layout.local_id)
+        notes += [] if "dist" in options else evaluation.suggestions(document, self.layout.local_id)
         self._take_returned(returned.Returned(self.layout, evaluation.zips(document)), options)
         if config.getoption("capture", None) in ("no", "tee-sys") or config.getoption("log_cli_level", None):
             notes.append(f"the tests printed on the mesh; see: testmesh logs {evaluation.id} project MODULE")

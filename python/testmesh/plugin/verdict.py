@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import sys
-from typing import Any, Callable, NamedTuple
+from typing import Any, NamedTuple
 
 import pytest
 
@@ -12,7 +12,6 @@ from testmesh.plugin.evaluation import MeshFault
 Record = dict[str, Any]
 
 FINE = ("passed", "skipped", "no_tests", "cancelled")  # outcomes of a module
-LONG_S = 10  # as in cli/slowest.c
 LISTED = {"alone": "failed with other modules and passed alone",
           "together": "failed without the modules before it and passed after them"}
 
@@ -81,13 +80,3 @@ def notes(document: Record, tests: list[Record], is_python_named: bool) -> list[
         found.append(f"warning: the tests ran with Python {' and '.join(others)}, not {own}; "
                      f"--mesh-python {own} insists")
     return found
-
-
-def suggestions(document: Record, name: Callable[[str], str]) -> list[str]:
-    """A note if one file of several tests took two thirds of the time, and no file could be divided."""
-    path, file = max(modules(document).items(), key=lambda item: item[1].get("time", 0), default=("", {}))
-    least = max(LONG_S, document.get("_run_info", {}).get("eval_time", 0) * 2 / 3)
-    if "parts" in file or file.get("time", 0) < least or file["passed"] + file["failed"] < 2:
-        return []
-    return [f"{name(path)} took most of the time; if its tests are independent, --mesh-dist=load divides it among "
-            "the slots"]

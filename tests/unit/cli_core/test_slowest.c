@@ -4,7 +4,6 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
-#include <string.h>
 
 #include <cmocka.h>
 
@@ -42,34 +41,11 @@ static void what_is_quick_or_few_is_not_named(void **unused)
     expect((const double[]){50, 60, 70}, 3, "");
 }
 
-static bool suggests(struct result_module file, double eval_time_s)
-{
-    char path[] = "a.py";
-    file.path = path;
-    file.state = RESULT_DONE;
-    owned_buf out = BUF_INIT;
-    slowest_suggest(
-        &(struct result){.modules = &file, .module_count = 1, .eval_time_s = eval_time_s}, &out);
-    return strstr(buf_str(&out), "a.py took most of the time") != NULL;
-}
-
-static void a_file_that_dominates_brings_a_suggestion(void **unused)
-{
-    (void)unused;
-    struct result_module file = {.time_s = 20, .counts = {.passed = 2}, .may_divide = true};
-    assert_true(suggests(file, 25));
-    assert_false(suggests(file, 40));
-    assert_false(suggests((struct result_module){.time_s = 20, .counts = file.counts}, 25));
-    file.counts.passed = 1;
-    assert_false(suggests(file, 25));
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_three_that_took_longest_come_in_order),
         cmocka_unit_test(what_is_quick_or_few_is_not_named),
-        cmocka_unit_test(a_file_that_dominates_brings_a_suggestion),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

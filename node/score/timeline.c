@@ -1,0 +1,116 @@
+#include "node/score/timeline.h"
+
+#include "proto/base/mem.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define SKEW_MS 1000 /* a smaller difference between clocks is not reported */
+
+/* A module's time includes its import, or the start of its second run alone. Its bar may therefore
+ * reach into the next bar of its slot: by OVERLAP_MS, and a quarter of its first OVERLAP_OF_MS. */
+#define OVERLAP_MS    50
+#define OVERLAP_OF_MS 2000
+
+static void gather(struct timeline *self)
+{
+    size_t capacity = 0;
+    for (uint32_t p = 0; p < self->doc->req->project_count; p++) {
+        const struct doc_plan *plan = doc_plan(self->doc, p);
+        for (uint32_t m = 0; plan && m < plan->module_count; m++) {
+            const struct doc_rec *rec = doc_counted(self->doc, p, m);
+            if (!rec || !rec->real || rec->cached || !rec->addr)
+                continue;
+            if (rec->start_ms == 0) {
+                self->untimed++;
+                continue;
+            }
+            self->bars = mem_grow(self->bars, &capacity, self->count + 1, sizeof *self->bars);
+            self->bars[self->count++] = (struct timeline_bar){.rec = rec};
+        }
+    }
+}
+
+static int compare_bars(const void *left, const void *right)
+{
+    const struct doc_rec *a = ((const struct timeline_bar *)left)->rec;
+    const struct doc_rec *b = ((const struct timeline_bar *)right)->rec;
+    int order = strcmp(a->addr, b->addr);
+    if (order != 0)
+        return order;
+    if (a->start_ms != b->start_ms)
+        return a->start_ms < b->start_ms ? -1 : 1;
+    if (a->p != b->p)
+        return a->p < b->p ? -1 : 1;
+    return (a->m > b->m) - (a->m < b->m);
+}
+
+static uint64_t smaller(uint64_t a, uint64_t b) { return a < b ? a : b; }
+
+/* Sets the times of one node's bars, so that they lie between 0 and `end_ms`. */
+static void place(struct timeline *self, struct timeline_bar *bars, size_t count, uint64_t end_ms)
+{
+    const struct doc_rec *last = bars[count - 1].rec;
+    uint64_t created_ms = self->doc->req->created_ms;
+    uint64_t zero_ms = created_ms; /* the submission, by this node's clock */
+    if (last->start_ms > created_ms && last->start_ms - created_ms > end_ms)
+        zero_ms = last->start_ms + last->ms - end_ms;
+    zero_ms = smaller(zero_ms, bars[0].rec->start_ms);
+    self->is_skewed |= zero_ms > created_ms + SKEW_MS || zero_ms + SKEW_MS < created_ms;
+    for (struct timeline_bar *bar = bars; bar < bars + count; bar++) {
+        bar->from_ms = smaller(bar->rec->start_ms - zero_ms, end_ms);
+        bar->to_ms = smaller(bar->from_ms + bar->rec->ms, end_ms);
+        if (bar->to_ms > self->total_ms)
+            self->total_ms = bar->to_ms;
+    }
+}
+
+/* Puts each bar of one node into the first free lane, or else the lane that is free soonest. */
+static void pack(struct timeline_bar *bars, size_t count)
+{
+    owned_mem uint64_t *free_ms = mem_new_array(count, sizeof *free_ms);
+    size_t lanes = 1;
+    for (struct timeline_bar *bar = bars; bar < bars + count; bar++) {
+        for (size_t lane = 1; lane < lanes && free_ms[bar->lane] > bar->from_ms; lane++)
+            if (free_ms[lane] < free_ms[bar->lane])
+                bar->lane = lane;
+        if (free_ms[bar->lane] > bar->from_ms + OVERLAP_MS)
+            bar->lane = lanes++;
+        free_ms[bar->lane] = bar->to_ms - smaller(bar->to_ms - bar->from_ms, OVERLAP_OF_MS) / 4;
+    }
+}
+
+void timeline_init(struct timeline *out, const struct doc *doc)
+{
+    *out = (struct timeline){.doc = doc};
+    if (!doc->req || doc->req->hand_in.assignment == doc->id)
+        return;
+    gather(out);
+    if (out->count > 0)
+        qsort(out->bars, out->count, sizeof *out->bars, compare_bars);
+    uint64_t end_ms = UINT64_MAX;
+    if (doc->seal && doc->seal->at_ms >= doc->req->created_ms)
+        end_ms = out->total_ms = doc->seal->at_ms - doc->req->created_ms;
+    for (size_t first = 0, count; first < out->count; first += count) {
+        count = timeline_node_count(out, first);
+        place(out, out->bars + first, count, end_ms);
+        pack(out->bars + first, count);
+    }
+}
+
+void timeline_fini(struct timeline *self) { free(self->bars); }
+
+size_t timeline_node_count(const struct timeline *self, size_t first)
+{
+    assert(first < self->count);
+    size_t end = first + 1;
+    while (end < self->count && strcmp(self->bars[end].rec->addr, self->bars[first].rec->addr) == 0)
+        end++;
+    return end - first;
+}
+
+const char *timeline_path(const struct timeline *self, const struct timeline_bar *bar)
+{
+    return doc_plan(self->doc, bar->rec->p)->modules[bar->rec->m].path;
+}

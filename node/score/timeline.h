@@ -1,0 +1,37 @@
+/* timeline: when and where the modules of an evaluation ran, from the results that count. Pure.
+ *
+ * A lost attempt leaves no result, and so has no bar. Nor has a result that a rerun has kept, or
+ * the class of an assignment, whose results come from many evaluations. */
+#ifndef NODE_SCORE_TIMELINE_H
+#define NODE_SCORE_TIMELINE_H
+
+#include "node/doc/doc.h"
+
+/* A module, or a part of a divided one. */
+struct timeline_bar {
+    const struct doc_rec *rec; /* has an `addr` */
+    uint64_t from_ms, to_ms;   /* since the submission; at most `timeline.total_ms` */
+    size_t lane;               /* within its node, from 0; its bars may overlap a little */
+};
+
+struct timeline {
+    const struct doc *doc;
+    struct timeline_bar *bars; /* ordered by the node's address, then by start */
+    size_t count;
+    size_t untimed;    /* results without a start time, which earlier releases stored */
+    uint64_t total_ms; /* until the evaluation's end; before that, until the end of the last bar */
+    bool is_skewed;    /* a node's clock put bars outside of the evaluation, and they were moved */
+};
+
+/* Borrows `doc`, which must not change until timeline_fini(). */
+void timeline_init(struct timeline *out, const struct doc *doc);
+void timeline_fini(struct timeline *self);
+#define owned_timeline __attribute__((cleanup(timeline_fini))) struct timeline
+
+/* The number of bars, from `first` on, that belong to the node of that bar. */
+size_t timeline_node_count(const struct timeline *self, size_t first);
+
+/* The path of a bar's module. Borrowed from the document. */
+const char *timeline_path(const struct timeline *self, const struct timeline_bar *bar);
+
+#endif

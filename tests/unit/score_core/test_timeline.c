@@ -1,0 +1,217 @@
+/* The bars of an evaluation, and the sentence on what limited it. */
+#include "node/score/bottleneck.h"
+
+#include "proto/base/mem.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#define CREATED_MS 1000000
+#define MODULES    16
+
+/* A test fills in the request, the plan and the records, and then calls end_at(). */
+static struct doc_req req;
+static struct doc_plan plan;
+static struct doc_rec recs[MODULES];
+static struct doc *doc;
+static struct timeline timeline;
+
+static int begin(void **unused)
+{
+    (void)unused;
+    static const struct doc_project project = {.name = "p", .source = "p.zip", .bundle = {{1}}};
+    static struct doc_module modules[MODULES];
+    for (size_t m = 0; m < MODULES; m++)
+        modules[m].path = m == 0 ? "first.py" : "other.py";
+    req = (struct doc_req){.name = "p",
+                           .created_ms = CREATED_MS,
+                           .rules = DOC_RULES,
+                           .projects = &project,
+                           .project_count = 1};
+    plan = (struct doc_plan){.ballot = {1, 1}, .modules = modules};
+    return 0;
+}
+
+static int forget(void **unused)
+{
+    (void)unused;
+    timeline_fini(&timeline);
+    timeline = (struct timeline){0};
+    doc_free(steal_ptr(&doc));
+    return 0;
+}
+
+static struct doc_rec *ran(const char *node, double from_s, double to_s)
+{
+    uint32_t m = (uint32_t)plan.module_count++;
+    recs[m] = (struct doc_rec){.m = m,
+                               .ballot = {1, 1},
+                               .n = 1,
+                               .addr = node,
+                               .real = true,
+                               .outcome = OUTCOME_PASSED,
+                               .tally = {.passed = 2},
+                               .start_ms = (uint64_t)(CREATED_MS + from_s * 1000),
+                               .ms = (uint32_t)((to_s - from_s) * 1000)};
+    return &recs[m];
+}
+
+static void hear(struct delta delta)
+{
+    unsigned changed;
+    delta.id = doc->id;
+    assert_int_equal(doc_apply(doc, &delta, &changed, NULL), 0);
+}
+
+/* With 0 the evaluation is still running. */
+static void end_at(uint64_t seconds)
+{
+    forget(NULL);
+    doc = doc_new(12345);
+    hear((struct delta){.req = &req, .plans = &plan, .plan_count = 1});
+    for (size_t m = 0; m < plan.module_count; m++)
+        recs[m].plan = doc_plan(doc, 0)->hash;
+    hear((struct delta){.res = recs, .res_count = plan.module_count});
+    if (seconds > 0) {
+        owned_delta seal;
+        doc_make_seal(doc, plan.ballot, 1, CREATED_MS + seconds * 1000, &seal);
+        seal.com = plan.ballot;
+        hear(seal);
+    }
+    timeline_init(&timeline, doc);
+}
+
+/* Each bar as node, lane and seconds. */
+static void expect_bars(const char *expected)
+{
+    owned_buf text = BUF_INIT;
+    for (size_t i = 0; i < timeline.count; i++) {
+        const struct timeline_bar *bar = &timeline.bars[i];
+        buf_printf(&text, "%s%s%zu:%.0f-%.0f", i > 0 ? " " : "", bar->rec->addr, bar->lane,
+                   (double)bar->from_ms / 1e3, (double)bar->to_ms / 1e3);
+    }
+    assert_string_equal(buf_str(&text), expected);
+}
+
+static void expect(uint64_t seconds, enum bottleneck_help help, const char *words)
+{
+    owned_buf text = BUF_INIT;
+    end_at(seconds);
+    struct bottleneck found = bottleneck_find(&timeline, &text);
+    if (!*words || !strstr(buf_str(&text), words))
+        assert_string_equal(buf_str(&text), words);
+    assert_int_equal(found.help, help);
+}
+
+static void bars_are_packed_into_the_lanes_of_their_node(void **unused)
+{
+    (void)unused;
+    ran("b", 1, 2);
+    ran("a", 3, 4);
+    ran("a", 0, 5);
+    ran("a", 1, 3.05);
+    ran("a", 6, 7);
+    expect(0, BOTTLENECK_NOTHING, "");
+    expect_bars("a0:0-5 a1:1-3 a1:3-4 a0:6-7 b0:1-2");
+    assert_int_equal(timeline.total_ms, 7000);
+    expect(9, BOTTLENECK_NOTHING, "little to gain");
+    assert_int_equal(timeline.total_ms, 9000);
+}
+
+static void only_timed_runs_of_this_evaluation_have_bars(void **unused)
+{
+    (void)unused;
+    ran("a", -90, -10)->cached = true;
+    ran("a", 1, 1)->real = false;
+    ran("a", 1, 2)->start_ms = 0;
+    ran("a", 3, 4);
+    expect(20, BOTTLENECK_NOTHING, "no start time");
+    expect_bars("a0:3-4");
+    assert_int_equal(timeline.untimed, 1);
+    req.hand_in.assignment = doc->id;
+    expect(20, BOTTLENECK_NOTHING, "");
+    expect_bars("");
+}
+
+static void a_wrong_clock_moves_bars_and_brings_no_advice(void **unused)
+{
+    (void)unused;
+    ran("a", -60, -55);
+    ran("a", -55, -50);
+    ran("b", 300, 305);
+    ran("b", 305, 310);
+    expect(20, BOTTLENECK_NOTHING, "clocks differ");
+    expect_bars("a0:0-5 a0:5-10 b0:10-15 b0:15-20");
+}
+
+static void dividing_is_suggested_only_where_it_is_possible(void **unused)
+{
+    (void)unused;
+    struct doc_rec *rec = ran("a", 1, 21);
+    ran("b", 1, 2);
+    expect(22, BOTTLENECK_DIVIDE, "first.py took 20 s of the run's 22 s; if its tests");
+    rec->tally.passed = 1;
+    expect(22, BOTTLENECK_NOTHING, "22 s; more nodes would not");
+    rec->tally.passed = 2;
+    plan.is_undivided = true;
+    expect(22, BOTTLENECK_NOTHING, "22 s; more nodes would not");
+    plan.is_undivided = false;
+    plan.slices = (const struct slices[]){{.to = 32}, {.from = 32, .to = SLICES}};
+    expect(22, BOTTLENECK_NOTHING, "first.py has a part that took 20 s");
+    plan.slices = NULL;
+    rec->outcome = OUTCOME_TIMEOUT;
+    expect(22, BOTTLENECK_NOTHING, "ran out of time");
+}
+
+static void a_queue_asks_for_nodes_unless_it_is_one_process(void **unused)
+{
+    (void)unused;
+    for (int i = 0; i < 6; i++)
+        ran("a", 5 * i, 5 * i + 5.25);
+    expect(31, BOTTLENECK_NODES, "about 1 at a time, and the last waited for 25 s");
+    plan.is_undivided = true;
+    expect(31, BOTTLENECK_NOTHING, "one process took 31 s");
+    expect(49, BOTTLENECK_NOTHING, "no single limit");
+}
+
+static void a_late_start_beside_idle_slots_is_no_queue(void **unused)
+{
+    (void)unused;
+    struct doc_rec *late = ran("a", 20, 38);
+    for (int i = 0; i < 4; i++)
+        ran("a", 0, i == 0 ? 20 : 10);
+    expect(38, BOTTLENECK_DIVIDE, "first.py took 18 s");
+    late->start_ms += 10000;
+    late->ms = 8000;
+    expect(38, BOTTLENECK_NOTHING, "no single limit");
+}
+
+static void time_without_modules_gets_no_cause(void **unused)
+{
+    (void)unused;
+    ran("a", 30, 35);
+    ran("a", 35, 35);
+    ran("a", 35, 39);
+    expect(40, BOTTLENECK_NOTHING, "was 31 s of the run's 40 s; the results do not show");
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, begin, forget)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(bars_are_packed_into_the_lanes_of_their_node),
+        TEST(only_timed_runs_of_this_evaluation_have_bars),
+        TEST(a_wrong_clock_moves_bars_and_brings_no_advice),
+        TEST(dividing_is_suggested_only_where_it_is_possible),
+        TEST(a_queue_asks_for_nodes_unless_it_is_one_process),
+        TEST(a_late_start_beside_idle_slots_is_no_queue),
+        TEST(time_without_modules_gets_no_cause),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
