@@ -20,6 +20,7 @@ testmesh_room(cli_core
         skip.c
         slowest.c
         solution_key.c
+        student.c
         tabular.c
         text.c
         warnings.c

@@ -116,12 +116,13 @@ static int run(const void *options, const struct opt_list *operands, const struc
                              : which_evaluation(http, &self->shared, operands->items[0], &err);
     if (id == NULL && self->is_dry_run && err.code == ERR_NOT_FOUND)
         err_wrap(&err, "--dry-run needs an assignment");
-    if (id == NULL)
+    owned_mem char *project = which_project(http, id, operands->items[1], &err);
+    if (project == NULL)
         return verb_fail(&err);
     if (!self->is_dry_run)
         buf_printf(&path, "/evaluation/%s", id);
     buf_puts(&path, "/marks/");
-    http_escape(operands->items[1], "", &path);
+    http_escape(project, "", &path);
     const struct http_request request = {.method = self->undo ? "DELETE" : "PUT",
                                          .path = buf_str(&path),
                                          .json = self->undo ? NULL : buf_str(&body)};

@@ -8,6 +8,7 @@
 #include "cli/instructor.h"
 #include "cli/moment.h"
 #include "cli/run.h"
+#include "cli/student.h"
 #include "cli/text.h"
 #include "cli/which.h"
 #include "cli/worksheet.h"
@@ -539,7 +540,7 @@ static int change_student(struct call *self, const json_t *change, outcome_fn *p
     owned_json *response = client_ask_json(self->http, &request, err);
     if (response == NULL)
         return err->code;
-    text_safe(json_in_str(student, "name", ""), NAME_SHOWN, &line);
+    text_safe(student_label(student), NAME_SHOWN, &line);
     put_outcome(self, response, &line);
     buf_putc(&line, '\n');
     verb_print(&line);

@@ -1,6 +1,7 @@
 #include "cli/assignment_text.h"
 
 #include "cli/moment.h"
+#include "cli/student.h"
 #include "cli/tabular.h"
 #include "cli/text.h"
 #include "proto/base/mem.h"
@@ -182,7 +183,7 @@ void assignment_put_students(const json_t *assignment, size_t width, struct buf 
         owned_buf remarks = BUF_INIT;
         owned_buf mark = BUF_INIT;
         put_remarks(assignment, student, &remarks);
-        tabular_add(&table, TEXT_PLAIN, "%s", json_in_str(student, "name", ""));
+        tabular_add(&table, TEXT_PLAIN, "%s", student_label(student));
         tabular_add(&table, TEXT_PLAIN, "%" PRId64, json_in_int(student, "attempts", 0));
         put_mark(student, "mark", &mark);
         tabular_add(&table, TEXT_PLAIN, "%s", buf_str(&mark));
@@ -245,47 +246,11 @@ void assignment_put_changes(const json_t *assignment, struct buf *out)
         if (strcmp(buf_str(&before), buf_str(&now)) == 0)
             continue;
         changed++;
-        put_cell(student, "name", NAME_WIDTH, out);
+        put_cell(student, json_object_get(student, "label") ? "label" : "name", NAME_WIDTH, out);
         buf_printf(out, "%s -> %s%s\n", buf_str(&before), buf_str(&now),
                    json_in_bool(student, "adjusted", false) ? "  the adjusted mark still counts"
                                                             : "");
     }
     buf_printf(out, "%zu of %" PRId64 " marks changed\n", changed,
                json_in_int(assignment, "handed_in", 0));
-}
-
-static bool has(const json_t *object, const char *key, const char *text)
-{
-    return *text != '\0' && strcasecmp(json_in_str(object, key, ""), text) == 0;
-}
-
-static bool fits(const json_t *student, const char *text)
-{
-    const json_t *members = json_object_get(student, "members");
-    bool is_fit = has(student, "id", text) || has(student, "name", text);
-    for (size_t i = 0; i < json_array_size(members); i++)
-        is_fit |= has(json_array_get(members, i), "name", text) ||
-                  has(json_array_get(members, i), "email", text);
-    return is_fit;
-}
-
-const json_t *assignment_find_student(const json_t *assignment, const char *text, struct err *err)
-{
-    const json_t *students = json_object_get(assignment, "students"), *found = NULL;
-    for (size_t i = 0; i < json_array_size(students); i++) {
-        if (!fits(json_array_get(students, i), text))
-            continue;
-        if (found != NULL) {
-            err_set(err, ERR_INVALID,
-                    "%.100s: several students fit; use the e-mail address, or the id that "
-                    "`testmesh assignment show --json` prints",
-                    text);
-            return NULL;
-        }
-        found = json_array_get(students, i);
-    }
-    if (found == NULL)
-        err_set(err, ERR_NOT_FOUND,
-                "%.100s is not on the roster (`testmesh assignment show` lists it)", text);
-    return found;
 }

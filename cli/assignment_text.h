@@ -23,10 +23,4 @@ void assignment_put_attempts(const json_t *assignment, size_t width, struct buf 
 /* Appends the marks that differ from those under the previous tests, and how many they are. */
 void assignment_put_changes(const json_t *assignment, struct buf *out);
 
-/* Finds a student or group by id, by name, or by a member's name or e-mail address; the case of
- * ASCII letters does not count. Returns borrowed, or NULL. Errors: ERR_NOT_FOUND; ERR_INVALID if
- * several fit. */
-const json_t *assignment_find_student(const json_t *assignment, const char *text,
-                                      struct err *err) ERR_CHECKED;
-
 #endif

@@ -175,9 +175,12 @@ static int export_form(struct http_client *http, const char *id, const struct ex
 {
     owned_answer answer = {0};
     owned_buf path = BUF_INIT;
+    owned_mem char *project = self->project ? which_project(http, id, self->project, err) : NULL;
+    if (self->project != NULL && project == NULL)
+        return err->code;
     buf_printf(&path, "/evaluation/%s/%s", id, forms[self->form].route);
     worksheet_add_query(&path, "out_of", out_of);
-    worksheet_add_query(&path, "project", self->project);
+    worksheet_add_query(&path, "project", project);
     worksheet_add_query(&path, "column", self->column);
     worksheet_add_query(&path, "tests", self->tests ? "1" : NULL);
     /* Excel reads other letters than ASCII only with a mark; programs would take it for a part. */

@@ -102,11 +102,12 @@ static int run(const void *options, const struct opt_list *operands, const struc
     char **module = operands->items + is_named;
     owned_mem char *id =
         which_evaluation(http, &self->shared, is_named ? operands->items[0] : NULL, &err);
-    if (id == NULL)
+    owned_mem char *project = which_project(http, id, module[0], &err);
+    if (project == NULL)
         return verb_fail(&err);
     owned_buf path = BUF_INIT;
     buf_printf(&path, "/evaluation/%s/logs/", id);
-    http_escape(module[0], "", &path);
+    http_escape(project, "", &path);
     buf_putc(&path, '/');
     http_escape(module[1], "/", &path);
     if (self->full && !self->follow)

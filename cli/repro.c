@@ -255,15 +255,16 @@ static int run(const void *options, const struct opt_list *operands, const struc
     owned_http *http = verb_connect(&self->shared, &err);
     owned_mem char *id =
         which_evaluation(http, &self->shared, is_named ? operands->items[0] : NULL, &err);
+    owned_mem char *project = which_project(http, id, what[0], &err);
     owned_mem char *folder =
         self->to != NULL ? mem_strdup(self->to) : mem_printf("repro-%s", what[0]);
     struct repro repro = {.http = http,
                           .id = id,
-                          .project = what[0],
+                          .project = project,
                           .module = what[1],
                           .folder = folder,
                           .parts = parts};
-    if (id == NULL || make(&repro, &err) != 0)
+    if (project == NULL || make(&repro, &err) != 0)
         return verb_fail(&err);
     owned_buf line = BUF_INIT;
     buf_puts(&line, "to run it: ");

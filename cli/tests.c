@@ -196,9 +196,12 @@ static bool take_item(void *arg, const json_t *item)
 
 /* Returns the name of the project that the user means, owned. A node of an earlier release knows
  * exact names only, and does not refuse an unknown one. */
-static char *find_project(struct http_client *http, const char *id, const char *wanted,
+static char *find_project(struct http_client *http, const char *id, const char *text,
                           struct err *err)
 {
+    owned_mem char *wanted = which_project(http, id, text, err);
+    if (wanted == NULL)
+        return NULL;
     owned_buf path = BUF_INIT;
     buf_printf(&path, "/evaluation/%s?must_match=1&project=", id);
     http_escape(wanted, "", &path);

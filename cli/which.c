@@ -2,6 +2,7 @@
 
 #include "cli/client.h"
 #include "cli/moment.h"
+#include "cli/student.h"
 #include "cli/text.h"
 #include "proto/base/id.h"
 #include "proto/base/mem.h"
@@ -166,4 +167,19 @@ char *which_assignment(struct http_client *http, const char *text, struct err *e
                 "%.60s: no assignment has such an id or name (`testmesh assignment ls` lists them)",
                 text);
     return id != NULL ? mem_strdup(id) : NULL;
+}
+
+char *which_project(struct http_client *http, const char *id, const char *text, struct err *err)
+{
+    if (id == NULL)
+        return NULL;
+    owned_answer answer = {0};
+    owned_mem char *path = mem_printf("/assignments/%s", id);
+    if (http_expect(http, &(struct http_request){.path = path}, &answer, err) != 0)
+        return answer.status >= 400 && answer.status < 500 ? mem_strdup(text) : NULL;
+    owned_json *assignment = json_in_parse(buf_str(&answer.body), answer.body.len, NULL);
+    const json_t *student = assignment_find_student(assignment, text, err);
+    if (student == NULL && err->code != ERR_NOT_FOUND)
+        return NULL;
+    return mem_strdup(json_in_str(student, "project", text));
 }

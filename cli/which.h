@@ -24,4 +24,10 @@ char *which_evaluation(struct http_client *http, const struct verb_shared *share
 /* The same among the assignments alone; `text` is not NULL. */
 char *which_assignment(struct http_client *http, const char *text, struct err *err) ERR_CHECKED;
 
+/* Returns owned: the project of the student that `text` means, if `id` is an assignment and has
+ * such a student; else a copy of `text`, for the node to look up. Returns NULL with ERR_INVALID if
+ * several students fit, or with an HTTP error; also NULL, with `err` as it is, without `id`. */
+char *which_project(struct http_client *http, const char *id, const char *text,
+                    struct err *err) ERR_CHECKED;
+
 #endif

@@ -32,9 +32,8 @@ static struct enrolled person_of(const struct doc_project *project)
     const struct student_facts *student = &project->student;
     return (struct enrolled){.person = {.name = student->name ? student->name : project->name,
                                         .email = "",
-                                        .id = student->id ? student->id : ""},
-                             .platform = student->platform,
-                             .group = ""};
+                                        .id = student->id ? student->id : "",
+                                        .platform = student->platform}};
 }
 
 /* The projects of the download, and their students as the roster is now. */
@@ -82,7 +81,7 @@ static const struct ledger_row *row_of(const struct paired *self, const struct p
 {
     const struct enrolled person = person_of(&self->projects[pair->project]);
     return ledger_find(self->ledger,
-                       pair->student ? pair->student->id : enrolled_id(&person, false));
+                       pair->student ? pair->student->id : enrolled_id(&person.person));
 }
 
 /* The pairs of one student are adjacent. */
@@ -101,17 +100,26 @@ static const char *why_repeated(const struct paired *self, const struct pairing 
     return repeats_why_skipped(self->ledger, row, &sent[pair - first], sent, count);
 }
 
-/* Returns NULL if the project becomes an attempt. Moodle numbers groups and people separately, so a
- * group's folder can have the number of an unrelated student. */
+/* Returns NULL if the project belongs to its student, or to a new one. Moodle numbers groups and
+ * people separately, so a group's folder can have the number of an unrelated student. */
+static const char *why_unclear(const struct pairing *pair, const struct doc_project *project)
+{
+    const char *platform = project->student.platform;
+    if (pair->has_other_name && platform && platform_of_key(platform) == PLATFORM_MOODLE)
+        return "the roster has its id under another name";
+    if (pair->is_ambiguous)
+        return "several students fit; name it after the student's e-mail address or number";
+    return NULL;
+}
+
+/* Returns NULL if the project becomes an attempt. */
 static const char *why_not(const struct paired *paired, const struct pairing *pair,
                            const struct doc_project *project, const struct ledger_row *row)
 {
-    const char *platform = project->student.platform;
-    if (!row)
-        return "it fits no student";
-    if (pair->has_other_name && platform && platform_of_key(platform) == PLATFORM_MOODLE)
-        return "the roster has its id under another name";
-    return why_repeated(paired, pair, row);
+    const char *why = why_unclear(pair, project);
+    if (why)
+        return why;
+    return row ? why_repeated(paired, pair, row) : "it fits no student";
 }
 
 static void note_added(struct edits *edits, const struct pairing *pair,
@@ -122,7 +130,7 @@ static void note_added(struct edits *edits, const struct pairing *pair,
     if (same)
         edits_note(edits, mem_printf("%s has the files of attempt %u of %s, which is %s; as a "
                                      "download they count in full.",
-                                     project->name, same->number, row->student->name,
+                                     project->name, same->number, row->student->label,
                                      same->is_discarded    ? "discarded"
                                      : same->late_days > 0 ? "late"
                                                            : "over the limit"));
@@ -132,10 +140,10 @@ static void note_added(struct edits *edits, const struct pairing *pair,
                               project->name));
     if (pair->has_other_name)
         edits_note(edits, mem_printf("%s was added to %s, who has its id under another name.",
-                                     project->name, row->student->name));
+                                     project->name, row->student->label));
     if (row->counted && !row->counted->files->of.by_staff && !settings->counts_best)
         edits_note(edits, mem_printf("%s now counts instead of attempt %u, which %s handed in.",
-                                     project->name, row->counted->number, row->student->name));
+                                     project->name, row->counted->number, row->student->label));
 }
 
 /* The time identifies an attempt, so it differs for each project. */
@@ -186,13 +194,14 @@ static void enrol_strangers(void *arg, const struct submit *submit)
 {
     struct assignment_request *self = arg;
     struct err err = ERR_INIT;
-    owned_enrolment strangers = {0};
+    owned_enrolment strangers = {.are_new = true};
     owned_paired paired;
     self->download = &submit->unpacked[SUBMIT_PROJECTS];
     int rc = pair(&paired, self, &err);
     for (size_t i = 0; i < paired.count; i++) {
-        const struct enrolled person = person_of(&paired.projects[paired.pairs[i].project]);
-        if (!row_of(&paired, &paired.pairs[i]))
+        const struct doc_project *project = &paired.projects[paired.pairs[i].project];
+        const struct enrolled person = person_of(project);
+        if (!why_unclear(&paired.pairs[i], project) && !row_of(&paired, &paired.pairs[i]))
             enrolment_add(&strangers, &person);
     }
     if (rc || edits_enrol(&self->edits, assignment_request_doc(self), &strangers, false, &err)) {

@@ -107,6 +107,7 @@ static void put_members(const struct assignee *student, struct json_out *out)
         json_out_open_object(out);
         json_out_key_str(out, "name", student->members[i].name);
         json_out_key_str(out, "email", student->members[i].email);
+        json_out_key_str(out, "number", student->members[i].number);
         json_out_close_object(out);
     }
     json_out_close_array(out);
@@ -121,6 +122,7 @@ static void put_student(const struct assignment_shown *self, const struct ledger
     standing_init(&standing, ledger, row, self->review);
     put_id(out, "id", row->student->id);
     json_out_key_str(out, "name", row->student->name);
+    json_out_key_str(out, "label", row->student->label);
     json_out_key_str(out, "project", row->student->project);
     put_members(row->student, out);
     json_out_key_str(out, "deadline", row->student->extension.text);

@@ -150,8 +150,10 @@ void assignments_links(struct http_exchange *x, void *arg)
         owned_mem char *link =
             mem_printf("%s/hand-in#%s", base, write_link(arg, ledger->assignment, student, secret));
         for (size_t m = 0; m < student->member_count; m++) {
-            csv_text(&csv, student->members[m].name);
-            csv_text(&csv, student->members[m].email);
+            const char *email = student->members[m].email;
+            bool is_distinct = student->is_group || (*email && strstr(student->label, email));
+            csv_text(&csv, is_distinct ? student->members[m].name : student->label);
+            csv_text(&csv, email);
             csv_text(&csv, student->is_group ? student->name : "");
             csv_text(&csv, link);
             csv_end_row(&csv);

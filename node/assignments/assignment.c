@@ -1,6 +1,7 @@
 #include "node/assignments/assignment.h"
 
 #include "node/doc/arena.h"
+#include "node/marks/table.h"
 #include "proto/base/mem.h"
 
 #include <inttypes.h>
@@ -118,7 +119,9 @@ static bool read_student(struct assignment *self, const struct doc *doc,
         const json_t *member = json_array_get(members, i);
         people[i] = (struct person){.name = json_in_str(member, "name", ""),
                                     .email = json_in_str(member, "email", ""),
-                                    .id = json_in_str(member, "id", "")};
+                                    .id = json_in_str(member, "id", ""),
+                                    .platform = out->platform,
+                                    .number = json_in_str(member, "number", "")};
     }
     const struct doc_fact *extension =
         doc_fact(doc, assignment_key(ASSIGNMENT_EXTENSION, out->id, key));
@@ -150,6 +153,44 @@ static void separate_namesakes(struct assignment *self)
     qsort(self->students, self->student_count, sizeof *self->students, by_project);
 }
 
+/* The additions to a name that are tried for a label, in this order. */
+enum detail { DETAIL_NONE, DETAIL_EMAIL, DETAIL_NUMBER, DETAIL_PLATFORM_ID, DETAIL_ID };
+
+/* Returns NULL if the student lacks the detail. */
+static const char *label_with(struct arena *arena, const struct assignee *student,
+                              enum detail detail)
+{
+    char id[ID_EVAL_TEXT];
+    const struct person *first = &student->members[0];
+    if (detail == DETAIL_NONE)
+        return student->name;
+    const char *const texts[] = {"", first->email, first->number, first->id,
+                                 id_eval_format(student->id, id)};
+    owned_mem char *label = mem_printf("%s (%s)", student->name, texts[detail]);
+    return *texts[detail] ? arena_text(arena, label, strlen(label)) : NULL;
+}
+
+static void label_students(struct assignment *self)
+{
+    for (enum detail detail = DETAIL_NONE; detail <= DETAIL_ID; detail++) {
+        owned_table firsts = {0};
+        for (size_t i = 0; i < self->student_count; i++) {
+            struct assignee *student = &self->students[i];
+            const char *label = student->label ? NULL : label_with(self->arena, student, detail);
+            if (!label)
+                continue;
+            owned_mem char *folded = people_fold(label);
+            uint32_t *first = table_at(&firsts, hash_u64(folded, strlen(folded)));
+            if (*first == TABLE_NONE || detail == DETAIL_ID) {
+                *first = (uint32_t)i;
+                student->label = label;
+            } else {
+                self->students[*first].label = NULL;
+            }
+        }
+    }
+}
+
 bool assignment_read(struct assignment *out, const struct doc *doc)
 {
     *out = (struct assignment){0};
@@ -176,6 +217,7 @@ bool assignment_read(struct assignment *out, const struct doc *doc)
             opt_list_add(&out->unread, at->key);
     }
     separate_namesakes(out);
+    label_students(out);
     return out->tests.id != 0 && out->tests.scale != 0;
 }
 

@@ -20,6 +20,7 @@
 #include "node/assignments/settings.h"
 #include "node/doc/doc.h"
 #include "proto/base/opt.h"
+#include "proto/base/people.h"
 
 #define ASSIGNMENT_FACT      "assignment"
 #define ASSIGNMENT_SETTING   "setting/"
@@ -34,21 +35,15 @@
 #define ASSIGNMENT_STUDENTS_MAX 4000
 #define ASSIGNMENT_KEY_BYTES    64
 
-/* Each text is "" if the roster does not have it. */
-struct person {
-    const char *name;
-    const char *email;
-    const char *id; /* on the platform */
-};
-
 /* The holder of one link: a person or a group. */
 struct assignee {
     uint64_t id;
     const char *project; /* unique in the assignment, and safe in paths */
     const char *name;
+    const char *label;    /* for staff: `name`, for namesakes with an address, a number or an id */
     const char *platform; /* of the roster, as in struct student_facts; or NULL */
     bool is_group;
-    const struct person *members;
+    const struct person *members; /* an unknown text is "", an unknown platform NULL */
     size_t member_count;
     struct deadline extension;
     uint64_t epoch; /* of the valid link */

@@ -1,7 +1,7 @@
 #include "node/assignments/edits.h"
 
+#include "node/assignments/admission.h"
 #include "node/doc/put.h"
-#include "node/marks/table.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "runner/intake/layout.h"
@@ -183,117 +183,79 @@ void edits_retry(struct edits *self, const struct doc *doc)
 
 /* ---- the roster ------------------------------------------------------------------------------ */
 
-/* The rows of one assignee, as a list through `next`. */
-struct chain {
-    uint64_t id; /* 0: the row is not the first of its assignee */
-    size_t last; /* of the first row */
-    size_t next; /* 0: none */
-    size_t count;
-};
-
-static struct chain *chain_rows(struct edits *self, const struct enrolment *roster, bool has_groups)
+static const char *name_of(const struct admitted *student)
 {
-    owned_table firsts = {0};
-    struct chain *chains = mem_new_array(roster->count + 1, sizeof *chains);
-    for (size_t i = 0; i < roster->count; i++) {
-        const struct enrolled *row = &roster->rows[i];
-        uint64_t id = enrolled_id(row, has_groups);
-        uint32_t *first = table_at(&firsts, id);
-        if (*first == TABLE_NONE) {
-            *first = (uint32_t)i;
-            chains[i] = (struct chain){.id = id, .last = i, .count = 1};
-        } else if (has_groups && *row->group) {
-            chains[chains[*first].last].next = i;
-            chains[*first].last = i;
-            chains[*first].count++;
-        } else {
-            edits_note(self, mem_printf("%s is in the roster more than once, and gets one link. "
-                                        "Give namesakes different email addresses.",
-                                        row->person.name));
-        }
-    }
-    return chains;
+    return student->group ? student->group : student->members[0].name;
 }
 
-static void put_student(struct buf *text, const char *project, const struct enrolment *roster,
-                        const struct chain *chains, size_t first, bool is_group)
+/* A group stores the ids of one platform only. */
+static void put_student(struct buf *text, const char *project, const struct admitted *student)
 {
-    const struct enrolled *row = &roster->rows[first];
+    const char *platform = NULL;
     struct json_out out;
+    for (size_t m = 0; m < student->member_count && !platform; m++)
+        platform = student->members[m].platform;
     json_out_init(&out, text);
     json_out_open_object(&out);
     json_out_key_str(&out, "project", project);
-    json_out_key_str(&out, "name", is_group ? row->group : row->person.name);
-    put_optional(&out, "platform", row->platform);
-    put_flag(&out, "group", is_group);
+    json_out_key_str(&out, "name", name_of(student));
+    put_optional(&out, "platform", platform);
+    put_flag(&out, "group", student->group != NULL);
     json_out_key(&out, "members");
     json_out_open_array(&out);
-    for (size_t i = first, left = chains[first].count; left > 0; i = chains[i].next, left--) {
-        const struct person *person = &roster->rows[i].person;
+    for (size_t m = 0; m < student->member_count; m++) {
+        const struct person *person = &student->members[m];
+        bool is_foreign = platform && person->platform && strcmp(person->platform, platform) != 0;
         json_out_open_object(&out);
         json_out_key_str(&out, "name", person->name);
         put_optional(&out, "email", *person->email ? person->email : NULL);
-        put_optional(&out, "id", *person->id ? person->id : NULL);
+        put_optional(&out, "id", *person->id && !is_foreign ? person->id : NULL);
+        put_optional(&out, "number", *person->number ? person->number : NULL);
         json_out_close_object(&out);
     }
     json_out_close_array(&out);
     json_out_close_object(&out);
 }
 
-/* The rows of a group replace its members, so that a corrected roster can move people. */
-static void note_former_members(struct edits *self, const struct assignee *group,
-                                const struct enrolment *roster, const struct chain *chains,
-                                size_t first)
+static void note_all(struct edits *self, const struct opt_list *notes)
 {
-    for (size_t m = 0; m < group->member_count; m++) {
-        const char *name = group->members[m].name;
-        bool stays = false;
-        for (size_t i = first, left = chains[first].count; left > 0; i = chains[i].next, left--)
-            stays = stays || strcmp(roster->rows[i].person.name, name) == 0;
-        if (!stays)
-            edits_note(self, mem_printf("%s is no longer in %s: a roster must list all members of "
-                                        "each group that it names.",
-                                        name, group->name));
-    }
+    for (size_t i = 0; i < notes->count; i++)
+        edits_note(self, mem_strdup(notes->items[i]));
+}
+
+static int refuse_size(struct err *err)
+{
+    return err_refuse(err, ERR_UNPROCESSABLE, "bad-roster",
+                      "an assignment has at most %d students or groups, and a group at "
+                      "most %d members",
+                      ASSIGNMENT_STUDENTS_MAX, MEMBERS_MAX);
 }
 
 int edits_enrol(struct edits *self, const struct doc *doc, const struct enrolment *roster,
                 bool has_groups, struct err *err)
 {
+    if (roster->count == 0)
+        return 0;
     owned_assignment before;
+    owned_admission after;
     owned_json *taken = json_object();
-    owned_mem struct chain *chains = chain_rows(self, roster, has_groups);
     (void)assignment_read(&before, doc);
-    size_t total = before.student_count;
-    for (size_t i = 0; i < before.student_count; i++)
-        free(layout_name_take(taken, before.students[i].project));
-    for (size_t i = 0; i < roster->count; i++) {
-        if (!chains[i].id)
-            continue;
+    admission_init(&after, &before, roster, has_groups);
+    for (size_t i = 0; i < after.count; i++) {
         char key[ASSIGNMENT_KEY_BYTES];
         owned_buf text = BUF_INIT;
-        const struct enrolled *row = &roster->rows[i];
-        const struct assignee *known = assignment_find(&before, chains[i].id);
-        bool is_group = has_groups && *row->group;
-        const char *name = is_group ? row->group : row->person.name;
-        total += !known;
-        if (total > ASSIGNMENT_STUDENTS_MAX || chains[i].count > MEMBERS_MAX)
-            return err_refuse(err, ERR_UNPROCESSABLE, "bad-roster",
-                              "an assignment has at most %d students or groups, and a group at "
-                              "most %d members",
-                              ASSIGNMENT_STUDENTS_MAX, MEMBERS_MAX);
-        owned_mem char *project =
-            known ? mem_strdup(known->project) : layout_name_take(taken, name);
-        put_student(&text, project, roster, chains, i, is_group);
-        change(self, doc, assignment_key(ASSIGNMENT_STUDENT, chains[i].id, key), buf_str(&text));
-        if (known && is_group)
-            note_former_members(self, known, roster, chains, i);
-        if (!known && before.student_count > 0)
-            edits_note(self, mem_printf("%s is new in the roster.", name));
+        const struct admitted *student = &after.students[i];
+        const char *stored = student->stored ? student->stored->project : NULL;
+        owned_mem char *project = layout_name_take(taken, stored ? stored : name_of(student));
+        if (after.count > ASSIGNMENT_STUDENTS_MAX || student->member_count > MEMBERS_MAX)
+            return refuse_size(err);
+        if (!student->is_listed)
+            continue;
+        put_student(&text, stored ? stored : project, student);
+        change(self, doc, assignment_key(ASSIGNMENT_STUDENT, student->id, key), buf_str(&text));
     }
-    if (roster->has_group_column && !has_groups)
-        edits_note(self, mem_strdup("The roster's groups are ignored, and each person gets a link. "
-                                    "The setting \"groups\" changes that."));
+    note_all(self, &after.summary);
+    note_all(self, &after.notes);
     return 0;
 }
 
@@ -310,14 +272,14 @@ static int set_discarded(struct edits *self, const struct doc *doc, const struct
     if (wanted < 1 || (uint64_t)wanted > row->attempt_count)
         return err_refuse(err, ERR_UNPROCESSABLE, "bad-assignment",
                           "%s needs the number of an attempt, and %s has %zu",
-                          is_discarded ? "discard" : "restore", row->student->name,
+                          is_discarded ? "discard" : "restore", row->student->label,
                           row->attempt_count);
     if (check_members(self, "discarding attempts", err))
         return err->code;
     const struct ledger_attempt *attempt = &row->attempts[wanted - 1];
     if (attempt->is_discarded == is_discarded)
         edits_note(self, mem_printf("Attempt %u of %s was %s discarded.", attempt->number,
-                                    row->student->name, is_discarded ? "already" : "not"));
+                                    row->student->label, is_discarded ? "already" : "not"));
     change_json(self, doc, assignment_discard_key(&attempt->files->of, key),
                 json_boolean(is_discarded));
     return 0;
@@ -335,7 +297,7 @@ static void note_early_extension(struct edits *self, const struct doc *doc,
                           assignment.settings.has_new_rules
                               ? "which also applies to"
                               : "but under attempt rules 1 the extension is the deadline of",
-                          student->name));
+                          student->label));
 }
 
 int edits_change_student(struct edits *self, const struct doc *doc, const struct ledger_row *row,

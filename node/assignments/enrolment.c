@@ -2,13 +2,16 @@
 
 #include "node/doc/arena.h"
 #include "node/marks/columns.h"
+#include "node/marks/titles.h"
 #include "proto/base/mem.h"
 #include "proto/base/saved.h"
+#include "proto/base/utf8.h"
 #include "runner/intake/fold.h"
 
 #include <ctype.h>
 #include <string.h>
-#include <strings.h>
+
+#define TITLE_SHOWN 40 /* bytes */
 
 static int bad(struct err *err, const char *why)
 {
@@ -18,13 +21,14 @@ static int bad(struct err *err, const char *why)
 void enrolment_fini(struct enrolment *self)
 {
     free(self->rows);
+    buf_fini(&self->reading);
     arena_free(self->arena);
     *self = (struct enrolment){0};
 }
 
 static const char *keep(struct enrolment *self, const char *text)
 {
-    owned_mem char *line = mem_strdup(text);
+    owned_mem char *line = mem_strdup(text ? text : "");
     for (char *at = line; *at; at++)
         *at = iscntrl((unsigned char)*at) ? ' ' : *at;
     return arena_text(self->arena, line, STUDENT_FACT_MAX);
@@ -34,36 +38,36 @@ void enrolment_add(struct enrolment *self, const struct enrolled *row)
 {
     self->arena = self->arena ? self->arena : arena_new(4096);
     self->rows = mem_grow(self->rows, &self->capacity, self->count + 1, sizeof *self->rows);
-    self->rows[self->count++] =
-        (struct enrolled){.person = {.name = keep(self, row->person.name),
-                                     .email = keep(self, row->person.email),
-                                     .id = keep(self, row->person.id)},
-                          .platform = row->platform ? keep(self, row->platform) : NULL,
-                          .group = keep(self, row->group)};
+    self->rows[self->count++] = (struct enrolled){
+        .person = {.name = keep(self, row->person.name),
+                   .email = keep(self, row->person.email),
+                   .id = keep(self, row->person.id),
+                   .platform = row->person.platform ? keep(self, row->person.platform) : NULL,
+                   .number = keep(self, row->person.number)},
+        .group = keep(self, row->group),
+        .no_group = keep(self, row->no_group),
+        .former_name = keep(self, row->former_name),
+        .former_email = keep(self, row->former_email)};
 }
 
-uint64_t enrolled_id(const struct enrolled *row, bool has_groups)
+static uint64_t id_of(const char *kind, const char *text)
 {
     char folded[4 * STUDENT_FACT_MAX];
-    const struct person *person = &row->person;
-    owned_mem char *key = NULL;
-    if (has_groups && *row->group)
-        key = mem_printf("group %s", row->group);
-    else if (row->platform && *person->id)
-        key = mem_printf("%s %s", row->platform, person->id);
-    else
-        key = mem_printf("person %s", *person->email ? person->email : person->name);
+    owned_mem char *key = mem_printf("%s %s", kind, text);
     fold_path(key, folded, sizeof folded);
     return hash_u64(folded, strlen(folded)) % ID_EVAL_MAX + 1;
 }
 
-/* ---- tables ---------------------------------------------------------------------------------- */
-
-static bool is_email(const char *text)
+uint64_t enrolled_id(const struct person *person)
 {
-    const char *at = strchr(text, '@');
-    return at && at > text && at[1] && !strpbrk(text, " \r\n");
+    if (person->platform && *person->id)
+        return id_of(person->platform, person->id);
+    return id_of("person", *person->email ? person->email : person->name);
 }
+
+uint64_t enrolled_group_id(const char *name) { return id_of("group", name); }
+
+/* ---- tables ---------------------------------------------------------------------------------- */
 
 /* False for an empty cell, and for the rules and fences of a pasted table. */
 static bool is_name(const char *text)
@@ -73,43 +77,90 @@ static bool is_name(const char *text)
     return *text != '\0';
 }
 
-static const char *find_email(const struct sheet *sheet, const struct columns *columns, size_t row)
+static const char *first_email(const struct sheet *sheet, size_t row)
 {
     for (size_t c = 0; c < sheet->rows[row].count; c++)
-        if (c != columns->comments && is_email(sheet_text(sheet, row, c)))
+        if (columns_is_email(sheet_text(sheet, row, c)))
             return sheet_text(sheet, row, c);
     return "";
 }
 
-/* "41234" of "Participant 41234", or of a spreadsheet's "41234.0". Returns owned. */
-static char *find_id(const char *cell)
+/* The columns of the name in release 3fc932f7. Without them, it took a whole line for the name. */
+static struct columns former_columns(const struct sheet *sheet)
 {
-    const char *digits = cell + strcspn(cell, "0123456789");
-    return mem_strndup(digits, strspn(digits, "0123456789"));
+    size_t name = columns_titled(sheet, "Full name|Name|Last Name|LastName|Surname|");
+    return (struct columns){.name = name != SHEET_NONE ? name : sheet_find_title(sheet, "Student"),
+                            .first_name = columns_titled(sheet, "First Name|FirstName|")};
+}
+
+static void describe_columns(const struct sheet *sheet, const struct columns *columns,
+                             struct buf *to)
+{
+    const struct {
+        const char *meaning;
+        size_t column;
+    } used[] = {{"first name", columns->first_name},
+                {columns->first_name == SHEET_NONE ? "name" : "last name", columns->name},
+                {"e-mail address", columns->email},
+                {"student number", columns->number},
+                {"platform id", columns->platform ? columns->id : SHEET_NONE},
+                {"group", columns->group}};
+    size_t count = 0;
+    buf_puts(to, columns->name == SHEET_NONE ? "Columns: the first (name)" : "Columns:");
+    count += columns->name == SHEET_NONE;
+    for (size_t i = 0; i < countof(used); i++) {
+        if (used[i].column == SHEET_NONE)
+            continue;
+        const char *title = sheet_text(sheet, sheet->head, used[i].column);
+        buf_puts(to, count++ > 0 ? ", \"" : " \"");
+        utf8_repair(title, strlen(title), TITLE_SHOWN, to);
+        buf_printf(to, "\" (%s)", used[i].meaning);
+    }
+    buf_puts(to, count < sheet_columns(sheet) ? "; the others are ignored." : ".");
+}
+
+/* Whether a row has sums, or the titles again. */
+static bool is_extra_row(const struct sheet *sheet, const struct columns *columns, size_t row)
+{
+    const char *name = sheet_text(sheet, row, columns->name);
+    return columns->id == SHEET_NONE && !*first_email(sheet, row) &&
+           (title_is_total(sheet_text(sheet, row, 0)) ||
+            (*name && strcmp(name, sheet_text(sheet, sheet->head, columns->name)) == 0));
 }
 
 static void read_table(struct enrolment *self, const struct sheet *sheet,
                        const struct columns *columns)
 {
-    bool has_ids = columns->platform != PLATFORM_NONE && columns->id != SHEET_NONE;
+    const struct columns former = former_columns(sheet);
+    struct arena *scratch = arena_new(4096);
+    size_t skipped = 0, first_skipped = 0;
     self->has_group_column = columns->group != SHEET_NONE;
     self->is_moodle = columns->platform == PLATFORM_MOODLE;
-    for (size_t r = 0; r < sheet->row_count; r++) {
-        if (!columns_is_student(columns, sheet, r))
-            continue;
+    for (size_t r = sheet->head + 1; r < sheet->row_count; r++) {
         owned_buf name = BUF_INIT;
-        owned_mem char *id = find_id(has_ids ? sheet_text(sheet, r, columns->id) : "");
         const char *group = sheet_text(sheet, r, columns->group);
-        columns_put_name(columns, sheet, r, &name);
-        if (!is_name(buf_str(&name)))
+        struct enrolled row = {.person = columns_person(columns, sheet, r, scratch),
+                               .former_email = first_email(sheet, r)};
+        if (!is_name(row.person.name))
             continue;
-        if (self->is_moodle && strcmp(group, "Default group") == 0) /* of those without one */
-            group = "";
-        enrolment_add(
-            self, &(struct enrolled){.person = {buf_str(&name), find_email(sheet, columns, r), id},
-                                     .platform = has_ids ? platform_key(columns->platform) : NULL,
-                                     .group = group});
+        if (!columns_is_student(columns, sheet, r) || is_extra_row(sheet, columns, r)) {
+            first_skipped = skipped++ > 0 ? first_skipped : r;
+            continue;
+        }
+        if (former.name != SHEET_NONE || columns->platform != PLATFORM_NONE)
+            columns_put_name(&former, sheet, r, &name);
+        else
+            buf_printf(&name, "%s,%s", sheet_text(sheet, r, 0), sheet_text(sheet, r, 1));
+        row.former_name = buf_str(&name);
+        *(*group && title_is_no_group(group) ? &row.no_group : &row.group) = group;
+        enrolment_add(self, &row);
     }
+    describe_columns(sheet, columns, &self->reading);
+    if (skipped > 0)
+        buf_printf(&self->reading, " Skipped: %zu row%s \"%s\".", skipped,
+                   skipped == 1 ? "," : "s, such as",
+                   columns_person(columns, sheet, first_skipped, scratch).name);
+    arena_free(scratch);
 }
 
 /* ---- lists ----------------------------------------------------------------------------------- */
@@ -125,18 +176,24 @@ static char *trimmed(const char *text, size_t len)
     return mem_strndup(text, len);
 }
 
-static bool is_title(const char *name)
+static bool is_title(const char *text, size_t len)
 {
-    static const char *const titles[] = {"name",     "names", "full name", "student",
-                                         "students", "email", "e-mail"};
-    for (size_t i = 0; i < countof(titles); i++)
-        if (strcasecmp(name, titles[i]) == 0)
-            return true;
-    return false;
+    owned_mem char *title = mem_strndup(text, len);
+    return title_read(title) <= TITLE_EMAIL;
+}
+
+/* Whether a text is several cells. The comma of "Silva, Ana" has a space after it. */
+static bool has_cells(const char *name)
+{
+    const char *comma = strchr(name, ','), *gap = strstr(name, "  ");
+    if (strpbrk(name, ";\t|") || (gap && is_title(name, (size_t)(gap - name))))
+        return true;
+    return comma && (comma[1] != ' ' || strchr(comma + 1, ',') || strpbrk(name, "0123456789\"") ||
+                     is_title(name, (size_t)(comma - name)) || is_title(comma, strlen(comma)));
 }
 
 /* "Ana Silva", "Silva, Ana", "Ana Silva <ana@example.org>", "ana@example.org;Ana Silva". */
-static int read_line(struct enrolment *self, const char *line, struct err *err)
+static int read_line(struct enrolment *self, const char *line, size_t number, struct err *err)
 {
     const char *at = strchr(line, '@'), *start = at ? at : line + strlen(line);
     while (at && start > line && !strchr(" \t,;<", start[-1]))
@@ -146,13 +203,20 @@ static int read_line(struct enrolment *self, const char *line, struct err *err)
     owned_mem char *before = trimmed(line, (size_t)(start - line));
     owned_mem char *after = trimmed(end, strlen(end));
     const char *name = *before ? before : *after ? after : email;
-    owned_mem char *first = trimmed(name, strcspn(name, ","));
-    bool has_title = self->count == 0 && is_title(first);
-    if ((*before && *after) || (has_title && strchr(name, ',')) || strpbrk(name, ";\t") ||
-        strchr(name, ',') != strrchr(name, ','))
-        return bad(err, "the roster has several columns, but none with the title \"Name\"");
-    if (is_name(name) && !has_title)
-        enrolment_add(self, &(struct enrolled){.person = {name, email, ""}, .group = ""});
+    if (at != strrchr(line, '@') && strcmp(name, email) != 0)
+        return err_refuse(err, ERR_UNPROCESSABLE, "bad-roster",
+                          "line %zu of the roster has several e-mail addresses; put each student "
+                          "on a separate line, or give a column the title \"Name\"",
+                          number);
+    if ((*before && *after) || has_cells(name))
+        return err_refuse(
+            err, ERR_UNPROCESSABLE, "bad-roster",
+            "line %zu of the roster has several columns, but no column has the title \"Name\"",
+            number);
+    if (self->count == 0 && is_title(name, strlen(name)))
+        return 0;
+    if (is_name(name))
+        enrolment_add(self, &(struct enrolled){.person = {.name = name, .email = email}});
     return 0;
 }
 
@@ -163,9 +227,14 @@ static int read_list(struct enrolment *self, const void *bytes, size_t len, stru
     for (const char *at = buf_str(&text); *at; at++)
         if (iscntrl((unsigned char)*at) && !isspace((unsigned char)*at))
             return bad(err, "the roster is no text; save it as CSV");
+    size_t number = 0;
     for (char *rest = text.data; rest;)
-        if (read_line(self, strsep(&rest, "\n"), err))
+        if (read_line(self, strsep(&rest, "\n"), ++number, err))
             return err->code;
+    if (self->count > 0)
+        buf_printf(&self->reading,
+                   "It is a list with one student on each line; the first is \"%s\".",
+                   self->rows[0].person.name);
     return 0;
 }
 
@@ -177,9 +246,8 @@ static int read_any(struct enrolment *self, const void *bytes, size_t len, struc
         return err->code == ERR_TOO_LARGE ? err->code : read_list(self, bytes, len, err);
     if (columns_find_students(&columns, &sheet, err))
         return err->code;
-    if (columns.name == SHEET_NONE)
-        columns.name = sheet_find_title(&sheet, "Student");
-    if (columns.name == SHEET_NONE && columns.platform == PLATFORM_NONE)
+    if ((columns.name == SHEET_NONE || *first_email(&sheet, sheet.head)) &&
+        columns.platform == PLATFORM_NONE)
         return read_list(self, bytes, len, err);
     read_table(self, &sheet, &columns);
     return 0;

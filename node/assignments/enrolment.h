@@ -7,8 +7,9 @@
 
 struct enrolled {
     struct person person;
-    const char *platform; /* that `person.id` belongs to; or NULL */
-    const char *group;    /* "" for none */
+    const char *group;                      /* "" for none */
+    const char *no_group;                   /* the cell, if it says that the person has no group */
+    const char *former_name, *former_email; /* as release 3fc932f7 read a table's row */
 };
 
 /* Starts as zeros, and owns all texts. */
@@ -16,7 +17,9 @@ struct enrolment {
     struct enrolled *rows;
     size_t count, capacity;
     bool has_group_column;
-    bool is_moodle; /* its worksheet has that column only if groups hand in together */
+    bool is_moodle;     /* its worksheet has that column only if groups hand in together */
+    bool are_new;       /* the caller has found that no row is a stored student */
+    struct buf reading; /* sentences that say how the file was read */
     struct arena *arena;
 };
 
@@ -24,14 +27,15 @@ struct enrolment {
 int enrolment_read(struct enrolment *self, const void *bytes, size_t len,
                    struct err *err) ERR_CHECKED;
 
-/* Copies `row`, of which each text but `platform` must be there. */
+/* Copies `row` without aliases. Each NULL text but the platform becomes "". */
 void enrolment_add(struct enrolment *self, const struct enrolled *row);
 
 void enrolment_fini(struct enrolment *self);
 #define owned_enrolment __attribute__((cleanup(enrolment_fini))) struct enrolment
 
-/* The id of the assignee that a row belongs to. It is the same in every roster that names the
- * group, or else the person, in the same way. */
-uint64_t enrolled_id(const struct enrolled *row, bool has_groups);
+/* The id that a new student or group gets, unless it is taken. All nodes and releases derive the
+ * same id, so a roster that two nodes add at once gives each student one link. */
+uint64_t enrolled_id(const struct person *person);
+uint64_t enrolled_group_id(const char *name);
 
 #endif

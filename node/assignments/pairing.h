@@ -4,12 +4,17 @@
 #define NODE_ASSIGNMENTS_PAIRING_H
 
 #include "node/assignments/assignment.h"
+#include "node/marks/roster.h"
 
 struct pairing {
     const struct assignee *student; /* NULL: no student fits the project, or several do */
     size_t project;
-    bool has_other_name; /* the id is the student's, but the name is unrelated */
+    bool has_other_name; /* the id is a student's, but the name is unrelated */
+    bool is_ambiguous;   /* several students fit, and the project has no id to tell it from them */
 };
+
+/* Returns a copy of the assignment's people, in its order. One free() releases it. */
+struct roster_class *pairing_class(const struct assignment *assignment);
 
 /* Returns an owned list with at least one item for each project, and no item twice. Several
  * students may have one project, and the members of a group several. */

@@ -29,6 +29,7 @@ testmesh_room(marks_core
         sight.c
         student.c
         table.c
+        titles.c
         told.c
         worksheet.c
     USES store_core intake_core)

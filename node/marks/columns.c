@@ -1,6 +1,8 @@
 #include "node/marks/columns.h"
 
 #include "node/marks/mark.h"
+#include "node/marks/table.h"
+#include "node/marks/titles.h"
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
 #include "proto/base/saved.h"
@@ -9,10 +11,12 @@
 #include <string.h>
 #include <strings.h>
 
-#define DIGITS             "0123456789"
-#define TITLES_BYTES_MAX   340 /* in a message */
-#define MOODLE_COLUMNS_MAX 64  /* that are searched; each search reads all rows */
-#define MOODLE_WORDS_MIN   5   /* bytes before a participant's number; "up2026" is a login */
+#define DIGITS           "0123456789"
+#define TITLES_BYTES_MAX 340  /* in a message */
+#define COLUMNS_MAX      64   /* that are searched; each search reads all rows */
+#define TITLES_MAX       1024 /* that are looked up */
+#define NUMBER_BYTES_MIN 4
+#define MOODLE_WORDS_MIN 5 /* bytes before a participant's number; "up2026" is a login */
 
 /* ---- words ----------------------------------------------------------------------------------- */
 
@@ -31,7 +35,7 @@ static const char *title_of(const struct sheet *sheet, size_t column)
     return sheet_text(sheet, sheet->head, column);
 }
 
-static size_t find_one_of(const struct sheet *sheet, const char *titles)
+size_t columns_titled(const struct sheet *sheet, const char *titles)
 {
     for (size_t c = 0; c < sheet_columns(sheet); c++)
         if (is_one_of(title_of(sheet, c), titles))
@@ -54,15 +58,33 @@ bool columns_read_mark(const char *text, uint32_t *hundredths)
     return true;
 }
 
-uint64_t columns_id_key(const char *text)
+bool columns_is_email(const char *text)
 {
-    size_t end = strlen(text);
+    const char *at = strchr(text, '@');
+    return at && at > text && at[1] && !strpbrk(text, " \r\n");
+}
+
+/* Returns owned: the digits at the end, without a spreadsheet's ".0" and thousands separators. */
+static char *read_id(const char *text)
+{
+    size_t end = strlen(text), len = 0;
     if (end > 2 && strchr(".,", text[end - 2]) && text[end - 1] == '0')
         end -= 2;
-    size_t start = end;
-    while (start > 0 && isdigit((unsigned char)text[start - 1]))
-        start--;
-    return start < end ? hash_u64(text + start, end - start) : 0;
+    char *id = mem_new(end + 1);
+    for (size_t at = 0; at < end; at++) {
+        if (isdigit((unsigned char)text[at]))
+            id[len++] = text[at];
+        else if (!strchr(".,' ", text[at]) || strspn(text + at + 1, DIGITS) != 3)
+            len = 0;
+    }
+    id[len] = '\0';
+    return id;
+}
+
+uint64_t columns_id_key(const char *text)
+{
+    owned_mem char *id = read_id(text);
+    return *id ? hash_u64(id, strlen(id)) : 0;
 }
 
 /* ---- rows ------------------------------------------------------------------------------------ */
@@ -106,6 +128,21 @@ void columns_put_name(const struct columns *self, const struct sheet *sheet, siz
                *name || *first ? name : first_text(sheet, row));
 }
 
+struct person columns_person(const struct columns *self, const struct sheet *sheet, size_t row,
+                             struct arena *arena)
+{
+    owned_buf name = BUF_INIT;
+    owned_mem char *id = read_id(self->platform ? sheet_text(sheet, row, self->id) : "");
+    const char *email = sheet_text(sheet, row, self->email);
+    const char *number = sheet_text(sheet, row, self->number);
+    columns_put_name(self, sheet, row, &name);
+    return (struct person){.name = arena_text(arena, buf_str(&name), STUDENT_FACT_MAX),
+                           .email = columns_is_email(email) ? email : "",
+                           .id = arena_text(arena, id, STUDENT_FACT_MAX),
+                           .platform = *id ? platform_key(self->platform) : NULL,
+                           .number = people_number_key(number) ? number + (*number == '#') : ""};
+}
+
 /* Whether a test holds for every student, and for one at least. */
 typedef bool cell_fn(const char *text, void *arg);
 
@@ -125,9 +162,9 @@ static bool holds(const struct columns *self, const struct sheet *sheet, size_t 
 
 /* ---- Moodle ---------------------------------------------------------------------------------- */
 
-static size_t moodle_columns(const struct sheet *sheet)
+static size_t searched_columns(const struct sheet *sheet)
 {
-    return sheet_columns(sheet) < MOODLE_COLUMNS_MAX ? sheet_columns(sheet) : MOODLE_COLUMNS_MAX;
+    return sheet_columns(sheet) < COLUMNS_MAX ? sheet_columns(sheet) : COLUMNS_MAX;
 }
 
 /* The length of the words in "Participant 41234"; 0 for text of another form. */
@@ -205,7 +242,7 @@ static size_t find_comments(const struct columns *self, const struct sheet *shee
     size_t dates = SHEET_NONE, titled = sheet_find_title(sheet, "Feedback comments");
     if (titled != SHEET_NONE)
         return titled;
-    for (size_t c = self->maximum + 1; c < moodle_columns(sheet); c++) {
+    for (size_t c = self->maximum + 1; c < searched_columns(sheet); c++) {
         bool has_text = false;
         bool is_dates = holds(self, sheet, c, is_date, &has_text) && has_text;
         for (size_t k = self->maximum + 1; k < c && !is_dates; k++)
@@ -235,7 +272,7 @@ static void find_maximum(struct columns *self, const struct sheet *sheet)
     if (take_maximum(self, sheet, sheet_find_title(sheet, "Grade"),
                      sheet_find_title(sheet, "Maximum grade")))
         return;
-    for (size_t c = moodle_columns(sheet); c-- > self->id + 2;)
+    for (size_t c = searched_columns(sheet); c-- > self->id + 2;)
         if (holds(self, sheet, c - 1, is_mark, NULL) && take_maximum(self, sheet, c - 1, c))
             return;
 }
@@ -243,7 +280,7 @@ static void find_maximum(struct columns *self, const struct sheet *sheet)
 /* In place of the maximum, a scale has its values in every row, one on each line. */
 static int refuse_scale(const struct columns *self, const struct sheet *sheet, struct err *err)
 {
-    for (size_t c = self->id + 2; c < moodle_columns(sheet); c++) {
+    for (size_t c = self->id + 2; c < searched_columns(sheet); c++) {
         const char *values = NULL;
         if (!holds(self, sheet, c, is_same, (void *)&values) || !values ||
             (!strpbrk(values, "\r\n") && !is_one_of(title_of(sheet, c), "Scale|")))
@@ -266,7 +303,7 @@ static int find_moodle(struct columns *self, const struct sheet *sheet, struct e
 {
     struct columns found = *self;
     const char *id = NULL;
-    for (size_t c = 0; c < moodle_columns(sheet) && !id; c++) {
+    for (size_t c = 0; c < searched_columns(sheet) && !id; c++) {
         id = numbered_cell(sheet, c);
         found.id = c;
     }
@@ -342,7 +379,7 @@ static size_t count_assignments(const struct columns *self, const struct sheet *
 
 static void find_canvas(struct columns *self, const struct sheet *sheet)
 {
-    size_t id = sheet_find_title(sheet, "ID"), name = find_one_of(sheet, "Student|LastName|");
+    size_t id = sheet_find_title(sheet, "ID"), name = columns_titled(sheet, "Student|LastName|");
     if (id == SHEET_NONE || name == SHEET_NONE || sheet_find_title(sheet, "Section") == SHEET_NONE)
         return;
     self->platform = PLATFORM_CANVAS;
@@ -450,18 +487,70 @@ static char find_point(const struct columns *self, const struct sheet *sheet)
     return sheet->separator == ';' ? ',' : '.';
 }
 
+/* `titled`: the first column with each title. "Name" is the family name beside "Vorname", and the
+ * given name beside "Surname". */
+static void find_names(struct columns *self, const size_t *titled)
+{
+    static const enum title forms[][2] = {
+        {TITLE_FULL_NAME, TITLE_UNKNOWN}, {TITLE_FAMILY_NAME, TITLE_GIVEN_NAME},
+        {TITLE_FAMILY_NAME, TITLE_NAME},  {TITLE_NAME, TITLE_GIVEN_NAME},
+        {TITLE_NAME, TITLE_UNKNOWN},      {TITLE_FAMILY_NAME, TITLE_UNKNOWN},
+        {TITLE_STUDENT, TITLE_UNKNOWN}};
+    for (size_t i = 0; i < countof(forms); i++) {
+        self->name = titled[forms[i][0]];
+        self->first_name = titled[forms[i][1]];
+        if (self->name != SHEET_NONE &&
+            (self->first_name != SHEET_NONE || forms[i][1] == TITLE_UNKNOWN))
+            return;
+    }
+}
+
+/* The column with the title, else that with the most different addresses. A column in which most
+ * addresses repeat is the tutors'. */
+static size_t find_emails(const struct columns *self, const struct sheet *sheet, size_t titled)
+{
+    size_t found = SHEET_NONE, most = 0;
+    for (size_t c = 0; c < searched_columns(sheet); c++) {
+        owned_table different = {0};
+        size_t count = 0;
+        for (size_t r = sheet->head + 1; c != self->comments && r < sheet->row_count; r++) {
+            const char *text = sheet_text(sheet, r, c);
+            if (columns_is_email(text))
+                *table_at(&different, hash_u64(text, strlen(text))) = (uint32_t)count++;
+        }
+        if (c == titled && count > 0)
+            return c;
+        if (different.count > most && different.count * 2 > count) {
+            most = different.count;
+            found = c;
+        }
+    }
+    return found;
+}
+
+/* Numbers of rows are short. */
+static bool is_student_number(const char *text, void *arg)
+{
+    (void)arg;
+    return !people_number_key(text) || strlen(text) >= NUMBER_BYTES_MIN;
+}
+
 int columns_find_students(struct columns *out, const struct sheet *sheet, struct err *err)
 {
-    *out = (struct columns){
-        .id = SHEET_NONE,
-        .name = find_one_of(sheet, "Full name|Name|Last Name|LastName|Surname|"),
-        .first_name = find_one_of(sheet, "First Name|FirstName|"),
-        .group = find_one_of(sheet, "Group|Team|Grupo|Groupe|Gruppe|Gruppo|Groep|Grupp|Grupa|Grup|"
-                                    "Группа|"),
-        .mark = SHEET_NONE,
-        .maximum = SHEET_NONE,
-        .unlocked = sheet_find_title(sheet, "Grade can be changed"),
-        .comments = SHEET_NONE};
+    size_t titled[TITLE_UNKNOWN + 1];
+    for (size_t t = 0; t < countof(titled); t++)
+        titled[t] = SHEET_NONE;
+    for (size_t c = sheet_columns(sheet) < TITLES_MAX ? sheet_columns(sheet) : TITLES_MAX; c-- > 0;)
+        titled[title_read(title_of(sheet, c))] = c;
+    titled[TITLE_UNKNOWN] = SHEET_NONE;
+    *out = (struct columns){.id = SHEET_NONE,
+                            .number = titled[TITLE_STUDENT_NUMBER],
+                            .group = titled[TITLE_GROUP],
+                            .mark = SHEET_NONE,
+                            .maximum = SHEET_NONE,
+                            .unlocked = sheet_find_title(sheet, "Grade can be changed"),
+                            .comments = SHEET_NONE};
+    find_names(out, titled);
     find_canvas(out, sheet);
     size_t last = SHEET_NONE, assignments = count_assignments(out, sheet, &last);
     if (assignments > 0)
@@ -469,6 +558,10 @@ int columns_find_students(struct columns *out, const struct sheet *sheet, struct
             out->platform ? out->platform : read_title(out, title_of(sheet, last)).platform;
     else if (out->platform == PLATFORM_NONE && find_moodle(out, sheet, err))
         return err->code;
+    out->email = find_emails(out, sheet, titled[TITLE_EMAIL]);
+    if (out->number == SHEET_NONE && out->platform == PLATFORM_NONE &&
+        holds(out, sheet, titled[TITLE_NUMBER], is_student_number, NULL))
+        out->number = titled[TITLE_NUMBER];
     return 0;
 }
 

@@ -8,7 +8,9 @@
 #ifndef NODE_MARKS_COLUMNS_H
 #define NODE_MARKS_COLUMNS_H
 
+#include "node/doc/arena.h"
 #include "node/marks/sheet.h"
+#include "proto/base/people.h"
 #include "runner/intake/layout_platform.h"
 
 /* Each column but `mark` may be SHEET_NONE. */
@@ -17,7 +19,9 @@ struct columns {
     size_t id;   /* Moodle and Canvas: the ids that are in the names of their downloads */
     size_t name; /* the student's full name, or the family name if there is a `first_name` */
     size_t first_name;
-    size_t group; /* recognised by its title */
+    size_t email;
+    size_t number; /* the student number */
+    size_t group;  /* recognised by its title */
     size_t mark;
     size_t maximum;  /* Moodle */
     size_t unlocked; /* Moodle's "Grade can be changed", if it has this title */
@@ -37,6 +41,10 @@ int columns_find(struct columns *out, const struct sheet *sheet, const char *wan
 int columns_find_students(struct columns *out, const struct sheet *sheet,
                           struct err *err) ERR_CHECKED;
 
+/* Returns the first column with one of `titles`, which each end with '|', or SHEET_NONE. The case
+ * of ASCII is ignored. */
+size_t columns_titled(const struct sheet *sheet, const char *titles);
+
 /* Whether a row is a student's. Other rows hold maximum marks or sums, or are empty. */
 bool columns_is_student(const struct columns *self, const struct sheet *sheet, size_t row);
 
@@ -46,6 +54,14 @@ bool columns_is_locked(const struct columns *self, const struct sheet *sheet, si
 /* Appends the name of the student of a row, else the row's first text. */
 void columns_put_name(const struct columns *self, const struct sheet *sheet, size_t row,
                       struct buf *to);
+
+/* Returns the student of a row, without aliases. The texts belong to `sheet` or `arena`, and only
+ * `platform` can be NULL. */
+struct person columns_person(const struct columns *self, const struct sheet *sheet, size_t row,
+                             struct arena *arena);
+
+/* Whether a cell is one e-mail address. */
+bool columns_is_email(const char *text);
 
 /* Returns a hash of the id at the end of a text, 0 for none. "Participant 41234", "41234" and a
  * spreadsheet's "41234.0" have the same one. */

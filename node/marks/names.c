@@ -3,8 +3,8 @@
 #include "node/marks/student.h"
 #include "proto/base/mem.h"
 #include "proto/base/opt.h"
+#include "proto/base/people.h"
 #include "proto/base/utf8.h"
-#include "runner/intake/fold.h"
 
 #include <assert.h>
 #include <string.h>
@@ -35,7 +35,7 @@ void names_add(struct names *self, const char *name, const char *shown)
 /* Returns owned. */
 static char *key_of(enum names_table which, const char *text)
 {
-    return which == NAMES_FOLDED ? fold_typed(text) : mem_strdup(text);
+    return which == NAMES_FOLDED ? people_fold(text) : mem_strdup(text);
 }
 
 static void enter(json_t *table, enum names_table which, const char *text, json_int_t at)
@@ -67,7 +67,7 @@ enum likeness { LIKE_EQUAL, LIKE_PART, LIKE_NOT };
 /* Returns owned: folded, and one word for opt_nearest(). */
 static char *as_word(const char *text)
 {
-    char *word = fold_typed(text);
+    char *word = people_fold(text);
     for (char *at = word; (at = strchr(at, ' ')) != NULL;)
         *at = '_';
     return word;

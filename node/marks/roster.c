@@ -6,85 +6,19 @@
 
 #include <string.h>
 
-#include <utf8proc.h>
-
 #define NAME_BYTES_MAX 200
 #define MANY           (TABLE_NONE - 1) /* in a table: the key has several values */
 
 struct matcher {
     struct roster *out;
-    const struct sheet *sheet;
-    const struct columns *columns;
     const struct summary *summary;
-    struct groups *groups; /* or NULL */
-    size_t group;          /* the column of the groups, or SHEET_NONE */
-    size_t prefix;         /* bytes that all project names begin with */
+    const struct roster_row *rows;
+    size_t row_count;
+    const struct roster_class *people; /* of a worksheet's projects; or NULL */
+    bool has_moodle_groups, has_canvas_groups;
+    const struct sheet *sheet; /* NULL for a download, as is the next */
+    const struct columns *columns;
 };
-
-/* ---- words ----------------------------------------------------------------------------------- */
-
-static bool is_letter(char c)
-{
-    return (unsigned char)c >= 0x80 || (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z');
-}
-
-/* Returns owned: without case and accents. */
-static char *folded(const char *text)
-{
-    size_t plain = 0;
-    for (; text[plain] && (unsigned char)text[plain] < 0x80; plain++)
-        ;
-    if (!text[plain]) { /* most are */
-        char *copy = mem_strdup(text);
-        for (char *at = copy; *at; at++)
-            *at = *at >= 'A' && *at <= 'Z' ? (char)(*at | 0x20) : *at;
-        return copy;
-    }
-    utf8proc_uint8_t *out = NULL;
-    utf8proc_ssize_t len = utf8proc_map((const utf8proc_uint8_t *)text, 0, &out,
-                                        UTF8PROC_NULLTERM | UTF8PROC_STABLE | UTF8PROC_DECOMPOSE |
-                                            UTF8PROC_CASEFOLD | UTF8PROC_STRIPMARK);
-    char *copy = mem_strdup(len >= 0 ? (const char *)out : "");
-    free(out);
-    return copy;
-}
-
-/* One number for the words of a name in any order: "Silva, Ana" is "Ana Silva". 0 for none. */
-static uint64_t hash_words(const char *text)
-{
-    uint64_t sum = 0;
-    while (*text) {
-        size_t len = 0;
-        while (is_letter(text[len]))
-            len++;
-        sum += len > 0 ? hash_u64(text, len) : 0;
-        text += len > 0 ? len : 1;
-    }
-    return sum;
-}
-
-/* The same for its letters alone, from `first` on and then those before: "ana.silva" is "anasilva",
- * and "Silva, Ana" too where it begins behind the comma. */
-static uint64_t hash_letters(const char *text, size_t end, size_t first)
-{
-    owned_mem char *letters = mem_new(end + 1);
-    size_t len = 0;
-    for (size_t i = first; i < end; i++)
-        if (is_letter(text[i]))
-            letters[len++] = text[i];
-    for (size_t i = 0; i < first; i++)
-        if (is_letter(text[i]))
-            letters[len++] = text[i];
-    return len > 1 ? hash_u64(letters, len) : 0;
-}
-
-/* Where the other half of a name begins, of which some put the family's first: behind a comma, else
- * the last word. 0: it has only one. */
-static size_t other_half(const char *text)
-{
-    const char *comma = strchr(text, ','), *blank = strrchr(text, ' ');
-    return comma ? (size_t)(comma - text) : blank ? (size_t)(blank - text) : 0;
-}
 
 /* ---- keys ------------------------------------------------------------------------------------ */
 
@@ -93,16 +27,10 @@ typedef uint64_t key_fn(const char *text);
 
 static uint64_t key_exact(const char *text) { return *text ? hash_u64(text, strlen(text)) : 0; }
 
-static uint64_t key_words(const char *text)
-{
-    owned_mem char *plain = folded(text);
-    return hash_words(plain);
-}
-
 static uint64_t key_letters(const char *text)
 {
-    owned_mem char *plain = folded(text);
-    return hash_letters(plain, strlen(plain), 0);
+    owned_mem char *letters = people_letters(text);
+    return strlen(letters) > 1 ? key_exact(letters) : 0;
 }
 
 static void add(struct table *table, uint64_t key, size_t value)
@@ -122,24 +50,42 @@ static size_t only(struct table *table, uint64_t key)
 
 /* ---- authors --------------------------------------------------------------------------------- */
 
-static void add_author(struct roster *self, size_t p, const char *name, size_t len, const char *id)
+static void add_author(struct roster *self, size_t p, struct person person)
 {
     self->authors = mem_grow(self->authors, &self->author_capacity, self->author_count + 1,
                              sizeof *self->authors);
-    self->authors[self->author_count++] = (struct roster_author){
-        .p = p, .name = mem_strndup(name, len), .id = mem_strdup(id), .other_name = ROSTER_NONE};
+    self->authors[self->author_count++] =
+        (struct roster_author){.p = p, .person = person, .other_name = ROSTER_NONE};
 }
 
-static void add_authors(const struct matcher *self, size_t p)
+/* `prefix`: the bytes that all project names begin with. */
+static void add_authors(const struct matcher *self, size_t p, size_t prefix)
 {
+    struct arena *arena = self->out->arena;
+    const struct summary_project *project = &self->summary->projects[p];
+    const char **aliases = arena_take_array(arena, 2, sizeof *aliases);
+    struct person person = {
+        .email = "", .id = "", .aliases = aliases, .is_file_name = self->sheet != NULL};
     struct student student;
-    student_read(&self->summary->projects[p], &student);
-    const char *name = student.name;
-    if (student.platform == PLATFORM_GRADESCOPE && student.group[0])
-        for (const char *end; (end = strstr(name, ", ")); name = end + 2)
-            add_author(self->out, p, name, (size_t)(end - name), "");
-    bool has_id = self->columns->id != SHEET_NONE && student.platform == self->columns->platform;
-    add_author(self->out, p, name, strlen(name), has_id ? student.id : "");
+    student_read(project, &student);
+    aliases[0] = arena_text(arena, project->name + prefix, STUDENT_FACT_MAX);
+    aliases[1] = NULL;
+    char *name = student.name;
+    if (student.platform == PLATFORM_GRADESCOPE && student.group[0]) {
+        for (char *end; (end = strstr(name, ", ")); name = end + 2) {
+            *end = '\0';
+            person.name = arena_text(arena, name, STUDENT_FACT_MAX);
+            add_author(self->out, p, person);
+        }
+    }
+    person.name = arena_text(arena, name, STUDENT_FACT_MAX);
+    if (student.platform != PLATFORM_NONE &&
+        (!self->sheet ||
+         (self->columns->id != SHEET_NONE && student.platform == self->columns->platform))) {
+        person.platform = platform_key(student.platform);
+        person.id = arena_text(arena, student.id, STUDENT_FACT_MAX);
+    }
+    add_author(self->out, p, person);
 }
 
 /* What all names begin with says nothing of one: "tp1-" of "tp1-anasilva". */
@@ -161,8 +107,7 @@ static size_t common_prefix(const struct summary *summary)
 
 static bool is_open(const struct matcher *self, size_t row)
 {
-    return self->out->project_of[row] == ROSTER_NONE &&
-           columns_is_student(self->columns, self->sheet, row);
+    return self->out->project_of[row] == ROSTER_NONE && self->rows[row].person.name;
 }
 
 /* Returns a cell that may say who the student is, else "". */
@@ -175,8 +120,29 @@ static const char *name_cell(const struct matcher *self, size_t row, size_t colu
 
 static const char *group_of(const struct matcher *self, size_t row)
 {
-    return self->groups ? groups_find(self->groups, sheet_text(self->sheet, row, self->columns->id))
-                        : sheet_text(self->sheet, row, self->group);
+    return self->rows[row].group;
+}
+
+static const char *const *read_aliases(const struct matcher *self, size_t row)
+{
+    size_t cells = self->sheet->rows[row].count, count = 0;
+    const char **aliases = arena_take_array(self->out->arena, 2 * cells + 1, sizeof *aliases);
+    for (size_t c = 0; c < cells; c++) {
+        const char *cell = name_cell(self, row, c), *next = name_cell(self, row, c + 1);
+        if (*cell)
+            aliases[count++] = cell;
+        if (!*cell || !*next)
+            continue;
+        owned_mem char *pair = mem_printf("%s, %s", cell, next);
+        aliases[count++] = arena_text(self->out->arena, pair, strlen(pair));
+    }
+    aliases[count] = NULL;
+    return aliases;
+}
+
+static bool is_on_moodle(const struct person *person)
+{
+    return person->platform && platform_of_key(person->platform) == PLATFORM_MOODLE;
 }
 
 /* ---- groups ---------------------------------------------------------------------------------- */
@@ -214,9 +180,9 @@ static bool may_be_group(const struct matcher *self, const struct roster_author 
 {
     struct student student;
     student_read(&self->summary->projects[author->p], &student);
-    if (self->groups)
-        return !*author->id;
-    return self->columns->platform == PLATFORM_MOODLE || student.platform == PLATFORM_MOODLE ||
+    if (self->has_canvas_groups)
+        return !*author->person.id;
+    return (self->sheet && self->has_moodle_groups) || student.platform == PLATFORM_MOODLE ||
            strcmp(student.group, student.name) == 0;
 }
 
@@ -227,14 +193,14 @@ static void match_groups(const struct matcher *self, key_fn *key_of)
     owned_table first_rows = {0}; /* MANY: different groups have this key */
     for (size_t a = 0; a < out->author_count; a++)
         if (!out->authors[a].is_found && may_be_group(self, &out->authors[a]))
-            add(&authors, key_of(out->authors[a].name), a);
-    for (size_t r = 0; r < self->sheet->row_count; r++) {
+            add(&authors, key_of(out->authors[a].person.name), a);
+    for (size_t r = 0; r < self->row_count; r++) {
         uint64_t key = is_open(self, r) ? key_of(group_of(self, r)) : 0;
         size_t first = only(&first_rows, key);
         if (first == ROSTER_NONE || strcmp(group_of(self, first), group_of(self, r)) != 0)
             add(&first_rows, key, r);
     }
-    for (size_t r = 0; r < self->sheet->row_count; r++) {
+    for (size_t r = 0; r < self->row_count; r++) {
         uint64_t key = is_open(self, r) ? key_of(group_of(self, r)) : 0;
         size_t a = only(&authors, key);
         if (a == ROSTER_NONE || only(&first_rows, key) == ROSTER_NONE)
@@ -249,10 +215,10 @@ static void match_other_members(const struct matcher *self)
 {
     size_t *project_of = self->out->project_of;
     owned_table projects = {0};
-    for (size_t r = 0; r < self->sheet->row_count; r++)
+    for (size_t r = 0; r < self->row_count; r++)
         if (project_of[r] != ROSTER_NONE)
             add(&projects, key_exact(group_of(self, r)), project_of[r]);
-    for (size_t r = 0; r < self->sheet->row_count; r++)
+    for (size_t r = 0; r < self->row_count; r++)
         if (is_open(self, r))
             project_of[r] = only(&projects, key_exact(group_of(self, r)));
 }
@@ -261,13 +227,15 @@ static void match_other_members(const struct matcher *self)
 
 enum likeness { UNLIKE, SOME_WORDS, ALL_WORDS };
 
+static bool is_letter(char c) { return (unsigned char)c >= 0x80 || (c >= 'a' && c <= 'z'); }
+
 /* How many words of a cell are in a folded name. Numbers are no words. */
 static enum likeness likeness_of(const char *cell, const char *name)
 {
-    owned_mem char *text = folded(cell);
+    owned_mem char *text = people_fold(cell);
     size_t words = 0, found = 0;
     for (size_t at = 0, len; text[at]; at += len > 0 ? len : 1) {
-        for (len = 0; is_letter(text[at + len]) && !strchr("0123456789", text[at + len]);)
+        for (len = 0; is_letter(text[at + len]);)
             len++;
         words += len > 0;
         found += len > 0 && memmem(name, strlen(name), text + at, len);
@@ -279,139 +247,176 @@ static enum likeness likeness_of(const char *cell, const char *name)
 static enum likeness compare_names(const struct matcher *self, const struct roster_author *author,
                                    size_t row)
 {
-    owned_mem char *name = folded(author->name);
-    enum likeness of_name = likeness_of(name_cell(self, row, self->columns->name), name);
-    enum likeness of_id = likeness_of(name_cell(self, row, self->columns->id), name);
-    if (self->groups && key_letters(group_of(self, row)) == key_letters(author->name))
+    owned_mem char *name = people_fold(author->person.name);
+    enum likeness of_name = likeness_of(self->rows[row].person.name, name);
+    enum likeness of_id =
+        self->sheet ? likeness_of(name_cell(self, row, self->columns->id), name) : UNLIKE;
+    if (self->has_canvas_groups && key_letters(group_of(self, row)) == key_letters(name))
         return ALL_WORDS;
     return of_name > of_id ? of_name : of_id;
 }
 
-enum round { BY_ID, BY_LOGIN, BY_WORDS, BY_LETTERS };
-
-static void add_name(struct table *rows, enum round round, const char *name, size_t row)
+/* Sets `other_name` of the authors whose number is a group's and also a participant's. An author
+ * with an address is a person. */
+static void find_group_numbers(const struct matcher *self)
 {
-    owned_mem char *text = folded(name);
-    size_t len = strlen(text), login = strcspn(text, "@");
-    if (round == BY_WORDS) {
-        add(rows, hash_words(text), row);
-        return;
-    }
-    add(rows, hash_letters(text, len, 0), row);
-    add(rows, hash_letters(text, len, other_half(text)), row);
-    if (login < len)
-        add(rows, hash_letters(text, login, 0), row);
-}
-
-static void add_row(const struct matcher *self, struct table *rows, enum round round, size_t row)
-{
-    owned_buf pair = BUF_INIT;
-    if (round == BY_ID) {
-        add(rows, columns_id_key(sheet_text(self->sheet, row, self->columns->id)), row);
-        return;
-    }
-    for (size_t c = 0; c < self->sheet->rows[row].count; c++) {
-        const char *cell = name_cell(self, row, c), *next = name_cell(self, row, c + 1);
-        if (round == BY_LOGIN)
-            add(rows, strchr(cell, ' ') ? 0 : key_exact(cell), row);
-        else if (*cell)
-            add_name(rows, round, cell, row);
-        if (round == BY_LOGIN || !*cell || !*next)
-            continue;
-        buf_clear(&pair);
-        buf_printf(&pair, "%s,%s", cell, next);
-        add_name(rows, round, buf_str(&pair), row);
+    owned_table rows = {0};
+    for (size_t r = 0; r < self->row_count; r++)
+        if (is_on_moodle(&self->rows[r].person))
+            add(&rows, key_exact(self->rows[r].person.id), r);
+    for (size_t a = 0; a < self->out->author_count; a++) {
+        struct roster_author *author = &self->out->authors[a];
+        size_t row = only(&rows, key_exact(author->person.id));
+        if (!author->is_found && is_on_moodle(&author->person) && !*author->person.email &&
+            row != ROSTER_NONE && compare_names(self, author, row) != ALL_WORDS)
+            author->other_name = row;
     }
 }
 
-static size_t find_row(const struct matcher *self, struct table *rows, enum round round,
-                       const struct roster_author *author)
-{
-    if (round == BY_LOGIN)
-        return only(rows, key_exact(author->name));
-    if (round == BY_WORDS)
-        return only(rows, key_words(author->name));
-    if (round == BY_LETTERS) {
-        size_t row = only(rows, key_letters(author->name));
-        const char *project = self->summary->projects[author->p].name;
-        return row != ROSTER_NONE ? row : only(rows, key_letters(project + self->prefix));
-    }
-    size_t row = only(rows, columns_id_key(author->id));
-    bool has_group_ids = self->columns->platform == PLATFORM_MOODLE && self->group != SHEET_NONE;
-    return row != ROSTER_NONE && has_group_ids && compare_names(self, author, row) != ALL_WORDS
-               ? ROSTER_NONE
-               : row;
-}
-
-static bool takes_part(const struct roster_author *author, enum round round)
-{
-    return !author->is_found && (round == BY_ID) == (*author->id != '\0');
-}
-
-/* Returns how many authors were found. */
-static size_t match_students(const struct matcher *self, enum round round)
+/* Gives the authors their facts from the assignment. Sets an item of `absent` for each person of
+ * the class who has no project. */
+static void add_class(const struct matcher *self, const struct person **absent)
 {
     struct roster *out = self->out;
-    owned_table rows = {0};
-    owned_table claims = {0}; /* by row + 1: the author who fits it */
-    size_t seeking = 0, found = 0;
+    owned_table authors = {0};
+    owned_table names = {0};
     for (size_t a = 0; a < out->author_count; a++)
-        seeking += takes_part(&out->authors[a], round);
-    for (size_t r = 0; seeking > 0 && r < self->sheet->row_count; r++)
+        add(&authors, key_exact(self->summary->projects[out->authors[a].p].name), a);
+    for (size_t r = 0; r < self->row_count; r++)
         if (is_open(self, r))
-            add_row(self, &rows, round, r);
+            add(&names, key_letters(self->rows[r].person.name), r);
+    for (size_t i = 0; i < self->people->count; i++) {
+        const struct roster_row *row = &self->people->rows[i];
+        size_t a = only(&authors, key_exact(row->project));
+        if (a == ROSTER_NONE) {
+            absent[i] = &row->person;
+        } else if (!*row->group) {
+            out->authors[a].person.email = row->person.email;
+            out->authors[a].person.number = row->person.number;
+        } else if (!out->authors[a].is_found &&
+                   only(&names, key_letters(row->group)) == ROSTER_NONE) {
+            if (i > 0 && strcmp(row->project, row[-1].project) == 0)
+                add_author(out, out->authors[a].p, row->person);
+            else
+                out->authors[a].person = row->person;
+        }
+    }
+}
+
+/* Returns owned: the unmatched authors, then `class_count` items for the people without a project,
+ * whose rows a namesake must not get. A second link of an author is left out. */
+static const struct person **list_sought(const struct matcher *self, size_t class_count)
+{
+    struct roster *out = self->out;
+    owned_mem const struct person **absent = mem_new_array(class_count + 1, sizeof(void *));
+    if (self->people)
+        add_class(self, absent);
+    if (self->has_moodle_groups)
+        find_group_numbers(self);
+    const struct person **sought =
+        mem_new_array(out->author_count + class_count + 1, sizeof(void *));
+    for (size_t a = 0; a < out->author_count; a++)
+        if (!out->authors[a].is_found && out->authors[a].other_name == ROSTER_NONE)
+            sought[a] = &out->authors[a].person;
+    owned_mem struct people_match *same =
+        people_match(sought, out->author_count, absent, class_count);
+    for (size_t i = 0; i < class_count; i++)
+        sought[out->author_count + i] = same[i].known == PEOPLE_NONE ? absent[i] : NULL;
+    return sought;
+}
+
+static void match_students(const struct matcher *self)
+{
+    struct roster *out = self->out;
+    size_t class_count = self->people ? self->people->count : 0;
+    owned_mem const struct person **sought = list_sought(self, class_count);
+    owned_mem const struct person **known = mem_new_array(self->row_count + 1, sizeof(void *));
+    for (size_t r = 0; r < self->row_count; r++)
+        known[r] = is_open(self, r) ? &self->rows[r].person : NULL;
+    owned_mem struct people_match *matches =
+        people_match(known, self->row_count, sought, out->author_count + class_count);
     for (size_t a = 0; a < out->author_count; a++) {
-        size_t row = takes_part(&out->authors[a], round)
-                         ? find_row(self, &rows, round, &out->authors[a])
-                         : ROSTER_NONE;
-        if (row != ROSTER_NONE)
-            add(&claims, row + 1, a);
-    }
-    for (size_t r = 0; seeking > 0 && r < self->sheet->row_count; r++) {
-        size_t a = only(&claims, r + 1);
-        if (a == ROSTER_NONE)
+        struct roster_author *author = &out->authors[a];
+        size_t row = matches[a].known;
+        author->is_ambiguous = matches[a].is_ambiguous;
+        if (row == PEOPLE_NONE)
             continue;
-        out->project_of[r] = out->authors[a].p;
-        out->authors[a].is_found = true;
-        if (round == BY_ID && compare_names(self, &out->authors[a], r) == UNLIKE)
-            out->authors[a].other_name = r;
-        found++;
+        out->project_of[row] = author->p;
+        author->is_found = true;
+        out->by_id += matches[a].by == PEOPLE_BY_ID;
+        out->by_email += matches[a].by == PEOPLE_BY_EMAIL;
+        out->by_name += matches[a].by > PEOPLE_BY_EMAIL;
+        if (matches[a].by == PEOPLE_BY_ID && compare_names(self, author, row) == UNLIKE)
+            author->other_name = row;
     }
-    return found;
+}
+
+static void match(const struct matcher *self)
+{
+    size_t prefix = common_prefix(self->summary);
+    self->out->project_of = mem_new_array(self->row_count + 1, sizeof(size_t));
+    for (size_t r = 0; r < self->row_count; r++)
+        self->out->project_of[r] = ROSTER_NONE;
+    for (size_t p = 0; p < self->summary->project_count; p++)
+        add_authors(self, p, prefix);
+    match_groups(self, key_exact);
+    match_groups(self, key_letters); /* file names lack some characters */
+    match_students(self);
+    if (self->has_canvas_groups)
+        match_other_members(self);
 }
 
 void roster_init(struct roster *out, const struct sheet *sheet, const struct columns *columns,
-                 const struct summary *summary, struct groups *groups)
+                 const struct summary *summary, struct groups *groups,
+                 const struct roster_class *people)
 {
+    owned_mem struct roster_row *rows = mem_new_array(sheet->row_count + 1, sizeof *rows);
     struct matcher self = {.out = out,
-                           .sheet = sheet,
-                           .columns = columns,
                            .summary = summary,
-                           .groups = groups,
-                           .prefix = common_prefix(summary)};
-    *out = (struct roster){0};
-    out->project_of = mem_new_array(sheet->row_count + 1, sizeof *out->project_of);
-    for (size_t r = 0; r < sheet->row_count; r++)
-        out->project_of[r] = ROSTER_NONE;
-    for (size_t p = 0; p < summary->project_count; p++)
-        add_authors(&self, p);
-    self.group = columns->group != SHEET_NONE ? columns->group : find_group_column(&self);
-    match_groups(&self, key_exact);
-    match_groups(&self, key_letters); /* file names lack some characters */
-    out->by_id = match_students(&self, BY_ID);
-    for (enum round round = BY_LOGIN; round <= BY_LETTERS; round++)
-        out->by_name += match_students(&self, round);
-    if (groups)
-        match_other_members(&self);
+                           .rows = rows,
+                           .row_count = sheet->row_count,
+                           .people = people,
+                           .has_canvas_groups = groups != NULL,
+                           .sheet = sheet,
+                           .columns = columns};
+    *out = (struct roster){.arena = arena_new(4096)};
+    size_t group = columns->group != SHEET_NONE ? columns->group : find_group_column(&self);
+    self.has_moodle_groups = columns->platform == PLATFORM_MOODLE && group != SHEET_NONE;
+    for (size_t r = 0; r < sheet->row_count; r++) {
+        if (!columns_is_student(columns, sheet, r))
+            continue;
+        rows[r].person = columns_person(columns, sheet, r, out->arena);
+        rows[r].person.aliases = read_aliases(&self, r);
+        rows[r].group = groups ? groups_find(groups, sheet_text(sheet, r, columns->id))
+                               : sheet_text(sheet, r, group);
+    }
+    match(&self);
+}
+
+/* The first member stands for a group, so that a folder with the group's name fits one row. */
+void roster_init_download(struct roster *out, const struct roster_class *people,
+                          const struct summary *summary)
+{
+    owned_mem struct roster_row *rows = mem_new_array(people->count + 1, sizeof *rows);
+    owned_mem const char **aliases = mem_new_array(2 * people->count + 1, sizeof *aliases);
+    struct matcher self = {
+        .out = out, .summary = summary, .rows = rows, .row_count = people->count};
+    *out = (struct roster){.arena = arena_new(4096)};
+    for (size_t r = 0; r < people->count; r++) {
+        rows[r] = people->rows[r];
+        bool is_first = r == 0 || strcmp(rows[r].project, rows[r - 1].project) != 0;
+        if (is_first && rows[r].group[strspn(rows[r].group, "0123456789")]) /* see may_be_group() */
+            aliases[2 * r] = rows[r].group;
+        rows[r].person.aliases = &aliases[2 * r];
+        self.has_moodle_groups |= *rows[r].group && is_on_moodle(&rows[r].person);
+    }
+    match(&self);
 }
 
 void roster_fini(struct roster *self)
 {
-    for (size_t a = 0; a < self->author_count; a++) {
-        free(self->authors[a].name);
-        free(self->authors[a].id);
-    }
     free(self->authors);
     free(self->project_of);
+    arena_free(self->arena);
     *self = (struct roster){0};
 }

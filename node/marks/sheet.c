@@ -226,12 +226,17 @@ static void read_texts(struct sheet *self)
     }
 }
 
-/* The first row that has a name for nearly every column. */
+/* The first row that has a name for most columns that are not empty. */
 static bool find_head(struct sheet *self)
 {
+    owned_mem bool *is_used = mem_new_array(self->cell_count + 1, sizeof *is_used);
     size_t most = 0;
-    for (size_t i = 0; i < self->row_count; i++)
-        most = self->rows[i].count > most ? self->rows[i].count : most;
+    for (size_t r = 0; r < self->row_count; r++) {
+        for (size_t c = 0; c < self->rows[r].count; c++) {
+            most += !is_used[c] && *sheet_text(self, r, c);
+            is_used[c] |= *sheet_text(self, r, c) != '\0';
+        }
+    }
     for (self->head = 0; self->head < self->row_count; self->head++) {
         size_t named = 0;
         for (size_t c = 0; c < self->rows[self->head].count; c++)
@@ -248,6 +253,9 @@ int sheet_read(struct sheet *out, const void *bytes, size_t len, struct err *err
     if (len > SHEET_BYTES_MAX)
         return err_refuse(err, ERR_TOO_LARGE, "field-too-large",
                           "the worksheet has more than %zu MiB", SHEET_BYTES_MAX >> 20);
+    if (len >= 4 && (!memcmp(bytes, "PK\3\4", 4) || !memcmp(bytes, "\xd0\xcf\x11\xe0", 4)))
+        return err_refuse(err, ERR_UNPROCESSABLE, "worksheet-table",
+                          "the worksheet is a workbook or an archive; save it as CSV");
     size_t from = find_encoding(out);
     size_t begin = read_separator_line(out, from);
     if (begin == from)

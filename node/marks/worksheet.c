@@ -3,7 +3,6 @@
 #include "node/marks/brief.h"
 #include "node/marks/mark.h"
 #include "node/marks/result.h"
-#include "node/marks/roster.h"
 #include "node/score/no_sandbox.h"
 #include "proto/base/mem.h"
 
@@ -127,11 +126,13 @@ static void warn_of_ids(const struct filler *self)
         roster->by_id + roster->by_group > 0)
         return;
     for (size_t a = 0; a < roster->author_count; a++)
-        has_ids |= *roster->authors[a].id != '\0';
+        has_ids |= *roster->authors[a].person.id != '\0';
     if (has_ids)
         warn(self, "no id of a submission is in the worksheet; it may belong to another assignment "
                    "or course");
-    else if (roster->by_name > 0)
+    if (has_ids && roster->by_email > 0)
+        warn(self, "students were matched by e-mail address");
+    if (!has_ids && roster->by_name > 0)
         warn(self,
              "no id matched, because the submissions have none; students were matched by name");
 }
@@ -143,9 +144,9 @@ static void warn_of_names(const struct filler *self)
     buf_puts(&text, "the id matches but the name does not: ");
     for (size_t a = 0; a < self->roster.author_count; a++) {
         const struct roster_author *author = &self->roster.authors[a];
-        if (author->other_name == ROSTER_NONE || count++ >= NAMES_SHOWN)
+        if (!author->is_found || author->other_name == ROSTER_NONE || count++ >= NAMES_SHOWN)
             continue;
-        buf_printf(&text, "%s%s (", count > 1 ? "; " : "", author->name);
+        buf_printf(&text, "%s%s (", count > 1 ? "; " : "", author->person.name);
         columns_put_name(self->columns, self->sheet, author->other_name, &text);
         buf_putc(&text, ')');
     }
@@ -186,7 +187,7 @@ void worksheet_fill(struct sheet *sheet, const struct columns *columns,
     *out = (struct worksheet_report){.out_of = spec->gradebook.out_of ? spec->gradebook.out_of
                                                : columns->out_of      ? columns->out_of
                                                                       : summary->scale * 100};
-    roster_init(&self.roster, sheet, columns, summary, spec->groups);
+    roster_init(&self.roster, sheet, columns, summary, spec->groups, spec->people);
     for (enum gap gap = 0; gap < GAP_KINDS; gap++)
         if (spec->gaps.has[gap])
             warn(&self, gap_why(gap));
@@ -204,9 +205,9 @@ void worksheet_fill(struct sheet *sheet, const struct columns *columns,
     for (size_t a = 0; a < self.roster.author_count; a++) {
         const struct roster_author *author = &self.roster.authors[a];
         if (!author->is_found)
-            note(&self, WORKSHEET_NO_ROW, author->name, "", "");
+            note(&self, WORKSHEET_NO_ROW, author->person.name, "", "");
         else if (!mark_is_known(&summary->projects[author->p]))
-            note(&self, WORKSHEET_NO_MARK, author->name, "", "");
+            note(&self, WORKSHEET_NO_MARK, author->person.name, "", "");
     }
     roster_fini(&self.roster);
 }

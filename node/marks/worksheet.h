@@ -6,11 +6,12 @@
 #include "node/marks/columns.h"
 #include "node/marks/gaps.h"
 #include "node/marks/gradebook.h"
-#include "node/marks/groups.h"
+#include "node/marks/roster.h"
 
 struct worksheet_spec {
     struct gradebook gradebook; /* `out_of` 0: the worksheet's maximum, else the evaluation's */
     struct groups *groups;      /* only with Canvas's gradebook; or NULL */
+    const struct roster_class *people; /* of an assignment; else NULL */
     struct gaps gaps;
     bool keeps_marks; /* fills only empty cells */
 };

@@ -34,13 +34,16 @@ static void answer_table(struct http_exchange *x, struct view *view, const struc
 }
 
 static void answer_results_with_tests(struct http_exchange *x, struct view *view,
-                                      const struct matrix *matrix)
+                                      const struct matrix *matrix, const void *arg)
 {
+    (void)arg;
     answer_table(x, view, matrix, gradebook_results);
 }
 
-static void answer_moodle(struct http_exchange *x, struct view *view, const struct matrix *matrix)
+static void answer_moodle(struct http_exchange *x, struct view *view, const struct matrix *matrix,
+                          const void *arg)
 {
+    (void)arg;
     answer_table(x, view, matrix, gradebook_moodle);
 }
 
@@ -63,14 +66,14 @@ void export_results(const struct request *request, const struct doc *doc)
     if (http_query_int(request->x, "tests", 0, 0, 1, &has_tests, &err))
         http_reply_problem(request->x, &err);
     else if (has_tests)
-        matrix_read(request, doc, AUDIENCE_STAFF, answer_results_with_tests);
+        matrix_read(request, doc, AUDIENCE_STAFF, answer_results_with_tests, NULL);
     else
         reader_start(reader_new(request, doc, &kind));
 }
 
 void export_moodle(const struct request *request, const struct doc *doc)
 {
-    matrix_read(request, doc, AUDIENCE_PUBLISHED, answer_moodle);
+    matrix_read(request, doc, AUDIENCE_PUBLISHED, answer_moodle, NULL);
 }
 
 void export_canvas(const struct request *request, const struct doc *doc)

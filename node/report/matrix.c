@@ -111,8 +111,10 @@ static void put_matrix(struct buf *text, struct view *view, const struct matrix 
     buf_putc(text, '\n');
 }
 
-static void answer(struct http_exchange *x, struct view *view, const struct matrix *matrix)
+static void answer(struct http_exchange *x, struct view *view, const struct matrix *matrix,
+                   const void *arg)
 {
+    (void)arg;
     const struct doc *doc = view->doc;
     struct err err = ERR_INIT;
     int64_t has_faults;
@@ -131,5 +133,5 @@ static void answer(struct http_exchange *x, struct view *view, const struct matr
 
 void matrix_show(const struct request *request, const struct doc *doc)
 {
-    matrix_read(request, doc, AUDIENCE_STAFF, answer);
+    matrix_read(request, doc, AUDIENCE_STAFF, answer, NULL);
 }

@@ -9,6 +9,7 @@
 struct matrix_reader {
     struct reader reader;
     matrix_respond_fn *respond;
+    void *arg;
     const struct cells **cells; /* held, one for each added module; NULL if its list is missing */
     size_t count;
     struct table by_hash;      /* from a list to its index in `cells` */
@@ -115,7 +116,7 @@ static void respond_with_matrix(struct reader *reader, struct http_exchange *x)
     if (matrix_init(&matrix, &reader->view.summary, find_cells, self, &err))
         http_reply_problem(x, &err);
     else
-        self->respond(x, &reader->view, &matrix);
+        self->respond(x, &reader->view, &matrix, self->arg);
     release_cells(self); /* it may free much; the loop does so only for a client that has left */
 }
 
@@ -127,10 +128,11 @@ static void fini(struct reader *reader)
         cells_maker_free(self->maker);
     table_fini(&self->by_hash);
     free(self->cells);
+    free(self->arg);
 }
 
 void matrix_read(const struct request *request, const struct doc *doc, enum audience recipient,
-                 matrix_respond_fn *respond)
+                 matrix_respond_fn *respond, void *arg_owned)
 {
     static const struct reader_kind kind = {.size = sizeof(struct matrix_reader),
                                             .open = open_report,
@@ -141,6 +143,7 @@ void matrix_read(const struct request *request, const struct doc *doc, enum audi
                                             .fini = fini};
     struct matrix_reader *self = reader_new(request, doc, &kind);
     self->respond = respond;
+    self->arg = arg_owned;
     self->reader.recipient = recipient;
     reader_start(&self->reader);
 }

@@ -1,11 +1,13 @@
 /* worksheet: POST /evaluation/<id>/worksheet: a course's own worksheet comes back with the marks.
  */
 #include "node/marks/worksheet.h"
+#include "node/assignments/pairing.h"
 #include "node/http/media.h"
 #include "node/http/multipart.h"
 #include "node/report/matrix_reader.h"
 #include "node/report/report.h"
 #include "node/report/writer.h"
+#include "node/request/classes.h"
 #include "proto/base/mem.h"
 
 #include <string.h>
@@ -17,6 +19,7 @@ static const char form_type[] = "multipart/form-data";
 struct sheet_request {
     struct buf table;
     struct buf groups;
+    const struct roster_class *people; /* of an assignment; else NULL */
     bool has_groups;
     uint32_t out_of; /* 0: not given */
     int64_t is_report, keeps_marks;
@@ -166,6 +169,7 @@ static int fill(const struct sheet_request *request, const char *column, struct 
                                                       .scores = view_scores(view),
                                                       .out_of = request->out_of},
                                         .groups = request->has_groups ? &groups : NULL,
+                                        .people = request->people,
                                         .gaps = view->gaps,
                                         .keeps_marks = request->keeps_marks};
     if (sheet_read(&sheet, buf_str(&request->table), request->table.len, err) ||
@@ -180,10 +184,11 @@ static int fill(const struct sheet_request *request, const char *column, struct 
     return 0;
 }
 
-static void answer(struct http_exchange *x, struct view *view, const struct matrix *matrix)
+static void answer(struct http_exchange *x, struct view *view, const struct matrix *matrix,
+                   const void *people)
 {
     struct err err = ERR_INIT;
-    struct sheet_request request = {0};
+    struct sheet_request request = {.people = people};
     owned_buf text = BUF_INIT;
     if (read_request(x, matrix->summary, &request, &err) ||
         fill(&request, http_query(x, "column"), view, matrix, &text, &err))
@@ -195,5 +200,7 @@ static void answer(struct http_exchange *x, struct view *view, const struct matr
 
 void worksheet_post(const struct request *request, const struct doc *doc)
 {
-    matrix_read(request, doc, AUDIENCE_PUBLISHED, answer);
+    const struct ledger *ledger = classes_find(request->backend, doc->id);
+    matrix_read(request, doc, AUDIENCE_PUBLISHED, answer,
+                ledger ? pairing_class(ledger->assignment) : NULL);
 }

@@ -1,7 +1,5 @@
 #include "runner/intake/fold.h"
 
-#include "proto/base/mem.h"
-
 #include <stdlib.h>
 #include <string.h>
 
@@ -46,13 +44,4 @@ size_t fold_path(const char *path, char *out, size_t size)
     len = copy(got >= 0 && (size_t)got < size ? (const char *)folded : path, out, size);
     free(folded);
     return len;
-}
-
-char *fold_typed(const char *text)
-{
-    utf8proc_uint8_t *folded = NULL;
-    utf8proc_ssize_t got = utf8proc_map((const utf8proc_uint8_t *)text, 0, &folded,
-                                        UTF8PROC_NULLTERM | UTF8PROC_STABLE | UTF8PROC_DECOMPOSE |
-                                            UTF8PROC_CASEFOLD | UTF8PROC_STRIPMARK);
-    return got >= 0 ? (char *)folded : mem_strdup(text);
 }

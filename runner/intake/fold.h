@@ -10,8 +10,4 @@
  * does not fit into `size` is the name itself, cut off there: it has no twins then. */
 size_t fold_path(const char *path, char *out, size_t size);
 
-/* Returns owned: the text without letter case and without any accents, so "Inês" equals "INES". For
- * names that people type. Text that is not UTF-8 stays as it is. */
-char *fold_typed(const char *text);
-
 #endif

@@ -104,8 +104,8 @@ static void rosters_of_every_form(void **unused)
     expect_roster("```\nName,Email\nAna,a@x.org\n```\n", "Ana|a@x.org|;");
     expect_roster("Email\na@x.org\n---\n", "a@x.org|a@x.org|;");
     expect_roster("Email,Group\na@x.org,Red\n", "bad-roster");
-    expect_roster("Nome;Turma\nAna;1\n", "bad-roster");
-    expect_roster("Nome,Turma,Ano\nAna,1,2\n", "bad-roster");
+    expect_roster("Pessoa;Turma\nAna;1\n", "bad-roster");
+    expect_roster("Pessoa,Turma,Ano\nAna,1,2\n", "bad-roster");
     expect_roster("PK\x03\x04", "bad-roster");
     expect_roster("\n \n", "bad-roster");
 }
@@ -121,7 +121,7 @@ static void a_group_has_one_link(void **unused)
     assert_false(course.assignment.students[1].is_group);
     uint64_t id = course.assignment.students[1].id;
     course_enrol(&course, MOODLE "Participant 14,Rui Costa,two@example.org,,,20.00\n", true);
-    assert_string_equal(course.edits.notes.items[0], "Rui Costa is new in the roster.");
+    assert_string_equal(course.edits.notes.items[4], "Rui Costa is new in the roster.");
     course_store(&course);
     assert_int_equal(course.assignment.student_count, 3);
     assert_int_equal(course.assignment.students[1].id, id);
@@ -154,7 +154,7 @@ static void a_download_finds_its_students(void **unused)
     expect_pairs(&names, canvas, 2, "Ana Silva=0;=1;");
     course_enrol(&names, "Student,ID,Section,A (1),B (2)\nOther,8,T,,\n", false);
     course_store(&names);
-    expect_pairs(&names, canvas, 2, "Other=1;Ana Silva=0;");
+    expect_pairs(&names, canvas, 2, "Ana Silva=0;Other=1;");
     expect_pairs(&people, moodle, 1, "Rui Costa=0;");
     expect_pairs(&groups, moodle + 1, 1, "Red=0;");
 }

@@ -1,0 +1,110 @@
+#include "cli/student.h"
+
+#include "cli/text.h"
+#include "proto/base/mem.h"
+#include "proto/base/people.h"
+
+#include <string.h>
+#include <strings.h>
+
+#define NAME_SHOWN 80  /* bytes */
+#define LIST_BYTES 220 /* after which candidates are only counted */
+
+/* A person, or a group under its own name. */
+struct entry {
+    struct person person;
+    const char *aliases[4];
+    const json_t *student;
+};
+
+struct entries {
+    struct entry *items;
+    size_t count, capacity;
+};
+
+const char *student_label(const json_t *student)
+{
+    return json_in_str(student, "label", json_in_str(student, "name", ""));
+}
+
+static struct entry *add(struct entries *self, const json_t *student, const json_t *person)
+{
+    self->items = mem_grow(self->items, &self->capacity, self->count + 1, sizeof *self->items);
+    self->items[self->count] =
+        (struct entry){.person = {.name = json_in_str(person, "name", ""),
+                                  .email = json_in_str(person, "email", ""),
+                                  .number = json_in_str(person, "number", "")},
+                       .student = student};
+    return &self->items[self->count++];
+}
+
+static void add_student(struct entries *self, const json_t *student)
+{
+    const json_t *members = json_object_get(student, "members");
+    size_t named = PEOPLE_NONE;
+    for (size_t m = 0; m < json_array_size(members); m++)
+        if (strcasecmp(add(self, student, json_array_get(members, m))->person.name,
+                       json_in_str(student, "name", "")) == 0)
+            named = self->count - 1;
+    struct entry *entry = named != PEOPLE_NONE ? &self->items[named] : add(self, student, student);
+    entry->aliases[0] = json_in_str(student, "id", "");
+    entry->aliases[1] = json_in_str(student, "project", "");
+    entry->aliases[2] = student_label(student);
+}
+
+/* Returns the student of all entries that fit by the round `by`. Lists them if they are several. */
+static const json_t *choose(const struct entries *entries, const struct person *sought,
+                            enum people_by by, struct err *err)
+{
+    owned_buf list = BUF_INIT;
+    const json_t *student = NULL;
+    size_t count = 0, more = 0;
+    for (size_t i = 0; i < entries->count; i++) {
+        const struct person *person = &entries->items[i].person;
+        owned_mem struct people_match *match = people_match(&person, 1, &sought, 1);
+        if (match->by > by || entries->items[i].student == student)
+            continue;
+        student = entries->items[i].student;
+        count++;
+        if (list.len > LIST_BYTES) {
+            more++;
+            continue;
+        }
+        buf_puts(&list, count > 1 ? "; " : "");
+        text_safe(json_in_str(student, "id", ""), NAME_SHOWN, &list);
+        buf_puts(&list, " for ");
+        bool is_unique = json_object_get(student, "label") != NULL || *person->email == '\0';
+        text_safe(is_unique ? student_label(student) : person->email, NAME_SHOWN, &list);
+    }
+    if (count == 1)
+        return student;
+    if (more > 0)
+        buf_printf(&list, "; %zu more in `testmesh assignment show --json`", more);
+    err_set(err, ERR_INVALID, "%.80s: several students fit; use an id: %s", sought->name,
+            buf_str(&list));
+    return NULL;
+}
+
+const json_t *assignment_find_student(const json_t *assignment, const char *text, struct err *err)
+{
+    const json_t *students = json_object_get(assignment, "students");
+    bool is_email = strchr(text, '@') != NULL && strchr(text, ' ') == NULL;
+    const struct person *sought = &(struct person){.name = text, .email = is_email ? text : NULL};
+    struct entries entries = {0};
+    for (size_t i = 0; i < json_array_size(students); i++)
+        add_student(&entries, json_array_get(students, i));
+    owned_mem struct entry *items = entries.items;
+    owned_mem const struct person **known = mem_new_array(entries.count + 1, sizeof(void *));
+    for (size_t i = 0; i < entries.count; i++) {
+        items[i].person.aliases = items[i].aliases;
+        known[i] = &items[i].person;
+    }
+    owned_mem struct people_match *match = people_match(known, entries.count, &sought, 1);
+    if (match->known < entries.count)
+        return items[match->known].student;
+    if (match->is_ambiguous)
+        return choose(&entries, sought, match->by, err);
+    err_set(err, ERR_NOT_FOUND, "%.100s is not on the roster (`testmesh assignment show` lists it)",
+            text);
+    return NULL;
+}

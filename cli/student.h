@@ -1,0 +1,16 @@
+/* student: the student of an assignment that a user means. Pure. */
+#ifndef CLI_STUDENT_H
+#define CLI_STUDENT_H
+
+#include "proto/base/json.h"
+
+/* Finds a student or group in the JSON of an assignment, which may be any value, with
+ * people_match(). `text` may also be an id, a label or a project. Returns borrowed, or NULL.
+ * Errors: ERR_NOT_FOUND; ERR_INVALID with the candidates and their ids if several fit. */
+const json_t *assignment_find_student(const json_t *assignment, const char *text,
+                                      struct err *err) ERR_CHECKED;
+
+/* Returns the student's unique label, or the name if an earlier release sent none. Borrowed. */
+const char *student_label(const json_t *student);
+
+#endif

@@ -1,0 +1,330 @@
+#include "proto/base/people.h"
+
+#include "proto/base/hash.h"
+#include "proto/base/mem.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include <utf8proc.h>
+
+#define SEVERAL     (PEOPLE_NONE - 1)
+#define SHARERS_MAX 100 /* entries of one key that are compared; a commoner key fits nobody */
+
+/* ---- keys: hashes of texts, 0 for none ------------------------------------------------------- */
+
+static bool is_letter(char c)
+{
+    return (unsigned char)c >= 0x80 || (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z');
+}
+
+static char *lower_ascii(const char *text)
+{
+    char *copy = mem_strdup(text ? text : "");
+    for (char *at = copy; *at; at++)
+        *at = *at >= 'A' && *at <= 'Z' ? (char)(*at | 0x20) : *at;
+    return copy;
+}
+
+static utf8proc_int32_t plain_apostrophe(utf8proc_int32_t c, void *unused)
+{
+    (void)unused;
+    return c == 0x2019 ? '\'' : c;
+}
+
+char *people_fold(const char *text)
+{
+    const char *at = text;
+    while (*at && (unsigned char)*at < 0x80)
+        at++;
+    if (!*at)
+        return lower_ascii(text);
+    utf8proc_uint8_t *out = NULL;
+    utf8proc_ssize_t len =
+        utf8proc_map_custom((const utf8proc_uint8_t *)text, 0, &out,
+                            UTF8PROC_NULLTERM | UTF8PROC_STABLE | UTF8PROC_DECOMPOSE |
+                                UTF8PROC_CASEFOLD | UTF8PROC_STRIPMARK,
+                            plain_apostrophe, NULL);
+    return len >= 0 ? (char *)out : mem_strdup(text);
+}
+
+char *people_letters(const char *text)
+{
+    char *letters = people_fold(text), *to = letters;
+    for (const char *at = letters; *at; at++)
+        if (is_letter(*at))
+            *to++ = *at;
+    *to = '\0';
+    return letters;
+}
+
+static uint64_t key_exact(const char *text)
+{
+    return text && *text ? hash_u64(text, strlen(text)) : 0;
+}
+
+static uint64_t key_any_case(const char *text)
+{
+    owned_mem char *lower = lower_ascii(text);
+    return key_exact(lower);
+}
+
+static uint64_t key_words(const char *text)
+{
+    owned_mem char *folded = people_fold(text ? text : "");
+    uint64_t sum = 0;
+    for (size_t at = 0, len; folded[at]; at += len > 0 ? len : 1) {
+        for (len = 0; is_letter(folded[at + len]);)
+            len++;
+        sum += len > 0 ? hash_u64(folded + at, len) : 0;
+    }
+    return sum;
+}
+
+/* The letters from `first` to `end`, followed by those before `first`. */
+static uint64_t key_letters(const char *text, size_t first, size_t end)
+{
+    owned_mem char *turned = mem_new(end + 1);
+    memcpy(turned, text + first, end - first);
+    memcpy(turned + end - first, text, first);
+    owned_mem char *letters = people_letters(turned);
+    return strlen(letters) > 1 ? key_exact(letters) : 0;
+}
+
+uint64_t people_number_key(const char *text)
+{
+    if (!text || !strpbrk(text, "0123456789") || strcasestr(text, "e+"))
+        return 0;
+    size_t len = strlen(text), zeros = 0;
+    while (zeros < 2 && zeros + 1 < len && text[len - zeros - 1] == '0')
+        zeros++;
+    owned_mem char *whole =
+        mem_strndup(text, strchr(".,", text[len - zeros - 1]) ? len - zeros : len);
+    owned_mem char *letters = people_letters(whole);
+    return key_exact(letters + strspn(letters, "0"));
+}
+
+/* ---- an index of keys ------------------------------------------------------------------------ */
+
+struct entry {
+    uint64_t key;
+    size_t person;
+};
+
+struct index {
+    struct entry *entries;
+    size_t count, capacity;
+};
+
+static void index_add(struct index *self, uint64_t key, size_t person)
+{
+    if (key == 0)
+        return;
+    self->entries =
+        mem_grow(self->entries, &self->capacity, self->count + 1, sizeof *self->entries);
+    self->entries[self->count++] = (struct entry){key, person};
+}
+
+static int by_key(const void *a, const void *b)
+{
+    const struct entry *left = a, *right = b;
+    return (left->key > right->key) - (left->key < right->key);
+}
+
+static void index_sort(struct index *self)
+{
+    if (self->count > 0)
+        qsort(self->entries, self->count, sizeof *self->entries, by_key);
+}
+
+/* Returns the position of the first entry whose key is not smaller. */
+static size_t index_find(const struct index *self, uint64_t key)
+{
+    size_t low = 0, high = self->count;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (self->entries[middle].key < key)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+static bool index_has(const struct index *self, size_t at, uint64_t key)
+{
+    return at < self->count && self->entries[at].key == key;
+}
+
+/* ---- matching -------------------------------------------------------------------------------- */
+
+struct candidate {
+    const struct person *person; /* NULL: skipped, or already paired */
+    uint64_t platform, id, email, number;
+    bool shares_email;
+};
+
+struct list {
+    struct candidate *items;
+    size_t count;
+};
+
+static struct list list_of(const struct person *const *people, size_t count)
+{
+    struct list out = {mem_new_array(count + 1, sizeof *out.items), count};
+    struct index emails = {0};
+    for (size_t i = 0; i < count; i++) {
+        if (!people[i])
+            continue;
+        uint64_t platform = key_exact(people[i]->platform);
+        out.items[i] = (struct candidate){.person = people[i],
+                                          .platform = platform,
+                                          .id = platform ? key_exact(people[i]->id) : 0,
+                                          .email = key_any_case(people[i]->email),
+                                          .number = people_number_key(people[i]->number)};
+        index_add(&emails, out.items[i].email, i);
+    }
+    index_sort(&emails);
+    for (size_t i = 1; i < emails.count; i++)
+        if (emails.entries[i].key == emails.entries[i - 1].key)
+            out.items[emails.entries[i].person].shares_email =
+                out.items[emails.entries[i - 1].person].shares_email = true;
+    free(emails.entries);
+    return out;
+}
+
+static bool differ(uint64_t a, uint64_t b) { return a && b && a != b; }
+
+static bool are_distinct(const struct candidate *a, const struct candidate *b)
+{
+    return (a->platform == b->platform && differ(a->id, b->id)) || differ(a->email, b->email) ||
+           differ(a->number, b->number);
+}
+
+/* `text` is the candidate's name or an alias. */
+static uint64_t key_of(const struct candidate *self, const char *text, enum people_by round)
+{
+    switch (round) {
+    case PEOPLE_BY_ID:
+        return self->id ? self->id + self->platform : 0;
+    case PEOPLE_BY_EMAIL:
+        return self->shares_email ? 0 : self->email;
+    case PEOPLE_BY_NUMBER:
+        return self->number ? self->number + key_words(text) : 0;
+    case PEOPLE_BY_NAME:
+        return self->person->is_file_name ? 0 : key_any_case(text);
+    case PEOPLE_BY_LOGIN:
+        return text && !strchr(text, ' ') ? key_exact(text) : 0;
+    case PEOPLE_BY_WORDS:
+        return key_words(text);
+    case PEOPLE_BY_LETTERS:
+    case PEOPLE_ROUNDS:
+    default:
+        return text ? key_letters(text, 0, strlen(text)) : 0;
+    }
+}
+
+/* The family name may come first or last, and an address begins with a login. */
+static void add_text(struct index *index, const struct list *known, size_t k, const char *text,
+                     enum people_by round)
+{
+    index_add(index, key_of(&known->items[k], text, round), k);
+    if (round != PEOPLE_BY_LETTERS || !text)
+        return;
+    const char *half = strchr(text, ',') ? strchr(text, ',') : strrchr(text, ' ');
+    if (half)
+        index_add(index, key_letters(text, (size_t)(half - text), strlen(text)), k);
+    if (strchr(text, '@'))
+        index_add(index, key_letters(text, 0, strcspn(text, "@")), k);
+}
+
+static struct index index_of(const struct list *known, enum people_by round)
+{
+    struct index index = {0};
+    for (size_t k = 0; k < known->count; k++) {
+        const struct person *person = known->items[k].person;
+        if (person)
+            add_text(&index, known, k, person->name, round);
+        if (!person || round < PEOPLE_BY_LOGIN)
+            continue;
+        add_text(&index, known, k, person->email, round);
+        add_text(&index, known, k, person->number, round);
+        for (const char *const *alias = person->aliases; alias && *alias; alias++)
+            add_text(&index, known, k, *alias, round);
+    }
+    index_sort(&index);
+    return index;
+}
+
+/* Returns the only known person that fits, PEOPLE_NONE or SEVERAL. */
+static size_t look_up(const struct index *index, const struct list *known,
+                      const struct candidate *sought, const char *text, enum people_by round)
+{
+    uint64_t key = key_of(sought, text, round);
+    size_t found = PEOPLE_NONE, first = index_find(index, key);
+    for (size_t at = first; found != SEVERAL && index_has(index, at, key); at++) {
+        size_t k = index->entries[at].person;
+        if (at - first == SHARERS_MAX)
+            return PEOPLE_NONE;
+        if (round <= PEOPLE_BY_EMAIL || !are_distinct(&known->items[k], sought))
+            found = found == PEOPLE_NONE || found == k ? k : SEVERAL;
+    }
+    return found;
+}
+
+static size_t choose(const struct index *index, const struct list *known,
+                     const struct candidate *sought, enum people_by round)
+{
+    if (!sought->person)
+        return PEOPLE_NONE;
+    size_t found = look_up(index, known, sought, sought->person->name, round);
+    const char *const *alias = round == PEOPLE_BY_LETTERS ? sought->person->aliases : NULL;
+    for (; found == PEOPLE_NONE && alias && *alias; alias++)
+        found = look_up(index, known, sought, *alias, round);
+    return found;
+}
+
+/* Returns how many sought people are still unpaired. */
+static size_t match_round(struct list *known, struct list *sought, enum people_by round,
+                          struct people_match *matches)
+{
+    struct index index = index_of(known, round);
+    owned_mem size_t *choices = mem_new_array(sought->count + 1, sizeof *choices);
+    owned_mem size_t *claims = mem_new_array(known->count + 1, sizeof *claims);
+    size_t left = 0;
+    for (size_t s = 0; s < sought->count; s++) {
+        choices[s] = choose(&index, known, &sought->items[s], round);
+        if (choices[s] < SEVERAL)
+            claims[choices[s]]++;
+    }
+    for (size_t s = 0; s < sought->count; s++) {
+        size_t k = choices[s];
+        if (k < SEVERAL && claims[k] == 1) {
+            matches[s] = (struct people_match){.known = k, .by = round};
+            known->items[k].person = sought->items[s].person = NULL;
+        } else if (k < SEVERAL) {
+            matches[s].has_rival = true;
+        } else if (k == SEVERAL && !matches[s].is_ambiguous) {
+            matches[s].is_ambiguous = true;
+            matches[s].by = round;
+        }
+        left += sought->items[s].person != NULL;
+    }
+    free(index.entries);
+    return left;
+}
+
+struct people_match *people_match(const struct person *const *known, size_t known_count,
+                                  const struct person *const *sought, size_t sought_count)
+{
+    struct list ours = list_of(known, known_count), theirs = list_of(sought, sought_count);
+    struct people_match *matches = mem_new_array(sought_count + 1, sizeof *matches);
+    for (size_t s = 0; s < sought_count; s++)
+        matches[s] = (struct people_match){.known = PEOPLE_NONE, .by = PEOPLE_ROUNDS};
+    for (enum people_by round = 0; round < PEOPLE_ROUNDS && known_count > 0; round++)
+        if (match_round(&ours, &theirs, round, matches) == 0)
+            break;
+    free(ours.items);
+    free(theirs.items);
+    return matches;
+}

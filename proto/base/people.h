@@ -1,0 +1,60 @@
+/* people: recognises the people of one list in another list. Rosters, downloads, worksheets and the
+ * client's commands all use it. Pure; takes O(n log n) time. */
+#ifndef PROTO_BASE_PEOPLE_H
+#define PROTO_BASE_PEOPLE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#define PEOPLE_NONE SIZE_MAX
+
+/* Texts are borrowed UTF-8. An unknown text is NULL or "". */
+struct person {
+    const char *name;
+    const char *email;
+    const char *id;
+    const char *platform;       /* that `id` belongs to, as in struct student_facts */
+    const char *number;         /* the school's student number */
+    const char *const *aliases; /* logins and other possible names; NULL, or ends with NULL */
+    bool is_file_name;          /* `name` may have lost its accents or its order */
+};
+
+/* The rounds of matching, in their order. Each round pairs people that are still unpaired. The
+ * rounds after PEOPLE_BY_EMAIL never pair people whose ids on one platform, addresses or numbers
+ * differ. The last three compare the sought name with the name, address, number and aliases. */
+enum people_by {
+    PEOPLE_BY_ID,
+    PEOPLE_BY_EMAIL,   /* unless several people of one list share the address */
+    PEOPLE_BY_NUMBER,  /* together with the words of the name */
+    PEOPLE_BY_NAME,    /* as spelled, in any case of ASCII; not for a file's name */
+    PEOPLE_BY_LOGIN,   /* a single word, exactly */
+    PEOPLE_BY_WORDS,   /* in any order, case and accents: "Silva, Inês" is "ines silva" */
+    PEOPLE_BY_LETTERS, /* "silvaana" is "Ana Silva"; also tries the sought person's aliases */
+    PEOPLE_ROUNDS,
+};
+
+struct people_match {
+    size_t known;      /* an index, or PEOPLE_NONE */
+    enum people_by by; /* the round that found `known`, else the first that found several */
+    bool is_ambiguous; /* unpaired, and several known people fit */
+    bool has_rival;    /* unpaired, and another sought person fits the same known one */
+};
+
+/* Returns an owned array with an item for each of `sought`. No known person is paired twice. NULL
+ * items of both lists are skipped. */
+struct people_match *people_match(const struct person *const *known, size_t known_count,
+                                  const struct person *const *sought, size_t sought_count);
+
+/* Returns owned: the text without letter case and accents, so "Inês" equals "INES". Text that is
+ * not UTF-8 stays as it is. */
+char *people_fold(const char *text);
+
+/* The same with only the letters and digits. */
+char *people_letters(const char *text);
+
+/* Returns a hash of a student number that ignores a spreadsheet's formatting: "#007001", "7,001"
+ * and "7001.0" have the same one. 0 for NULL, a text without digits, and a rounded "7.0E+3". */
+uint64_t people_number_key(const char *text);
+
+#endif
