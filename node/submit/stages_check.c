@@ -109,6 +109,7 @@ static bool find_solution(struct submit *self, struct intake_project *out)
                                 .bundle = named->bundle,
                                 .tree = named->tree,
                                 .source_bytes = named->source_bytes,
+                                .has_only_documents = named->has_only_documents,
                                 .file_count = named->file_count};
     return true;
 }

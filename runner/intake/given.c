@@ -331,6 +331,7 @@ static void write_solution(struct json_out *json, const struct given_solution *s
     json_out_key_str(json, "tree", hash_hex(&solution->tree, hex));
     json_out_key_uint(json, "source_bytes", solution->source_bytes);
     json_out_key_uint(json, "file_count", solution->file_count);
+    json_out_key_bool(json, "only_documents", solution->has_only_documents);
     json_out_key_str(json, "problem", solution->problem);
     json_out_close_object(json);
 }
@@ -393,6 +394,7 @@ static bool take_solution(const json_t *from, struct given_solution *to)
     to->problem = problem ? mem_strdup(problem) : NULL;
     to->source_bytes = (uint64_t)json_in_int(from, "source_bytes", 0);
     to->file_count = (uint32_t)json_in_int(from, "file_count", 0);
+    to->has_only_documents = json_in_bool(from, "only_documents", false);
     return !from || (hash_from_hex(&to->bundle, json_in_str(from, "bundle", "")) == 0 &&
                      hash_from_hex(&to->tree, json_in_str(from, "tree", "")) == 0);
 }

@@ -26,7 +26,8 @@ struct given_solution {
     struct hash bundle, tree;
     uint64_t source_bytes;
     uint32_t file_count;
-    char *problem; /* why it cannot be used, as the words behind the key; or NULL */
+    bool has_only_documents; /* documents.h */
+    char *problem;           /* why it cannot be used, as the words behind the key; or NULL */
 };
 
 struct given {

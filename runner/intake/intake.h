@@ -40,6 +40,7 @@ struct intake_project {
     uint64_t source_bytes;
     uint32_t file_count;
     uint32_t python_count; /* of them Python files */
+    bool has_only_documents; /* documents.h */
     struct given *given; /* what an instructor's tests hold (given.h); else NULL */
     char *source;        /* a repository's URL, or what a course platform called it; else NULL */
     bool is_clusters;    /* the failure is not the project's fault */

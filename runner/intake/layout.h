@@ -18,6 +18,7 @@
 
 #include "proto/base/json.h"
 #include "runner/intake/archive.h"
+#include "runner/intake/documents.h"
 #include "runner/intake/intake.h"
 #include "runner/intake/layout_platform.h"
 
@@ -47,6 +48,7 @@ struct layout_project {
     size_t strip;        /* bytes to drop from the front of each path */
     uint32_t file_count; /* kept files and links, folders not counted */
     uint32_t python_count; /* of them Python files */
+    struct documents documents;
     uint64_t size_bytes; /* declared, kept */
     char *failure;       /* why it cannot run although the others can; NULL for none */
     const char *reason;  /* static, kebab-case; set with `failure` */

@@ -95,6 +95,8 @@ static void write_project(struct json_out *json, const struct layout_project *pr
         json_out_key_bool(json, "tests", true);
     json_out_key_uint(json, "file_count", project->file_count);
     json_out_key_uint(json, "python_count", project->python_count);
+    if (documents_are_all(project->documents))
+        json_out_key_bool(json, "only_documents", true);
     json_out_key_uint(json, "source_bytes", project->size_bytes);
     if (project->failure) {
         json_out_key_str(json, "reason", project->reason);
@@ -227,6 +229,7 @@ static int read_project(struct intake_project *out, const json_t *object, const 
     out->student = read_student(object);
     out->file_count = (uint32_t)files;
     out->python_count = (uint32_t)python;
+    out->has_only_documents = json_in_bool(object, "only_documents", false);
     if (failure) {
         const char *reason = find_reason(json_in_str(object, "reason", NULL));
         out->failure = mem_strdup(failure);

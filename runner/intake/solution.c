@@ -5,6 +5,7 @@
 #include "proto/base/opt.h"
 #include "proto/base/path.h"
 #include "runner/intake/bundle_walk.h"
+#include "runner/intake/documents.h"
 #include "runner/intake/layout.h"
 
 #include <fcntl.h>
@@ -14,6 +15,7 @@
 #define REST_FILE "rest.zst.tmp"
 
 struct splitter {
+    struct documents documents; /* of the solution */
     const struct given *given;
     struct opt_list said, places; /* each entry as it is written, and as a path in the bundle */
     bool is_found[OPT_LIST_MAX];
@@ -132,6 +134,9 @@ static int begin_item(void *arg, const struct tar_item *item, struct err *err)
     snprintf(self->moved.path, sizeof self->moved.path, "%s", path);
     self->solution.file_count += item->kind == ARCHIVE_FILE;
     self->solution.source_bytes += item->size_bytes;
+    if (item->kind != ARCHIVE_FOLDER)
+        documents_note(&self->documents, path);
+    self->solution.has_only_documents = documents_are_all(self->documents);
     return bundle_writer_item(self->writer, &self->moved, err);
 }
 
