@@ -11,6 +11,7 @@
 
 #define PATH_SHOWN  200
 #define FIELD_SHOWN 300
+#define CLOCK_OFF_S 2 /* well above the error of the measurement */
 
 struct mesh_options {
     struct verb_shared shared;
@@ -96,6 +97,18 @@ static void warn_of_node(json_t *warnings, const json_t *node)
         warn(warnings, name_of(node),
              " sees different members than this node: if that lasts, some nodes cannot reach each "
              "other");
+}
+
+static void warn_of_clock(json_t *warnings, const json_t *node)
+{
+    double ahead_s = json_in_real(node, "clock_ahead_s", 0);
+    double off_s = ahead_s < 0 ? -ahead_s : ahead_s;
+    owned_mem char *text = mem_printf(
+        " has a clock that is %.0f s %s this node's: synchronise the clocks, because deadlines "
+        "depend on them",
+        off_s, ahead_s < 0 ? "behind" : "ahead of");
+    if (off_s >= CLOCK_OFF_S)
+        warn(warnings, name_of(node), text);
 }
 
 static void warn_of_copies(json_t *warnings, const json_t *node)
@@ -193,6 +206,7 @@ static json_t *find_warnings(const json_t *nodes)
     json_array_foreach(nodes, i, node)
     {
         warn_of_node(warnings, node);
+        warn_of_clock(warnings, node);
         warn_of_copies(warnings, node);
         warn_of_losses(warnings, node);
         if (json_object_get(node, "counters"))

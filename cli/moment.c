@@ -95,8 +95,13 @@ int moment_read(const char *text, const char *zone, struct buf *out, struct err 
     if (rest == NULL || (*rest != '\0' && !read_offset(rest, &offset_s)))
         return err_set(err, ERR_INVALID,
                        "\"%.40s\" is not a date and a time such as \"2027-03-01 23:59\"", text);
-    if (*rest == '\0' &&
-        (moment_check_zone(zone, err) != 0 || find_offset(clock, zone, text, &offset_s, err) != 0))
+    if (*rest == '\0' && is_named(zone) && !is_known(zone))
+        return err_set(err, ERR_INVALID,
+                       "the time is read in \"%.60s\", but this machine has no time zone of that "
+                       "name; add the UTC offset, as in \"%.40s+HH:MM\", or give another name of "
+                       "the zone with --time-zone",
+                       zone, text);
+    if (*rest == '\0' && find_offset(clock, zone, text, &offset_s, err) != 0)
         return err->code;
     char words[40] = "";
     struct tm tm = {0};

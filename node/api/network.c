@@ -241,6 +241,8 @@ static void put_peer(struct json_out *out, const struct backend *self, const str
     const struct wire_load *load =
         swim_load(host_members(self->config.host), id_node_short(&view->member.node));
     json_out_key_uint(out, "rtt_ms", view->rtt_ms);
+    if (view->has_clock && view->member.st <= WIRE_STATE_SUSPECT)
+        json_out_key_real(out, "clock_ahead_s", (double)view->clock_ahead_ms / 1e3, 3);
     if (view->heard_ms)
         put_ago(out, "heard_s", view->heard_ms);
     json_out_key_bool(out, "agrees", view->agrees);

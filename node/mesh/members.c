@@ -202,7 +202,9 @@ static void act(struct mesh *self, const struct swim_effect *effect)
 void members_step(struct mesh *self, const struct swim_event *event)
 {
     struct swim_out out = {0};
-    swim_step(self->swim, event, &out);
+    struct swim_event dated = *event;
+    dated.wall_ms = self->wall_ms;
+    swim_step(self->swim, &dated, &out);
     for (size_t i = 0; i < out.count; i++)
         act(self, &out.effects[i]);
     swim_out_fini(&out);

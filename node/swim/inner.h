@@ -75,8 +75,10 @@ struct member {
     uint64_t flap_ms[FLAPS_MAX];
     uint64_t shash_since_ms; /* 0: same as ours */
     uint64_t shash_told_ms;
+    int64_t clock_ahead_ms;
     uint64_t accused_by; /* of DEAD */
     uint32_t rtt8;       /* smoothed round trip in 1/8 ms, + 1; 0 unknown */
+    bool has_clock;
     uint32_t hash;       /* its part of mhash */
     uint8_t why;         /* of DEAD */
     uint8_t load_sent;
@@ -109,6 +111,7 @@ struct probe {
     struct wire_addr addr;
     struct wire_addr asker; /* RELAY */
     uint64_t sent_ms;
+    uint64_t sent_wall_ms; /* unlike `sent_ms`, not shifted after a pause */
     uint64_t next_ms; /* of the next stage */
     uint64_t end_ms;
     uint32_t seq;
@@ -142,6 +145,7 @@ struct swim {
     uint32_t faults;
     uint32_t shash[WIRE_VERSION_MAX]; /* as in struct swim_event */
     uint64_t now_ms;
+    uint64_t wall_ms;
     uint64_t deadline_ms;
     struct swim_stats stats;
 
@@ -329,7 +333,7 @@ void probe_eager(struct swim *self, struct member *member, uint32_t delay_ms, bo
 void probe_candidate(struct swim *self, uint64_t node, const struct wire_addr *addr);
 void probe_contact(struct swim *self, uint64_t node, const struct wire_addr *addr);
 void probe_relay(struct swim *self, const struct wire_preq *preq, const struct wire_addr *asker);
-void probe_ack(struct swim *self, uint32_t seq, uint64_t from);
+void probe_ack(struct swim *self, const struct wire_ack *ack, uint64_t from);
 void probe_nack(struct swim *self, uint32_t seq);
 void probe_connected(struct swim *self, uint32_t seq);
 void probe_refused(struct swim *self, uint32_t seq);

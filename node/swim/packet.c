@@ -49,7 +49,7 @@ static void hear_message(struct swim *self, struct heard *heard, struct wire_msg
         break;
     case WIRE_ACK:
         heard->is_answer = true;
-        probe_ack(self, msg->ack.seq, event->node);
+        probe_ack(self, &msg->ack, event->node);
         break;
     case WIRE_NACK:
         probe_nack(self, msg->nack.seq);
@@ -107,7 +107,7 @@ static void answer_pings(struct swim *self, const struct heard *heard, const str
 {
     for (size_t i = 0; i < heard->ping_count; i++) {
         struct wire_msg answer[2] = {
-            {.kind = WIRE_ACK, .ack = {.seq = heard->pings[i].seq}},
+            {.kind = WIRE_ACK, .ack = {.seq = heard->pings[i].seq, .wall_ms = self->wall_ms}},
             {.kind = WIRE_ALIVE, .alive = self->me->record},
         };
         answer[1].alive.st = WIRE_STATE_ALIVE;

@@ -10,6 +10,7 @@
 
 #define CANDIDATE_TRIES 3
 #define ASKS_MAX        64 /* strangers asked at once who they are */
+#define CLOCK_RTT_MS    1000 /* a longer round trip says too little about a clock */
 
 static uint32_t scaled_period(const struct swim *self)
 {
@@ -59,6 +60,7 @@ static void send_ping(struct swim *self, struct probe *probe)
         {.kind = WIRE_ALIVE, .alive = self->me->record},
     };
     probe->sent_ms = self->now_ms;
+    probe->sent_wall_ms = self->wall_ms;
     const struct member *to = probe->node ? table_find(self, probe->node) : NULL;
     rumor_send(self, &probe->addr, to, first, probe->kind == PROBE_CONTACT ? 2 : 1);
 }
@@ -278,9 +280,21 @@ static void note_rtt(struct swim *self, const struct probe *probe, uint64_t from
         member->rtt8 = (uint32_t)((7 * (uint64_t)(member->rtt8 - 1) + sample) / 8) + 1;
 }
 
-void probe_ack(struct swim *self, uint32_t seq, uint64_t from)
+/* The peer has read its clock at about the middle of the round trip. */
+static void note_clock(struct swim *self, const struct probe *probe, uint64_t from,
+                       uint64_t wall_ms)
 {
-    struct probe *probe = probe_find(self, seq);
+    struct member *member = table_find(self, from);
+    uint64_t rtt_ms = self->wall_ms - probe->sent_wall_ms;
+    if (!member || rtt_ms > CLOCK_RTT_MS)
+        return;
+    member->has_clock = wall_ms && self->wall_ms;
+    member->clock_ahead_ms = (int64_t)(wall_ms + rtt_ms / 2 - self->wall_ms);
+}
+
+void probe_ack(struct swim *self, const struct wire_ack *ack, uint64_t from)
+{
+    struct probe *probe = probe_find(self, ack->seq);
     if (!probe || probe->stage == STAGE_WAITING)
         return;
     if (probe->node != 0 && from != probe->node &&
@@ -289,6 +303,8 @@ void probe_ack(struct swim *self, uint32_t seq, uint64_t from)
         return;
     if (probe->stage == STAGE_DIRECT && probe->tries == 0)
         note_rtt(self, probe, from);
+    if (from == probe->node && probe->tries == 0)
+        note_clock(self, probe, from, ack->wall_ms);
     if (probe->kind == PROBE_RELAY)
         answer_asker(self, probe, WIRE_ACK);
     if (probe->kind == PROBE_CONTACT)

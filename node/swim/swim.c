@@ -270,6 +270,7 @@ void swim_step(struct swim *self, const struct swim_event *event, struct swim_ou
     self->out = out;
     if (event->now_ms > self->now_ms)
         self->now_ms = event->now_ms;
+    self->wall_ms = event->wall_ms;
     if (self->has_begun && self->deadline_ms != NEVER &&
         self->now_ms > self->deadline_ms + self->timing.pause_ms)
         make_up_for(self, self->now_ms - self->deadline_ms);

@@ -142,6 +142,7 @@ enum swim_event_kind {
 struct swim_event {
     enum swim_event_kind kind;
     uint64_t now_ms; /* monotonic, never smaller than before */
+    uint64_t wall_ms; /* only compared with the clocks of others; 0: unknown */
     uint64_t node;
     uint64_t boot;
     struct wire_addr addr;
@@ -235,6 +236,8 @@ struct swim_view {
     unsigned version;          /* spoken with it; 0: it is not compatible */
     bool agrees;               /* its last packet had our table's digest */
     uint32_t rtt_ms;           /* smoothed; 0 unknown, 1 at least when known */
+    bool has_clock;            /* false until measured, and for an earlier release */
+    int64_t clock_ahead_ms;    /* of its wall clock over ours, within half a second */
     uint64_t heard_ms;         /* of its last packet; 0 never */
     uint64_t state_since_ms;   /* in this state */
     uint64_t differs_since_ms; /* its store's digest is not ours; 0: it is, or none was heard */

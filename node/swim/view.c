@@ -13,6 +13,8 @@ static void view(const struct swim *self, const struct member *member, struct sw
         .is_compatible = member_is_compatible(self, member),
         .version = member_version(self, member),
         .agrees = is_self || member->agrees,
+        .has_clock = member->has_clock,
+        .clock_ahead_ms = member->clock_ahead_ms,
         .rtt_ms = member->rtt8 == 0 ? 0 : (member->rtt8 - 1) / 8 + 1,
         .heard_ms = is_self ? self->now_ms : member->heard_ms,
         .state_since_ms = member->since_ms,

@@ -182,6 +182,7 @@ struct wire_ping {
 
 struct wire_ack { /* also NACK */
     uint32_t seq;
+    uint64_t wall_ms; /* the sender's clock, in the direct response to a PING; else 0 */
 };
 
 struct wire_preq {

@@ -132,7 +132,7 @@ PART_SHAPE(clone, wire_clone, U32(wire_clone, p), U8(wire_clone, phase), U64(wir
            U32(wire_clone, objects), U16(wire_clone, tries));
 
 FIELDS(ping, U32(wire_ping, seq), TARGET(wire_ping, target));
-FIELDS(ack, U32(wire_ack, seq));
+FIELDS(ack, U32(wire_ack, seq), U64(wire_ack, wall_ms));
 FIELDS(preq, U32(wire_preq, seq), ID(wire_preq, target), ADDR(wire_preq, addr));
 FIELDS(suspect, ID(wire_rumor, node), U64(wire_rumor, gen), U32(wire_rumor, ver),
        ID(wire_rumor, from));

@@ -31,6 +31,8 @@ struct said { /* a message in a datagram */
     uint8_t why;
 };
 
+#define WALL_MS UINT64_C(1800000000000) /* the wall clock when `now_ms` is 0 */
+
 struct change {
     uint64_t at_ms;
     uint64_t node;
@@ -156,6 +158,7 @@ static inline void keep_packet(const struct swim_effect *effect)
 static inline void step(struct swim_event event)
 {
     event.now_ms = now_ms;
+    event.wall_ms = WALL_MS + now_ms;
     swim_step(swim, &event, &out);
     size_t first = said_count;
     uint32_t refused[64];

@@ -262,6 +262,25 @@ static void silence_is_asked_around(void **unused)
     assert_int_equal(change_count, 0);
 }
 
+static void an_ack_shows_the_clock_of_its_sender(void **unused)
+{
+    (void)unused;
+    struct swim_view view;
+    given_members(4);
+    answers[2] = false;
+    while (count_to(WIRE_PING, 2) == 0)
+        wait_ms(1);
+    const struct said ping = *find_said(WIRE_PING, 2);
+    wait_ms(20);
+    tell(2, (struct wire_msg){.kind = WIRE_ACK,
+                              .ack = {ping.seq, WALL_MS + (ping.at_ms + now_ms) / 2 - 90000}});
+    assert_true(swim_member(swim, id_of(2), &view) && view.has_clock);
+    assert_in_range(-view.clock_ahead_ms, 90000, 90001);
+    answers[2] = true; /* without a clock, as an earlier release does */
+    wait_ms(10000);
+    assert_true(swim_member(swim, id_of(2), &view) && !view.has_clock);
+}
+
 static void an_answer_of_somebody_else_is_none(void **unused)
 {
     (void)unused;
@@ -437,6 +456,7 @@ int main(void)
         row(an_answer_of_somebody_else_is_none),
         row(relays_that_are_silent_too_make_us_doubt_ourselves),
         row(ill_health_slows_our_probes_and_successes_heal_it),
+        row(an_ack_shows_the_clock_of_its_sender),
         row(we_ping_in_place_of_others),
         row(pings_for_others_are_not_ours_to_answer),
         row(a_node_that_was_stopped_doubts_itself_first),

@@ -197,7 +197,7 @@ static void what_a_later_version_adds_is_skipped(void **unused)
 {
     (void)unused;
     struct wire_msg out;
-    assert_int_equal(decode("\x94\x02\x07\x93\x01\x02\x03\xa1x", 9, &out), 0); /* ACK */
+    assert_int_equal(decode("\x95\x02\x07\x00\x93\x01\x02\x03\xa1x", 10, &out), 0); /* ACK */
     assert_int_equal(out.kind, WIRE_ACK);
     assert_int_equal(out.ack.seq, 7);
     wire_msg_fini(&out);
