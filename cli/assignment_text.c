@@ -146,6 +146,7 @@ void assignment_put_head(const json_t *assignment, struct buf *out)
 static void put_remarks(const json_t *assignment, const json_t *student, struct buf *out)
 {
     const json_t *counted = json_object_get(student, "counted");
+    const json_t *attention = json_object_get(student, "attention");
     int64_t late_days = json_in_int(counted, "late_days", 0);
     bool is_adjusted = json_in_bool(student, "adjusted", false);
     if (strcmp(json_in_str(counted, "status", "marked"), "marked") != 0) {
@@ -160,11 +161,16 @@ static void put_remarks(const json_t *assignment, const json_t *student, struct 
     } else if (is_adjusted) {
         buf_puts(out, "; set by hand");
     }
-    if (json_in_bool(json_object_get(student, "adjustment"), "outdated", false))
+    if (attention == NULL && /* a node of an earlier release */
+        json_in_bool(json_object_get(student, "adjustment"), "outdated", false))
         buf_puts(out, "; the automatic mark has changed since");
     if (json_in_str(student, "deadline", NULL) != NULL) {
         buf_puts(out, "; extended to ");
         put_time(assignment, student, "deadline", out);
+    }
+    for (size_t i = 0; i < json_array_size(attention); i++) {
+        buf_puts(out, i == 0 ? "; attention: " : " ");
+        put_field(json_array_get(attention, i), "message", out);
     }
 }
 
