@@ -10,6 +10,7 @@
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 
+#include <assert.h>
 #include <string.h>
 
 static void on_added(void *arg)
@@ -36,7 +37,7 @@ static struct enrolled person_of(const struct doc_project *project)
                                         .platform = student->platform}};
 }
 
-/* The projects of the download, and their students as the roster is now. */
+/* The projects of the download, and their students in the roster of `ledger`. */
 struct paired {
     const struct ledger *ledger;
     struct doc_project *projects; /* borrow from the submission */
@@ -52,14 +53,11 @@ static void paired_fini(struct paired *self)
 }
 #define owned_paired __attribute__((cleanup(paired_fini))) struct paired
 
-static int pair(struct paired *out, const struct assignment_request *self, struct err *err)
+static void pair(struct paired *out, const struct ledger *ledger, const struct intake_result *sent)
 {
-    const struct intake_result *sent = self->download;
     *out =
-        (struct paired){.ledger = assignment_of_id(self->pending.request.backend, self->id, err),
+        (struct paired){.ledger = ledger,
                         .projects = mem_new_array(sent->project_count + 1, sizeof *out->projects)};
-    if (!out->ledger)
-        return ERR_NOT_FOUND;
     for (const struct intake_project *from = sent->projects;
          from < sent->projects + sent->project_count; from++)
         if (!from->failure)
@@ -73,7 +71,6 @@ static int pair(struct paired *out, const struct assignment_request *self, struc
                                      .student = from->student};
     out->pairs =
         pairing_find(out->ledger->assignment, out->projects, out->project_count, &out->count);
-    return 0;
 }
 
 /* Returns NULL if the roster lacks even the student of person_of(). */
@@ -147,14 +144,13 @@ static void note_added(struct edits *edits, const struct pairing *pair,
 }
 
 /* The time identifies an attempt, so it differs for each project. */
-static void add_attempts(struct assignment_request *self)
+static void draft_attempts(struct assignment_request *self)
 {
-    struct err err = ERR_INIT;
+    owned_forecast enrolled;
     owned_paired paired;
-    if (pair(&paired, self, &err)) {
-        assignment_request_refuse(self, &err);
-        return;
-    }
+    bool is_readable = assignment_request_forecast(self, &enrolled);
+    assert(is_readable); /* the edits only add students */
+    pair(&paired, &enrolled.ledger, self->download);
     uint64_t first_ms = clock_wall_ms() - paired.project_count;
     for (const struct pairing *at = paired.pairs; at < paired.pairs + paired.count; at++) {
         const struct doc_project *project = &paired.projects[at->project];
@@ -172,6 +168,10 @@ static void add_attempts(struct assignment_request *self)
                     project, NULL, &draft);
         hand_ins_add(&self->batch, &draft, 0);
     }
+}
+
+static void add_attempts(struct assignment_request *self)
+{
     hand_ins_start(&self->batch, self->pending.request.backend, on_added, self);
 }
 
@@ -195,22 +195,28 @@ static void enrol_strangers(void *arg, const struct submit *submit)
     struct assignment_request *self = arg;
     struct err err = ERR_INIT;
     owned_enrolment strangers = {.are_new = true};
+    const struct ledger *ledger = assignment_of_id(self->pending.request.backend, self->id, &err);
+    if (!ledger) {
+        assignment_request_refuse(self, &err);
+        return;
+    }
     owned_paired paired;
     self->download = &submit->unpacked[SUBMIT_PROJECTS];
-    int rc = pair(&paired, self, &err);
+    pair(&paired, ledger, self->download);
     for (size_t i = 0; i < paired.count; i++) {
         const struct doc_project *project = &paired.projects[paired.pairs[i].project];
         const struct enrolled person = person_of(project);
         if (!why_unclear(&paired.pairs[i], project) && !row_of(&paired, &paired.pairs[i]))
             enrolment_add(&strangers, &person);
     }
-    if (rc || edits_enrol(&self->edits, assignment_request_doc(self), &strangers, false, &err)) {
+    if (edits_enrol(&self->edits, assignment_request_doc(self), &strangers, false, &err)) {
         assignment_request_refuse(self, &err);
         return;
     }
     note_left_out(&self->edits, self->download,
                   store_find(self->pending.request.backend->config.store,
                              paired.ledger->assignment->tests.id, NULL));
+    draft_attempts(self);
     assignment_request_store(self, add_attempts);
 }
 

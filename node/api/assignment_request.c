@@ -97,6 +97,7 @@ static void fini(struct pending *pending)
         submit_job_free(self->job);
     hand_ins_fini(&self->batch);
     edits_fini(&self->edits);
+    impact_fini(&self->changes);
     if (self->texts[TEXT_TOKEN].capacity > 0)
         explicit_bzero(self->texts[TEXT_TOKEN].data, self->texts[TEXT_TOKEN].capacity);
     for (size_t i = 0; i < ASSIGNMENT_TEXTS; i++)
@@ -117,6 +118,7 @@ struct assignment_request *assignment_request_new(const struct request *request,
     struct assignment_request *self = pending_new(request, &kind, sizeof *self);
     const char *older = find_older(request->backend);
     self->id = id;
+    self->is_dry_run = request_is_dry_run(request);
     self->edits.older = older ? mem_strdup(older) : NULL;
     self->edits.now_ms = people_next_rev(request->backend, NULL, "");
     return self;
@@ -162,17 +164,47 @@ void assignment_request_show(struct assignment_request *self, int status)
     json_out_init(&out, &text);
     json_out_open_object(&out);
     assignment_json_head(&shown, &out);
-    json_out_key(&out, "notes");
-    json_out_open_array(&out);
-    for (size_t i = 0; i < self->edits.notes.count; i++)
-        json_out_str(&out, self->edits.notes.items[i]);
-    json_out_close_array(&out);
+    impact_put(&self->changes, &self->edits.notes, &out);
     assignment_json_students(&shown, NULL, &out);
     json_out_close_object(&out);
     assignment_request_respond(self, status, &text);
 }
 
+static void show_dry_run(struct assignment_request *self)
+{
+    owned_buf text = BUF_INIT;
+    struct json_out out;
+    json_out_init(&out, &text);
+    json_out_open_object(&out);
+    impact_put(&self->changes, &self->edits.notes, &out);
+    json_out_close_object(&out);
+    assignment_request_respond(self, 200, &text);
+}
+
 /* ---- storing --------------------------------------------------------------------------------- */
+
+bool assignment_request_forecast(const struct assignment_request *self, struct forecast *out)
+{
+    size_t count;
+    owned_mem struct marking *runs = classes_runs(self->pending.request.backend, self->id, &count);
+    runs = mem_resize(runs, count + hand_ins_count(&self->batch) + 1, sizeof *runs);
+    for (size_t i = 0; i < hand_ins_count(&self->batch); i++)
+        runs[count++] = hand_ins_marking(&self->batch, i);
+    return forecast_init(out, assignment_request_doc(self), &self->edits, runs, count);
+}
+
+/* An assignment that is being created or deleted has none. */
+static void find_changes(struct assignment_request *self)
+{
+    const struct backend *backend = self->pending.request.backend;
+    const struct ledger *before = classes_find(backend, self->id);
+    owned_forecast after = {0};
+    if (!before || !assignment_request_forecast(self, &after))
+        return;
+    const struct doc *review = reviews_find(backend, self->id);
+    impact_find(&self->changes, (struct impact_side){before, review},
+                (struct impact_side){&after.ledger, review});
+}
 
 static void on_stored(void *arg, bool is_stored)
 {
@@ -191,6 +223,11 @@ static void on_stored(void *arg, bool is_stored)
 
 void assignment_request_store(struct assignment_request *self, assignment_request_fn *then)
 {
+    find_changes(self);
+    if (self->is_dry_run) {
+        show_dry_run(self);
+        return;
+    }
     self->then = then;
     self->storing = 1;
     for (size_t at = 0; at < self->edits.count; at += FACTS_AT_ONCE) {
@@ -226,6 +263,7 @@ struct assignment_request *assignment_request_open(const struct request *request
         return NULL;
     struct submit_input *input = submit_job_input(job);
     input->kind = kind;
+    input->is_dry_run = request_is_dry_run(request);
     input->viewer = request->viewer;
     input->who = who.id;
     struct assignment_request *self = assignment_request_new(request, id);

@@ -4,7 +4,7 @@
 #define NODE_API_ASSIGNMENT_REQUEST_H
 
 #include "node/api/assignment_json.h"
-#include "node/assignments/edits.h"
+#include "node/assignments/impact.h"
 #include "node/request/pending.h"
 #include "node/submit/hand_ins.h"
 #include "node/submit/receiver.h"
@@ -18,7 +18,9 @@ typedef void assignment_request_fn(struct assignment_request *self_owned);
 struct assignment_request {
     struct pending pending;
     uint64_t id; /* of the assignment */
+    bool is_dry_run;
     struct edits edits;
+    struct impact changes; /* set by assignment_request_store() */
     struct hand_ins batch;
     uint64_t student;
     const struct intake_result *download; /* borrowed from the job */
@@ -65,10 +67,14 @@ void assignment_request_refuse(struct assignment_request *self_owned, const stru
 void assignment_request_respond(struct assignment_request *self_owned, int status,
                                 struct buf *text);
 
-/* Responds with the assignment, and with the notes of `edits`. */
+/* Responds with the assignment, the changes and the notes. */
 void assignment_request_show(struct assignment_request *self_owned, int status);
 
-/* Stores the facts of `edits`, and calls `then` when they are durable. */
+/* forecast_init() with the facts of `edits` and the runs of `batch`. The assignment must exist. */
+bool assignment_request_forecast(const struct assignment_request *self, struct forecast *out);
+
+/* Finds the `changes` that `edits` and `batch` make. A dry run responds with them, and ends. Any
+ * other request stores the facts, and calls `then` when they are durable. */
 void assignment_request_store(struct assignment_request *self_owned, assignment_request_fn *then);
 
 /* ---- forms ----------------------------------------------------------------------------------- */

@@ -78,8 +78,9 @@ static void store_tests(struct assignment_request *self, const struct submit *su
     for (size_t i = 0; i < req->remark_count; i++)
         edits_note_about(&self->edits, req->remarks[i].path, req->remarks[i].why);
     edits_set_tests(&self->edits, doc, submit->outcome.id, req->grading);
-    log_info("assignment_tests", "id=%" PRIu64 " tests=%" PRIu64 " user=%s", self->id,
-             submit->outcome.id, self->pending.request.viewer.name);
+    if (!self->is_dry_run)
+        log_info("assignment_tests", "id=%" PRIu64 " tests=%" PRIu64 " user=%s", self->id,
+                 submit->outcome.id, self->pending.request.viewer.name);
     assignment_request_store(self, then);
 }
 

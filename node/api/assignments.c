@@ -208,8 +208,9 @@ void assignments_change(struct http_exchange *x, void *arg)
     if (settings.is_published && !assignment->settings.is_published && ledger->pending > 0)
         edits_note(&self->edits,
                    mem_printf("Attempts that still wait for their mark: %zu.", ledger->pending));
-    log_info("assignment_changed", "id=%" PRIu64 " published=%d user=%s", self->id,
-             settings.is_published, request.viewer.name);
+    if (!self->is_dry_run)
+        log_info("assignment_changed", "id=%" PRIu64 " published=%d user=%s", self->id,
+                 settings.is_published, request.viewer.name);
     assignment_request_store(self, show_changed);
 }
 
@@ -226,7 +227,9 @@ void assignments_retry(struct http_exchange *x, void *arg)
     edits_retry(&self->edits, assignment_request_doc(self));
     if (ledger->pending + ledger->stalled == 0)
         edits_note(&self->edits, mem_strdup("No attempt waits for a mark, so nothing runs again."));
-    log_info("assignment_changed", "id=%" PRIu64 " retry=1 user=%s", self->id, request.viewer.name);
+    if (!self->is_dry_run)
+        log_info("assignment_changed", "id=%" PRIu64 " retry=1 user=%s", self->id,
+                 request.viewer.name);
     assignment_request_store(self, show_changed);
 }
 
@@ -250,6 +253,7 @@ static void show_student(struct assignment_request *self)
     json_out_key_str(&out, "name", student->name);
     json_out_key_str(&out, "deadline", student->extension.text);
     json_out_key_str(&out, "link", write_link(backend, ledger->assignment, student, link));
+    impact_put(&self->changes, &self->edits.notes, &out);
     json_out_close_object(&out);
     assignment_request_respond(self, 200, &text);
 }
@@ -272,7 +276,7 @@ void assignments_change_student(struct http_exchange *x, void *arg)
         assignment_request_refuse(self, &err);
         return;
     }
-    if (self->edits.count > 0)
+    if (self->edits.count > 0 && !self->is_dry_run)
         log_info("student_changed", "id=%" PRIu64 " student=%" PRIu64 " revoked=%d user=%s",
                  self->id, self->student, json_in_bool(changes, "revoke", false),
                  request.viewer.name);

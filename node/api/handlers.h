@@ -10,6 +10,7 @@ request_doc_fn cancel_or_purge;
 
 /* review.c: adjusted marks, and the name of an evaluation */
 request_doc_fn review_put_mark, review_delete_mark, review_put_name;
+http_handler_fn review_preview;
 
 /* execute.c, eval.c: scripts */
 extern const struct http_form execute_form;

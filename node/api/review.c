@@ -1,6 +1,7 @@
 /* review: the routes that adjust a mark, and rename an evaluation. */
 #include "node/marks/review.h"
 
+#include "node/api/assignment_request.h"
 #include "node/api/handlers.h"
 #include "node/marks/mark.h"
 #include "node/marks/names.h"
@@ -8,6 +9,7 @@
 #include "node/report/reviews.h"
 #include "node/report/viewing.h"
 #include "node/request/classes.h"
+#include "node/request/lookup.h"
 #include "node/request/pending.h"
 #include "proto/base/clock.h"
 #include "proto/base/log.h"
@@ -112,6 +114,22 @@ static const struct summary_project *find_project(const struct request *request,
     return absent;
 }
 
+/* Writes nothing unless `id` is an assignment. */
+static void put_changes(const struct backend *backend, uint64_t id,
+                        const struct review_change *change, struct json_out *out)
+{
+    const struct ledger *ledger = classes_find(backend, id);
+    if (!ledger)
+        return;
+    const struct doc *review = reviews_find(backend, id);
+    struct doc *edited = doc_with_facts(review, review_id(id), change->facts, change->count);
+    owned_impact changes = {0};
+    impact_find(&changes, (struct impact_side){ledger, review},
+                (struct impact_side){ledger, edited});
+    impact_put(&changes, &(struct opt_list){0}, out);
+    doc_free(edited);
+}
+
 /* A NULL `adjustment` removes the project's. */
 static void adjust(const struct request *request, const struct doc *doc,
                    const struct summary_project *project, struct adjustment *adjustment)
@@ -130,7 +148,13 @@ static void adjust(const struct request *request, const struct doc *doc,
         adjustment->at_ms = change.facts[0].rev;
         adjustment_put(adjustment, false, false, &out);
     }
+    put_changes(request->backend, doc->id, &change, &out);
     json_out_close_object(&out);
+    if (request_is_dry_run(request)) {
+        buf_putc(&response, '\n');
+        http_reply_json(request->x, 200, &response);
+        return;
+    }
     log_info("mark_adjusted", "id=%" PRIu64 " project=%" PRIu32 " removed=%d peer=%s user=%s",
              doc->id, project->p, !adjustment, http_peer(request->x),
              request->viewer.name[0] ? request->viewer.name : "anonymous");
@@ -171,6 +195,18 @@ void review_put_mark(const struct request *request, const struct doc *doc)
 void review_delete_mark(const struct request *request, const struct doc *doc)
 {
     viewing_handle(request, doc, AUDIENCE_STAFF, delete_mark);
+}
+
+void review_preview(struct http_exchange *x, void *arg)
+{
+    const struct route *route = http_route_data(x);
+    struct request request = request_of(arg, x);
+    struct err err = ERR_INIT;
+    const struct ledger *ledger = assignment_in_path(&request, &err);
+    if (ledger)
+        lookup_id(&request, ledger->assignment->id, route->with_doc);
+    else
+        http_reply_problem(x, &err);
 }
 
 /* ---- the name -------------------------------------------------------------------------------- */

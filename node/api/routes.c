@@ -31,6 +31,9 @@
 /* A repeated hand-in would get a later time. Nginx gives up sending a body after 60 s. */
 #define PATIENT .http.gate_ms = 50000
 
+/* Has a path of its own, because an older node would ignore a query and apply the edit. */
+#define DRY_RUN .is_dry_run = true
+
 #define SMALL  (16 << 10)
 #define SCRIPT (2 << 20)
 
@@ -85,6 +88,22 @@ const struct route api_routes[] = {
     ROUTE("POST",   "/assignments/:assignment/retry",     ACCESS_TEACH,   CALL(assignments_retry)),
     ROUTE("PUT",    "/assignments/:assignment/students/:student", ACCESS_TEACH,
           CALL(assignments_change_student), BODY(SMALL)),
+    ROUTE("PUT",    "/assignments/:assignment/preview",                   ACCESS_TEACH, DRY_RUN,
+          CALL(assignments_change), BODY(SMALL)),
+    ROUTE("POST",   "/assignments/:assignment/preview/tests",             ACCESS_TEACH, DRY_RUN,
+          FILES(assignments_set_tests, assignments_tests_form)),
+    ROUTE("POST",   "/assignments/:assignment/preview/roster",            ACCESS_TEACH, DRY_RUN,
+          FILES(assignments_enrol, assignments_roster_form)),
+    ROUTE("POST",   "/assignments/:assignment/preview/download",          ACCESS_TEACH, DRY_RUN,
+          FILES(assignments_add_download, assignments_download_form)),
+    ROUTE("POST",   "/assignments/:assignment/preview/retry",             ACCESS_TEACH, DRY_RUN,
+          CALL(assignments_retry)),
+    ROUTE("PUT",    "/assignments/:assignment/preview/students/:student", ACCESS_TEACH, DRY_RUN,
+          CALL(assignments_change_student), BODY(SMALL)),
+    ROUTE("PUT",    "/assignments/:assignment/preview/marks/:project",    ACCESS_TEACH, DRY_RUN,
+          CALL(review_preview), .with_doc = review_put_mark, BODY(SMALL)),
+    ROUTE("DELETE", "/assignments/:assignment/preview/marks/:project",    ACCESS_TEACH, DRY_RUN,
+          CALL(review_preview), .with_doc = review_delete_mark),
     ROUTE("GET",    "/attempts",                          ACCESS_HAND_IN, CALL(student_page_show)),
     ROUTE("POST",   "/attempts",                          ACCESS_HAND_IN, PATIENT,
           FILES(student_page_hand_in, student_page_form)),

@@ -90,6 +90,20 @@ void doc_join_facts(struct doc *doc, const struct doc_fact *facts, size_t count,
     }
 }
 
+struct doc *doc_with_facts(const struct doc *doc, uint64_t id, const struct doc_fact *facts,
+                           size_t count)
+{
+    assert(!doc || doc->id == id);
+    struct doc *copy = doc_new(id);
+    unsigned changed = 0;
+    for (size_t i = 0; doc && i < doc->fact_count; i++) {
+        make_slot(copy, i)->fact = doc->facts[i].fact;
+        copy->digest ^= doc->facts[i].fact->dig;
+    }
+    doc_join_facts(copy, facts, count, &changed);
+    return copy;
+}
+
 bool doc_has_fact(const struct doc *doc, const struct doc_fact *fact)
 {
     const struct doc_fact *old = doc_fact(doc, fact->key);

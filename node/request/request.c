@@ -51,6 +51,8 @@ struct request request_of(struct backend *backend, struct http_exchange *x)
         .backend = backend, .x = x, .viewer = viewer_of(backend, x), .action = route_of(x)->action};
 }
 
+bool request_is_dry_run(const struct request *self) { return route_of(self->x)->is_dry_run; }
+
 enum audience request_audience(const struct request *self)
 {
     if (!self->viewer.is_student)

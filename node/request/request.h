@@ -36,10 +36,14 @@ struct route {
     enum access_action action;
     enum route_gate gate;
     request_doc_fn *with_doc; /* for the handlers of lookup.h */
+    bool is_dry_run;          /* the handler reports an edit, and stores nothing */
 };
 
 /* `x` must have matched a row of the route table. */
 struct request request_of(struct backend *backend, struct http_exchange *x);
+
+/* The request must still have its exchange. */
+bool request_is_dry_run(const struct request *self);
 
 /* Says whether this node serves a route at all: a worker serves only a few. */
 bool request_is_served(const struct backend *backend, const struct route *route);

@@ -3,11 +3,21 @@
 #include "node/request/classes.h"
 #include "proto/base/mem.h"
 
+#include <assert.h>
+
 void hand_ins_add(struct hand_ins *self, struct delta *draft_owned, uint64_t files)
 {
     self->items = mem_grow(self->items, &self->capacity, self->count + 1, sizeof *self->items);
     self->items[self->count++] = (struct hand_in_item){.draft = *draft_owned, .files = files};
     *draft_owned = (struct delta){0};
+}
+
+struct marking hand_ins_marking(const struct hand_ins *self, size_t index)
+{
+    assert(index >= self->next && index < self->count);
+    const struct doc_req *req = self->items[index].draft.req;
+    return (struct marking){
+        .of = req->hand_in, .state = MARKING_RUNNING, .tree = req->projects[0].tree};
 }
 
 void hand_ins_fini(struct hand_ins *self)

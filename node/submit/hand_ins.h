@@ -35,6 +35,9 @@ void hand_ins_add(struct hand_ins *self, struct delta *draft_owned, uint64_t fil
 
 static inline size_t hand_ins_count(const struct hand_ins *self) { return self->count; }
 
+/* Before the start: the state that the run of a draft will have at first. */
+struct marking hand_ins_marking(const struct hand_ins *self, size_t index);
+
 /* `done` may be called from within this call. `self` must not move until then. */
 void hand_ins_start(struct hand_ins *self, struct backend *backend, hand_ins_done_fn *done,
                     void *arg);

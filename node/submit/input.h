@@ -32,6 +32,7 @@ const char *submit_archive_name(enum submit_archive archive);
 /* Starts as zeros, and owns all its fields. Texts are NULL if absent. */
 struct submit_input {
     enum submit_kind kind;
+    bool is_dry_run; /* ends as SUBMIT_PREVIEWED, with nothing stored or announced */
     struct viewer viewer;
     uint64_t who;       /* submitter.h */
     struct hash digest; /* of the whole request: tells a repeated request from a different one */

@@ -50,7 +50,7 @@ static int ask_for_key(struct submit *self, const struct submit_facts *facts,
 {
     (void)facts;
     (void)err;
-    if (self->input.key)
+    if (self->input.key && !self->input.is_dry_run)
         *out = (struct submit_effect){.kind = SUBMIT_ASK, .id = id_of_key(self)};
     return 0;
 }
@@ -102,6 +102,8 @@ static int store(struct submit *self, const struct submit_facts *facts, struct s
     size_t count = 0;
     (void)facts;
     (void)err;
+    if (self->input.is_dry_run)
+        return 0;
     for (size_t i = 0; i < countof(results); i++) {
         self->bundles =
             mem_resize(self->bundles, count + results[i]->project_count + 1, sizeof *self->bundles);
@@ -141,6 +143,10 @@ static int announce(struct submit *self, const struct submit_facts *facts,
                     struct submit_effect *out, struct err *err)
 {
     (void)err;
+    if (self->input.is_dry_run) {
+        self->outcome = (struct submit_outcome){.kind = SUBMIT_PREVIEWED, .id = facts->free_id};
+        return 0;
+    }
     self->outcome.id = self->input.key ? id_of_key(self) : facts->free_id;
     self->announced_req = *self->delta.req;
     self->announced_req.secret = self->sealed;
