@@ -186,16 +186,25 @@ static int preview(const struct call *self, struct http_request request, struct 
     return edit_preview(self->http, json_in_str(self->assignment, "id", ""), request, err);
 }
 
+static void print_changes(const json_t *response)
+{
+    edit_print(response);
+    if (json_object_get(response, "changes") == NULL)
+        (void)fputs("note: this node runs an earlier release, and does not report changed marks\n",
+                    stderr);
+}
+
 static int update_and_print(struct call *self, struct http_request request, struct err *err)
 {
     owned_buf out = BUF_INIT;
+    void (*print)(const json_t *) = self->assignment != NULL ? print_changes : edit_print_notes;
     if (self->options->is_dry_run)
         return preview(self, request, err);
     if (update(self, request, err) != 0)
         return err->code;
     assignment_put_head(self->assignment, &out);
     verb_say(&out);
-    edit_print(self->assignment);
+    print(self->assignment);
     return 0;
 }
 
@@ -391,6 +400,7 @@ static int change_tests(struct call *self, struct err *err)
 {
     owned_json *settings = json_object();
     owned_buf out = BUF_INIT;
+    owned_json *before = json_incref(self->assignment);
     bool had_solution = has_solution(self);
     if (send_tests(self, "/tests", self->operands[0], settings, err) != 0)
         return err->code;
@@ -405,7 +415,7 @@ static int change_tests(struct call *self, struct err *err)
     if (has_stopped_waiting(self))
         return 0;
     buf_putc(&out, '\n');
-    assignment_put_changes(self->assignment, &out);
+    assignment_put_changes(before, self->assignment, &out);
     verb_say(&out);
     return 0;
 }
@@ -545,7 +555,7 @@ static int change_student(struct call *self, const json_t *change, outcome_fn *p
     buf_putc(&line, '\n');
     verb_print(&line);
     if (json_object_get(change, "revoke") == NULL) /* scripts read the link from the last line */
-        edit_print(response);
+        print_changes(response);
     return 0;
 }
 

@@ -239,15 +239,20 @@ void assignment_put_attempts(const json_t *assignment, size_t width, struct buf 
     tabular_put(&table, width, false, out);
 }
 
-void assignment_put_changes(const json_t *assignment, struct buf *out)
+void assignment_put_changes(const json_t *earlier, const json_t *assignment, struct buf *out)
 {
     const json_t *students = json_object_get(assignment, "students");
+    const json_t *old_rows = json_object_get(earlier, "students");
+    owned_json *old_counted = json_object();
     size_t changed = 0;
+    for (size_t i = 0; i < json_array_size(old_rows); i++)
+        json_object_set(old_counted, json_in_str(json_array_get(old_rows, i), "id", ""),
+                        json_object_get(json_array_get(old_rows, i), "counted"));
     for (size_t i = 0; i < json_array_size(students); i++) {
         const json_t *student = json_array_get(students, i);
         owned_buf before = BUF_INIT;
         owned_buf now = BUF_INIT;
-        put_mark(student, "previous_mark", &before);
+        put_mark(json_object_get(old_counted, json_in_str(student, "id", "")), "mark", &before);
         put_mark(json_object_get(student, "counted"), "mark", &now);
         if (strcmp(buf_str(&before), buf_str(&now)) == 0)
             continue;

@@ -20,7 +20,7 @@ void assignment_put_students(const json_t *assignment, size_t width, struct buf 
 /* Appends a table of the attempts of its first student, as `?student=` lists them. */
 void assignment_put_attempts(const json_t *assignment, size_t width, struct buf *out);
 
-/* Appends the marks that differ from those under the previous tests, and how many they are. */
-void assignment_put_changes(const json_t *assignment, struct buf *out);
+/* Appends the automatic marks that differ from those in `earlier`, and how many they are. */
+void assignment_put_changes(const json_t *earlier, const json_t *assignment, struct buf *out);
 
 #endif

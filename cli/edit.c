@@ -40,12 +40,19 @@ static void put_changes(const json_t *changes, struct buf *out)
 void edit_print(const json_t *response)
 {
     const json_t *changes = json_object_get(response, "changes");
-    const json_t *notes = json_object_get(response, "notes");
     owned_buf out = BUF_INIT;
     if (json_array_size(changes) > 0)
         put_changes(changes, &out);
     else if (json_is_array(changes))
         buf_puts(&out, "no mark changes\n");
+    verb_say(&out);
+    edit_print_notes(response);
+}
+
+void edit_print_notes(const json_t *response)
+{
+    const json_t *notes = json_object_get(response, "notes");
+    owned_buf out = BUF_INIT;
     for (size_t i = 0; i < json_array_size(notes); i++) {
         const char *text = json_string_value(json_array_get(notes, i));
         buf_puts(&out, "note: ");

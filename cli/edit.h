@@ -20,5 +20,6 @@ int edit_preview(struct http_client *http, const char *id, struct http_request r
 /* Prints the changes and the notes of an edit that was made. `response` may be any JSON value; that
  * of an older node has no changes. */
 void edit_print(const json_t *response);
+void edit_print_notes(const json_t *response);
 
 #endif

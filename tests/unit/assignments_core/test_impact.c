@@ -125,7 +125,7 @@ static void switching_the_rules_can_reorder_attempts(void **unused)
 {
     (void)unused;
     owned_term term = {0};
-    course_init(&term.course, "{}", "Ana\n", false);
+    course_init(&term.course, "{\"attempt_rules\": 1}", "Ana\n", false);
     hand_in(&term, 0, 20, 10);
     hand_in(&term, 0, 10, 20)->of.order_ms = 21;
     set(&term, "{\"attempt_rules\": 2}",
