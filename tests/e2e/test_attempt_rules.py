@@ -5,12 +5,11 @@ import subprocess
 from pathlib import Path
 from typing import Iterator
 
+import gitserver
 import pytest
 from course import STAFF, Course, ask, mesh_with_tokens, token_options
 from gate import Gate
 from node import PROGRAM, Node, environment
-
-pytestmark = pytest.mark.ci
 
 TESTS = {"test_calc.py": "import calc\ndef test_a(): assert calc.a() > 0\ndef test_b(): assert calc.a() > 1\n"}
 HALF, FULL = ({"calc.py": f"def a(): return {value}\n"} for value in (1, 2))
@@ -31,6 +30,7 @@ def client(course: Course, command: str, *words: str, fails: bool = False) -> st
     return " ".join((done.stdout + done.stderr).split())
 
 
+@pytest.mark.ci
 def test_closing_spares_accepted_work_downloads_and_extensions(school: Node, tmp_path: Path) -> None:
     course = Course.create(school, STAFF, TESTS, "Ana Silva\n")
     receipt = course.hand_in("Ana Silva", FULL, Idempotency_Key="once")
@@ -55,6 +55,7 @@ def test_closing_spares_accepted_work_downloads_and_extensions(school: Node, tmp
     assert "hand-ins open" in client(course, "set", "--closes", "none")
 
 
+@pytest.mark.ci
 def test_a_discard_stops_the_run_and_a_restored_attempt_runs_again(school: Node) -> None:
     gate = Gate()
     held = {"calc.py": gate.script + HALF["calc.py"]}
@@ -74,6 +75,7 @@ def test_a_discard_stops_the_run_and_a_restored_attempt_runs_again(school: Node)
     assert course.students()["Ana"]["counted"]["received_at"] == receipt["received_at"]
 
 
+@pytest.mark.ci
 def test_both_sides_warn_when_an_older_node_joins_later(old_program: str, tmp_path: Path) -> None:
     with mesh_with_tokens(tmp_path, 2) as mesh:
         new, old = mesh.nodes
@@ -87,3 +89,21 @@ def test_both_sides_warn_when_an_older_node_joins_later(old_program: str, tmp_pa
         mesh.wait(lambda: "runs an earlier release" in str(course.read()["warnings"]), "a warning here", 60)
         assert "does not support discarding" in client(course, "restore", "Ana", "1", fails=True)
         assert "too old" in client(Course(old, STAFF, course.id), "publish", "--close", fails=True)
+
+
+@pytest.mark.soak
+def test_a_discarded_repository_is_restored_without_another_clone(tmp_path: Path) -> None:
+    if gitserver.missing():
+        pytest.skip(gitserver.missing())
+    gate = Gate()
+    with gitserver.GitServer(tmp_path / "git") as server, Node(
+            tmp_path, *token_options(tmp_path), *server.node_options(), env=server.node_env(), is_warm=True) as node:
+        server.repository("ana/calc", {"calc.py": gate.script + FULL["calc.py"]})
+        course = Course.create(node, STAFF, TESTS, "Ana\n")
+        receipt = course.ask("POST", "/attempts", [("url", server.url("ana/calc"))], "Ana").json()
+        client(course, "discard", "Ana", "1")
+        assert course.get(f"/evaluation/{receipt['evaluation']}?wait=60")["status"] == "cancelled"
+        server.stop()
+        gate.open(node)
+        client(course, "restore", "Ana", "1")
+        assert course.wait_marked() == {"Ana": 20}
