@@ -3,14 +3,30 @@ import { address, button, isolated, make, mark, moment, quiet } from './text.js'
 import { ask } from './data.js';
 import { may } from './account.js';
 import { dialog, field, input } from './form.js';
+import { Edits } from './edit.js';
 
-const pathOf = (id, name) => address('evaluation', id, 'marks', name);
+const editOf = (id, name, method, json) => ({
+  path: address('marks', name),
+  url: address('evaluation', id, 'marks', name),
+  send: url => ask(url, { method, json }),
+});
+
+/** In place of Edits for an evaluation, which has no dry runs. */
+const direct = {
+  dialog: (title, parts, verb, editFrom) =>
+    dialog(title, parts, verb, form => {
+      const { send, url } = editFrom(form);
+      return send(url);
+    }),
+  confirm: (title, text, verb, edit) => direct.dialog(title, make('p', {}, text), verb, () => edit),
+};
+
 const automatic = (nota, scale) =>
   nota === null ? 'There is no automatic mark.' : `The automatic mark is ${mark(nota, scale)}.`;
 
 /** The dialog for a project of an evaluation, or for a student of an assignment. Resolves to whether it was saved. */
-export const adjust = (id, name, scale, { nota = null, mark: now = nota, adjustment: made } = {}) =>
-  dialog(
+export const adjust = (edits, id, name, scale, { nota = null, mark: now = nota, adjustment: made } = {}) =>
+  edits.dialog(
     'Adjust the mark',
     [
       quiet(automatic(nota, scale)),
@@ -29,7 +45,7 @@ export const adjust = (id, name, scale, { nota = null, mark: now = nota, adjustm
       ),
     ],
     'Save',
-    ({ values }) => ask(pathOf(id, name), { method: 'PUT', json: { mark: +values.mark, comment: values.comment } }),
+    ({ values }) => editOf(id, name, 'PUT', { mark: +values.mark, comment: values.comment }),
   );
 
 /** Describes the adjustment of a project, if it has one, and offers to change it. Calls `changed` after a change. */
@@ -37,12 +53,13 @@ export function adjustment(doc, name, changed) {
   const own = doc.projects[name];
   const { nota, adjustment: made } = own;
   const scale = doc._run_info.scale;
+  const edits = doc.assignment ? new Edits(doc.id) : direct;
   const undo = () =>
-    dialog(
+    edits.confirm(
       'Remove the adjustment',
-      make('p', {}, 'The adjusted mark and the comment are deleted. ', automatic(nota, scale)),
+      ['The adjusted mark and the comment are deleted. ', automatic(nota, scale)],
       'Remove',
-      () => ask(pathOf(doc.id, name), { method: 'DELETE' }),
+      editOf(doc.id, name, 'DELETE'),
     );
   const command = (text, work) => button(text, async () => (await work()) && changed());
   return [
@@ -64,7 +81,7 @@ export function adjustment(doc, name, changed) {
       make(
         'p',
         { className: 'actions' },
-        command('Adjust the mark …', () => adjust(doc.id, name, scale, own)),
+        command('Adjust the mark …', () => adjust(edits, doc.id, name, scale, own)),
         made && command('Remove the adjustment …', undo),
       ),
   ];

@@ -1,4 +1,4 @@
-// The class of an assignment: who has handed in, the marks, and the staff's commands.
+// The class of an assignment: who has handed in, the marks, and who needs attention.
 import {
   address,
   button,
@@ -22,14 +22,12 @@ import {
 } from './text.js';
 import { ask, latest, repeat } from './data.js';
 import { may } from './account.js';
-import { dialog, explain } from './form.js';
-import { submissionsDrop } from './drop.js';
-import { gradebook, menu } from './gradebook.js';
+import { gradebook } from './gradebook.js';
 import { finished } from './attention.js';
-import { scaleField, trustField } from './submit.js';
-import { rosterFields, testFields } from './assignments.js';
 import { writer } from './deadline.js';
-import { ruleFields, rules, settingsOf, standing } from './rules.js';
+import { Edits, effects, notesOf } from './edit.js';
+import { due, openness, rules, standing } from './rules.js';
+import { commands } from './staff.js';
 import { manageStudent } from './student.js';
 
 const ROWS_MAX = 200; // until the user asks for all
@@ -39,6 +37,7 @@ const hasChanged = student =>
   student.previous_mark !== student.counted?.mark;
 const kinds = {
   '': ['All', () => true],
+  attention: ['Needs attention', student => student.attention.length > 0],
   missing: ['Not handed in', student => !student.counted],
   late: ['Late', student => student.counted?.late_days > 0],
   changed: ['Changed by the new tests', hasChanged],
@@ -50,89 +49,23 @@ const visibilities = {
   published: 'everything, after publishing',
 };
 
-/** The dialogs that change the assignment. `now` gives its latest state; `took` gets each response. */
-function commands(base, now, took) {
-  const put = json => ask(base, { method: 'PUT', json }).then(took);
-  const sender = (title, hint, path, fields) =>
-    button(title + ' …', () => {
-      const [parts, entries] = fields();
-      dialog(title, [quiet(hint), parts], 'Send', async form =>
-        took(await form.send(base + path, await entries(form.values))),
-      );
-    });
-  const publish = button(
-    '',
-    () =>
-      now().published
-        ? dialog(
-            'Withdraw the marks',
-            make('p', {}, 'Students no longer see their marks and the results of hidden tests.'),
-            'Withdraw',
-            () => put({ published: false }),
-          )
-        : dialog(
-            'Publish the marks',
-            make('p', {}, 'Students then see their marks, your comments, and the results of hidden tests.'),
-            'Publish',
-            () => put({ published: true }),
-          ),
-    { className: 'main' },
-  );
-  return [
-    publish,
-    menu('Manage', [
-      make(
-        'a',
-        { href: `${base}/links.csv?` + new URLSearchParams({ base: location.origin }), download: '' },
-        'Personal links',
-        make('span', {}, '.csv'),
-      ),
-      button('Change the rules …', () =>
-        dialog('Change the rules', ruleFields(now()), 'Save', ({ values }) => put(settingsOf(values))),
-      ),
-      sender(
-        'Replace the tests',
-        'All permitted attempts are marked again. If you use a solution, send it again.',
-        '/tests',
-        () => {
-          const [parts, files] = testFields();
-          return [
-            [parts, scaleField({ value: now().scale }), trustField()],
-            async ({ scale, trust_tests }) => ({
-              settings: { scale: +scale || undefined },
-              options: trust_tests ? { trust_tests } : undefined,
-              ...(await files()),
-            }),
-          ];
-        },
-      ),
-      sender('Add students', 'Nobody is removed.', '/roster', () => {
-        const [parts, file] = rosterFields();
-        return [parts, async values => ({ roster: await file(values) })];
-      }),
-      sender('Add submissions', 'Each one becomes an attempt of its student.', '/download', () => {
-        const drop = submissionsDrop();
-        return [drop.element, async () => ({ file: await drop.required() })];
-      }),
-      button('Delete …', () =>
-        dialog(
-          'Delete this assignment',
-          make(
-            'p',
-            {},
-            'All hand-ins and marks of ',
-            make('b', {}, isolated(now().name)),
-            ' are deleted on all nodes. This cannot be undone.',
-          ),
-          'Delete',
-          async () => {
-            await ask(base, { method: 'DELETE' });
-            location.href = '/assignment';
-          },
-        ),
-      ),
-    ]),
-  ];
+function remarks(student, time) {
+  const ofAttempt = student.counted && standing(student.counted, student.attention.length > 0);
+  return joined([
+    ofAttempt?.length && ofAttempt,
+    student.adjusted && 'adjusted',
+    student.deadline && `extended to ${time(student.deadline)}`,
+    hasChanged(student) && `${mark(student.previous_mark)} with the earlier tests`,
+  ]);
+}
+
+/** Whether hand-ins are open, and whether the marks are published. */
+function phaseOf(it) {
+  const extended = it.open_extensions;
+  return joined([
+    [openness(it), !it.is_open && extended > 0 && `, except for ${plural(extended, 'student')} with an extension`],
+    it.published ? 'marks published' : 'marks not published',
+  ]);
 }
 
 /** The control runs of the tests. */
@@ -184,13 +117,14 @@ export function assignment(main, id) {
   const base = address('assignments', id);
   const title = make('h1');
   const about = quiet();
+  const phase = make('p', { className: 'phase' });
   const actions = make('div', { className: 'actions' });
   const summary = make('p', { className: 'big result' });
-  const said = make('div', { className: 'seen result', role: 'status' });
+  const said = make('div', { className: 'seen result told', role: 'status' });
   const check = make('div');
   const [warnings, warn] = warningBox();
   const [troubles, warnOfClass] = warningBox('Warnings about the hand-ins');
-  const body = make('tbody');
+  const body = make('tbody', { className: 'students' });
   const chips = make('div', { className: 'chips', role: 'group', ariaLabel: 'Show' });
   const find = make('input', { type: 'search', placeholder: 'a student', value: view.get('find') ?? '' });
   const order = choice({ '': 'by name', mark: 'by mark' }, view.get('order'));
@@ -205,30 +139,25 @@ export function assignment(main, id) {
   let it;
   let checkedId;
   let limit = ROWS_MAX;
-  const tell = (notes = []) =>
+  const tell = parts =>
     fill(
       said,
-      notes.map(note => make('p', {}, isolated(note))),
+      parts,
+      button('Dismiss', () => fill(said)),
     );
   const newest = latest(show);
-  const refresh = () => newest(ask(base));
-  const took = async ({ notes }) => {
-    tell(notes);
-    await refresh();
-  };
-  const [publish, manage] = commands(base, () => it, took);
-  const retry = button(
-    'Run the stopped attempts again',
-    () => ask(base + '/retry', { method: 'POST' }).then(took, error => tell([explain(error)])),
-    { hidden: true },
-  );
+  const edits = new Edits(id, async response => {
+    tell(effects(response, 'changed'));
+    await newest(ask(base)).catch(() => {}); // the edit has succeeded, and the page asks again by itself
+  });
+  const [buttons, offerCommands] = commands(edits);
   fill(
     main,
     make('div', { className: 'head' }, title, actions),
+    phase,
     about,
     said,
     troubles,
-    retry,
     warnings,
     summary,
     check,
@@ -243,7 +172,8 @@ export function assignment(main, id) {
     table(['Student', 'Mark', 'Attempts', 'Counted attempt', 'State', 'Details'], body),
     more,
   );
-  tell(JSON.parse(sessionStorage['notes-' + id] ?? '[]'));
+  const notes = JSON.parse(sessionStorage['notes-' + id] ?? '[]');
+  if (notes.length) tell(make('div', {}, notesOf(notes)));
   delete sessionStorage['notes-' + id];
 
   const row = (student, time) =>
@@ -254,27 +184,28 @@ export function assignment(main, id) {
         'th',
         { scope: 'row' },
         student.counted || student.adjusted
-          ? link(address('run', id, student.project), isolated(student.name))
-          : isolated(student.name),
+          ? link(address('run', id, student.project), isolated(student.label))
+          : isolated(student.label),
       ),
-      [
-        mark(student.mark),
-        String(student.attempts),
-        student.counted && time(student.counted.received_at),
-        joined([
-          student.counted && standing(student.counted),
-          student.adjusted &&
-            (student.adjustment?.outdated
-              ? state('error', 'adjusted, but the automatic mark has changed since')
-              : 'adjusted'),
-          student.deadline && `extended to ${time(student.deadline)}`,
-          hasChanged(student) && `${mark(student.previous_mark)} with the earlier tests`,
-        ]),
-        button('Details', () => manageStudent(it, student.id).then(refresh), {
-          ariaLabel: 'Details of ' + student.name,
+      make('td', {}, mark(student.mark)),
+      [String(student.attempts), student.counted && time(student.counted.received_at)].map(cell =>
+        make('td', {}, cell),
+      ),
+      make(
+        'td',
+        { className: 'words' },
+        student.attention.length > 0 &&
+          make('p', {}, state('error', student.attention.map(({ message }) => message).join(' '))),
+        remarks(student, time),
+      ),
+      make(
+        'td',
+        {},
+        button('Details', () => manageStudent(it, student.id, edits), {
+          ariaLabel: 'Details of ' + student.label,
           id: 'student-' + student.id,
         }),
-      ].map(cell => make('td', {}, cell)),
+      ),
     );
 
   function draw() {
@@ -285,9 +216,10 @@ export function assignment(main, id) {
     const shown = it.students
       .filter(
         student =>
-          kinds[kind][1](student) && [student, ...student.members].some(({ name }) => plain(name).includes(wanted)),
+          kinds[kind][1](student) &&
+          [student.label, ...student.members.map(({ name }) => name)].some(name => plain(name).includes(wanted)),
       )
-      .sort((a, b) => byName(a.name, b.name));
+      .sort((a, b) => byName(a.label, b.label));
     if (order.value === 'mark') shown.sort((a, b) => (a.mark ?? 1e9) - (b.mark ?? 1e9));
     fill(
       chips,
@@ -325,14 +257,14 @@ export function assignment(main, id) {
 
   function show(news) {
     if (it?.scale !== news.scale)
-      fill(actions, gradebook(address('evaluation', id), news.scale), may('evaluate') && [manage, publish]);
+      fill(actions, gradebook(address('evaluation', id), news.scale), may('evaluate') && buttons);
     it = news;
     document.title = `${it.name} · testmesh`;
     fill(title, isolated(it.name));
-    fill(about, rules(it));
+    fill(phase, phaseOf(it));
+    fill(about, joined([`Deadline: ${due(it)}`, rules(it), it.attempt_rules === 1 && 'earlier rules for attempts']));
     warnOfClass({ warnings: it.warnings?.map(why => ({ why })) });
-    retry.hidden = !it.stalled || !may('evaluate');
-    fill(publish, it.published ? 'Withdraw the marks …' : 'Publish the marks …');
+    offerCommands(it);
     const marks = it.students.map(student => student.mark).filter(value => value !== null);
     fill(
       summary,
@@ -340,7 +272,6 @@ export function assignment(main, id) {
         `${it.handed_in} of ${it.student_count} handed in`,
         it.pending && `${it.pending} being tested`,
         marks.length && `mean ${mark(marks.reduce((sum, value) => sum + value) / marks.length, it.scale)}`,
-        it.published ? 'marks published' : 'marks not published',
         it.handed_in && link(address('run', id), 'Results of each test'),
       ]),
     );

@@ -5,7 +5,7 @@ import { may } from './account.js';
 import { field, Form, sides } from './form.js';
 import { Drop, solutionDrop, testsDrop } from './drop.js';
 import { scaleField } from './submit.js';
-import { due, ruleFields, settingsOf } from './rules.js';
+import { due, openness, ruleFields, settingsOf } from './rules.js';
 
 /** Returns the fields for a roster, and a function from a form's values to the file. */
 export function rosterFields() {
@@ -78,10 +78,16 @@ const row = item =>
     'tr',
     {},
     make('th', { scope: 'row' }, link(address('assignment', item.id), isolated(item.name))),
-    [due(item), `${item.handed_in} of ${item.student_count}`, item.published ? 'published' : 'not published'].map(
-      text => make('td', {}, text),
-    ),
+    [
+      openness(item),
+      due(item),
+      `${item.handed_in} of ${item.student_count}`,
+      item.published ? 'published' : 'not published',
+    ].map(text => make('td', {}, text)),
   );
+
+export const assignmentTable = items =>
+  table(['Name', 'State', 'Deadline', 'Handed in', 'Marks'], make('tbody', {}, items.map(row)));
 
 export function assignments(main, below) {
   if (below === 'new') return create(main);
@@ -102,7 +108,7 @@ export function assignments(main, below) {
       list,
       warningsOf({ warnings }),
       items.length
-        ? table(['Name', 'Deadline', 'Handed in', 'Marks'], make('tbody', {}, items.map(row)))
+        ? assignmentTable(items)
         : quiet(
             'There is none yet. With an assignment, students hand in through personal links and get feedback at once.',
           ),

@@ -53,9 +53,11 @@ const messageOf = ({ message = '', module }) =>
     ? message.slice(module.length).replace(' cannot be imported', 'Import failed').split(` at ${module}:`)[0]
     : message;
 
-export const grouped = items => [
-  ...Map.groupBy(items, item => JSON.stringify([item.outcome, messageOf(item) || item.test, item.place])).values(),
-];
+/** Tests that show no details come last. */
+export const grouped = items =>
+  [
+    ...Map.groupBy(items, item => JSON.stringify([item.outcome, messageOf(item) || item.test, item.place])).values(),
+  ].sort(([a], [b]) => Boolean(a.details_hidden) - Boolean(b.details_hidden));
 
 /** The lines of the project's code at which tests have failed, for Code. */
 export const marksOf = groups =>
@@ -81,9 +83,22 @@ export function outputOf(item) {
   return element;
 }
 
+/** In the lines that explain a value, pytest writes "<function f at 0x7f…>" for a function of a module. */
+const withoutAddresses = message =>
+  message.replace(/\n \+ +where <function \S+ at \w+> = .*/g, '').replace(/<function (\S+) at \w+>(?=\()/g, '$1');
+
+/** A failed comparison as in the feedback, followed by pytest's diff. */
+const compared = ({ comparison: { check, expected, got }, message }) =>
+  [check, `expected: ${expected}`, `got:      ${got}`, ...message.split('\n').slice(1)]
+    .filter(line => line && !/^ \+ +(where|and) /.test(line))
+    .join('\n');
+
 /** A format's message is the first line of its explanation, which takes the place of a traceback. */
-const explanationOf = ({ message, longrepr }) =>
-  message && longrepr?.trimStart().startsWith(message) ? longrepr : message;
+function explanationOf(item) {
+  const { message = '', longrepr } = item;
+  if (item.comparison) return compared(item);
+  return message && longrepr?.trimStart().startsWith(message) ? longrepr : withoutAddresses(message);
+}
 
 const details = (item, shown) => [
   item.longrepr !== shown && fold('Traceback', item.longrepr),
@@ -98,13 +113,16 @@ export function card(group, { chosen, visit, canRun }) {
   const [first] = group;
   const { place, outcome } = first;
   const isOne = group.length === 1;
-  const message = isOne ? explanationOf(first) : messageOf(first);
+  const message = isOne ? explanationOf(first) : withoutAddresses(messageOf(first));
+  const many = first.details_hidden ? 'hidden tests' : 'tests with the same error';
   return make(
     'li',
     { className: group.some(item => item.test === chosen) ? 'chosen' : '' },
-    make('h3', {}, state(outcome, isolated(isOne ? titleOf(first) : `${group.length} tests with the same error`))),
+    make('h3', {}, state(outcome, isolated(isOne ? titleOf(first) : `${group.length} ${many}`))),
     quiet(joined(isOne ? factsOf(first) : [cost(group.reduce((sum, item) => sum + (item.cost ?? 0), 0))])),
     message && pre(message, 'message'),
+    first.details_hidden &&
+      make('p', {}, `Your instructor has hidden the details of ${isOne ? 'this test' : 'these tests'}.`),
     place?.cell
       ? quiet(isolated(place.path), `, cell ${place.cell}, line ${place.line}`)
       : place && button(['Show ', isolated(place.path), `, line ${place.line}`], () => visit(place.path, place.line)),

@@ -48,10 +48,22 @@ export const explain = error =>
     .join(' ');
 const newKey = () => crypto.getRandomValues(new Uint32Array(4)).join('-');
 
+/** The named fields: a checkbox as a boolean, a password as it is, other text trimmed. */
+export function valuesOf(form) {
+  return Object.fromEntries(
+    [...form.elements]
+      .filter(({ name }) => name)
+      .map(({ name, type, checked, value }) => [
+        name,
+        type === 'checkbox' ? checked : type === 'password' ? value : value.trim(),
+      ]),
+  );
+}
+
 export class Form {
   /** The button `verb` calls `work` with this form. `beside` follows the button. */
   constructor(label, parts, verb, work, beside) {
-    this.key = newKey();
+    this.keys = {}; // by path
     this.wrong = errorOf('');
     this.progress = make('progress', { hidden: true, max: 1, ariaLabel: 'Upload' });
     this.button = make('button', { className: 'main', hidden: !verb }, verb);
@@ -70,16 +82,8 @@ export class Form {
     };
   }
 
-  /** The named fields: a checkbox as a boolean, a password as it is, other text trimmed. */
   get values() {
-    return Object.fromEntries(
-      [...this.element.elements]
-        .filter(({ name }) => name)
-        .map(({ name, type, checked, value }) => [
-          name,
-          type === 'checkbox' ? checked : type === 'password' ? value : value.trim(),
-        ]),
-    );
+    return valuesOf(this.element);
   }
 
   async attempt(work) {
@@ -100,18 +104,21 @@ export class Form {
   // twice.
   async send(path, entries) {
     try {
-      const answer = await upload(path, formData(entries), { progress: this.progress, key: this.key });
-      this.key = newKey();
+      const answer = await upload(path, formData(entries), {
+        progress: this.progress,
+        key: (this.keys[path] ??= newKey()),
+      });
+      delete this.keys[path];
       return answer;
     } catch (error) {
-      if (error instanceof Refusal && error.status < 500) this.key = newKey();
+      if (error instanceof Refusal && error.status < 500) delete this.keys[path];
       throw error;
     }
   }
 }
 
 // A Form above the page. It closes after `work`, unless that returns true. Resolves to whether `work` has closed it.
-export const dialog = (title, parts, verb, work) =>
+export const dialog = (title, parts, verb, work, leave = 'Close') =>
   new Promise(resolve => {
     const box = make('dialog', { ariaLabel: title });
     box.append(
@@ -120,7 +127,7 @@ export const dialog = (title, parts, verb, work) =>
         [make('h2', {}, title), parts],
         verb,
         async form => (await work(form)) === true || box.close('done'),
-        button('Close', () => box.close(), { autofocus: verb === 'Delete' }),
+        button(leave, () => box.close(), { autofocus: verb === 'Delete' || leave === 'Cancel' }),
       ).element,
     );
     box.onclose = () => {

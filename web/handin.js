@@ -21,19 +21,29 @@ import { Form, input, sides } from './form.js';
 import { Drop, layouts } from './drop.js';
 import { finished } from './attention.js';
 import { knownZone, writer } from './deadline.js';
-import { lacksFiles, rules, standing } from './rules.js';
+import { due, lacksFiles, openness, rules, standing } from './rules.js';
 import { hasHidden, results } from './results.js';
 
 function receipt(attempt, { time_zone }) {
   return [
-    make(
-      'p',
-      {},
+    quiet(
       `Attempt ${attempt.number} was received on ` +
         `${writer(time_zone, 'medium')(attempt.received_at)} (${knownZone(time_zone)}).`,
     ),
     !lacksFiles(attempt) &&
-      quiet('Hash of the files: ', attempt.hash ? make('code', {}, attempt.hash) : 'not known yet'),
+      make(
+        'p',
+        { className: 'quiet hash' },
+        'Hash of the files: ',
+        attempt.hash ? make('code', {}, attempt.hash) : 'not known yet',
+      ),
+    attempt.counts === false &&
+      !lacksFiles(attempt) &&
+      make(
+        'p',
+        { className: 'error' },
+        attempt.discarded ? 'The staff has discarded this attempt.' : 'This attempt does not count.',
+      ),
     attempt.message && make('p', { className: 'error' }, isolated(attempt.message)),
   ];
 }
@@ -59,11 +69,18 @@ async function visibleCounts(id) {
 
 /** The receipt and the results of an attempt. It updates itself until it has ended or has left the page. */
 function feedback(attempt, it) {
-  const head = make('div', { className: 'seen receipt', tabIndex: -1 });
-  const line = make('p', { className: 'result', ariaLive: 'polite' });
+  const head = make('div', { className: 'receipt', tabIndex: -1 });
+  const line = make('p', { ariaLive: 'polite' });
   const why = make('p', { className: 'error' });
   const warnings = make('div');
-  const element = make('section', {}, make('h2', {}, `Attempt ${attempt.number}`), head, warnings, line, why);
+  const element = make(
+    'section',
+    { className: 'attempt' },
+    make('div', { className: 'title' }, make('h2', {}, `Attempt ${attempt.number}`), line),
+    head,
+    warnings,
+    why,
+  );
   let update;
   repeat(
     address('evaluation', attempt.evaluation),
@@ -91,6 +108,48 @@ function feedback(attempt, it) {
   return { element, head };
 }
 
+/** The mark, and why it differs from the mark of the tests. The reasons include the staff's comment. */
+const verdict = it => [
+  warningsOf(it),
+  it.mark !== null &&
+    make(
+      'p',
+      { className: 'big' },
+      it.published ? 'Your mark: ' : 'Your mark so far: ',
+      make('b', {}, mark(it.mark, it.scale)),
+    ),
+  it.mark_reasons.length > 0 &&
+    make(
+      'div',
+      { className: 'reasons', tabIndex: 0 },
+      it.mark_reasons.map(reason => make('p', {}, isolated(reason))),
+    ),
+  it.marks_hidden && quiet('Your mark and the hidden tests appear when the marks are published.'),
+];
+
+/** Whether the student can hand in, and until when. */
+const chances = (it, isLate) => [
+  make(
+    'p',
+    {},
+    it.attempts_left === 0
+      ? 'You have used all your attempts.'
+      : joined([
+          openness(it),
+          it.is_open && it.attempts_left && `${plural(it.attempts_left, 'attempt')} left`,
+          isLate &&
+            (it.is_open
+              ? make('span', { className: 'error' }, 'The deadline has passed, so a hand-in is late')
+              : it.late === 'refuse' && 'The deadline has passed.'),
+        ]),
+  ),
+  it.deadline && quiet(`Deadline: ${due(it)}`),
+];
+
+/** The attempt that explains a published mark, else the latest one. */
+const firstShown = ({ history, published }) =>
+  history.findLast(one => (published ? one.counts : !one.discarded)) ?? history.at(-1);
+
 export function handin(main) {
   addEventListener(
     'hashchange',
@@ -103,17 +162,23 @@ export function handin(main) {
   );
   const title = make('h1');
   const about = quiet();
-  const final = make('div', { className: 'result' });
-  const limits = make('p', { className: 'result' });
+  const final = make('div', { className: 'verdict' });
+  const limits = make('div');
+  const again = button('Hand in again', () => {
+    wantsForm = !wantsForm;
+    show(it);
+  });
   const attempts = make('section');
   const below = make('div');
   const drop = new Drop('file', 'Your work', 'Files, a folder or an archive.', layouts.projects);
   let it, chosen, shown, drawn;
+  let wantsForm = false;
   const newest = latest(show);
   const form = new Form(
     'Hand in',
     [
       drop.element,
+      about,
       folded(
         'Hand in a git repository instead',
         sides(
@@ -132,11 +197,13 @@ export function handin(main) {
       const attempt = await form.send('/attempts', { file, ...values });
       drop.clear();
       form.element.reset();
+      wantsForm = false;
       choose(attempt);
       await newest(ask('/attempts')).catch(() => {}); // the hand-in has succeeded, and the page asks again by itself
     },
   );
-  fill(main, title, about, final, limits, form.element, attempts, below);
+  main.className = 'personal';
+  fill(main, title, make('div', { className: 'chances' }, limits, again), form.element, final, below, attempts);
 
   function choose(attempt) {
     chosen = attempt;
@@ -147,44 +214,26 @@ export function handin(main) {
   function show(news) {
     const isLate = Boolean(news.deadline) && new Date(news.now) > new Date(news.deadline);
     // the focus and selected text stay
-    if (drawn === (drawn = JSON.stringify([{ ...news, now: isLate }, chosen]))) return;
+    if (drawn === (drawn = JSON.stringify([{ ...news, now: isLate }, chosen, wantsForm]))) return;
     it = news;
     document.title = `${it.name} · testmesh`;
     fill(title, isolated(it.name), ' / ', isolated(it.student));
-    fill(about, rules(it));
-    fill(
-      final,
-      warningsOf(it),
-      it.mark !== null &&
-        make(
-          'p',
-          { className: 'big' },
-          it.published ? 'Your mark: ' : 'Your mark so far: ',
-          make('b', {}, mark(it.mark, it.scale)),
-        ),
-      it.comment && make('p', { className: 'box adjusted' }, isolated(it.comment)),
-      it.marks_hidden && quiet('Your mark and the hidden tests appear when the marks are published.'),
-    );
-    form.element.hidden = !it.is_open || it.attempts_left === 0;
-    fill(
-      limits,
-      it.attempts_left === 0
-        ? 'You have used all your attempts.'
-        : !it.is_open
-          ? 'The deadline has passed.'
-          : joined([
-              it.attempts_left && `${plural(it.attempts_left, 'attempt')} left`,
-              isLate && make('span', { className: 'error' }, 'The deadline has passed, so a hand-in is late'),
-            ]),
-    );
+    fill(about, 'Rules: ', rules(it));
+    fill(final, verdict(it));
+    fill(limits, chances(it, isLate));
+    const hasResults = it.history.some(one => !lacksFiles(one) && !one.discarded);
+    form.element.hidden = !it.is_open || (hasResults && !wantsForm);
+    again.hidden = !it.is_open || !hasResults;
+    again.ariaExpanded = String(wantsForm);
+    again.className = it.published || wantsForm ? '' : 'main';
     const time = writer(it.time_zone, 'medium');
-    const attempt = it.history.find(one => one.number === chosen?.number) ?? chosen ?? it.history.at(-1);
+    const attempt = it.history.find(one => one.number === chosen?.number) ?? chosen ?? firstShown(it);
     fill(
       attempts,
       it.history.length > 0 && [
         make('h2', {}, 'Your attempts'),
         table(
-          ['Attempt', 'Received', 'Mark', 'State'],
+          ['Attempt', 'Received', it.adjusted ? 'Before the adjustment' : 'Mark', 'State'],
           make(
             'tbody',
             {},
@@ -198,11 +247,13 @@ export function handin(main) {
                   button(`Attempt ${one.number}`, () => choose(one), { ariaPressed: String(one === attempt) }),
                   one.counts && ' counts',
                 ),
-                [time(one.received_at), mark(one.mark), standing(one)].map(cell => make('td', {}, cell)),
+                [time(one.received_at), mark(one.mark)].map(cell => make('td', {}, cell)),
+                make('td', { className: 'words' }, standing(one)),
               ),
             ),
           ),
         ),
+        quiet('Rules: ', rules(it)),
       ],
     );
     if (!attempt) return;

@@ -1,8 +1,9 @@
-// The start page: the form for a new run and the list of runs, as far as the user's scopes allow them.
+// The start page: running assignments, the form for a new run and the list of runs, as far as the scopes allow them.
 import { address, fill, isolated, link, make, mark, moment, plain, plural, quiet, state, table } from './text.js';
 import { repeat } from './data.js';
 import { may, userName } from './account.js';
 import { submission } from './submit.js';
+import { assignmentTable } from './assignments.js';
 
 const isOpen = item => !['done', 'cancelled', 'failed'].includes(item.status);
 const sender = item => (item.by_staff === false ? item.owner : (item.by ?? ''));
@@ -40,7 +41,7 @@ function welcome(main) {
   );
 }
 
-export function runs(main) {
+export async function runs(main) {
   if (!may('evaluate', 'submit', 'read')) return welcome(main);
   document.title = 'Evaluations · testmesh';
   const body = make('tbody');
@@ -48,7 +49,9 @@ export function runs(main) {
   const maySend = may('evaluate', 'submit');
   const find = make('input', { type: 'search', placeholder: 'name or person' });
   const open = make('input', { type: 'checkbox' });
+  const running = make('section', { hidden: true });
   let items = [];
+  let assignments = [];
   const draw = () => {
     const wanted = plain(find.value);
     const shown = items.filter(
@@ -61,11 +64,22 @@ export function runs(main) {
     if (focused) body.querySelector(`a[href="${CSS.escape(focused)}"]`)?.focus();
     count.textContent = items.length
       ? `${shown.length} of ${plural(items.length, 'evaluation')}`
-      : 'There is no evaluation yet.';
+      : assignments.length
+        ? 'All results so far belong to assignments.'
+        : 'There is no evaluation yet.';
   };
   find.oninput = open.onchange = draw;
+  if (may('evaluate', 'read'))
+    await repeat('/assignments', list => {
+      if (JSON.stringify(assignments) === JSON.stringify(list.items)) return; // the focus stays
+      assignments = list.items;
+      const shown = assignments.filter(item => item.is_open || item.pending || !item.published);
+      fill(running, make('h1', {}, 'Running assignments'), assignmentTable(shown)).hidden = !shown.length;
+      draw();
+    });
   fill(
     main,
+    running,
     maySend && [make('h1', {}, 'New evaluation'), submission()],
     make(
       'div',

@@ -1,14 +1,15 @@
 // The staff's dialog about one student of an assignment: attempts, an extension and the personal link.
-import { address, button, copied, fill, link, make, mark, quiet, table } from './text.js';
+import { address, button, copied, fill, isolated, link, make, mark, quiet, table } from './text.js';
 import { ask } from './data.js';
 import { may } from './account.js';
-import { dialog, explain, input } from './form.js';
-import { fromWallClock, knownZone, wallClock, writer } from './deadline.js';
+import { dialog, explain } from './form.js';
+import { fromWallClock, knownZone, writer } from './deadline.js';
 import { adjust } from './adjust.js';
-import { standing } from './rules.js';
+import { put } from './edit.js';
+import { lacksFiles, standing, timeField } from './rules.js';
 
-/** Resolves when the dialog has closed. */
-export async function manageStudent(assignment, id) {
+/** `edits`: the Edits of the assignment. */
+export async function manageStudent(assignment, id, edits) {
   const base = address('assignments', assignment.id);
   const zone = knownZone(assignment.time_zone);
   const time = writer(zone, 'medium');
@@ -16,11 +17,25 @@ export async function manageStudent(assignment, id) {
     students: [student],
   } = await ask(`${base}?student=${encodeURIComponent(id)}`);
   const shown = make('div', { ariaLive: 'polite' });
-  const change = json => ask(base + address('students', id), { method: 'PUT', json });
+  const path = address('students', id);
+  const command = (text, work, more) =>
+    button(text, async ({ target }) => (await work()) && target.closest('dialog').close(), more);
+  const discard = ({ number, discarded }) => {
+    const [verb, text] = discarded
+      ? ['Restore', 'The attempt can count again, and uses one of the attempts of ']
+      : ['Discard', 'Until you restore it, the attempt does not count, and is given back to '];
+    const title = `${verb} attempt ${number}`;
+    return command(
+      verb + ' …',
+      () =>
+        edits.confirm(title, [text, isolated(student.label), '.'], verb, put({ [verb.toLowerCase()]: number }, path)),
+      { ariaLabel: title },
+    );
+  };
   const showLink = async json =>
     fill(
       shown,
-      await change(json).then(
+      await ask(base + path, { method: 'PUT', json }).then(
         ({ link }) => [
           json.revoke && quiet('The earlier link no longer works.'),
           copied(`${location.origin}/hand-in#${link}`),
@@ -44,16 +59,23 @@ export async function manageStudent(assignment, id) {
                 link(address('run', attempt.evaluation), `Attempt ${attempt.number}`),
                 attempt.counts && ' counts',
               ),
-              [time(attempt.received_at), mark(attempt.mark), standing(attempt)].map(cell => make('td', {}, cell)),
+              [time(attempt.received_at), mark(attempt.mark)].map(cell => make('td', {}, cell)),
+              make(
+                'td',
+                { className: 'words' },
+                standing(attempt),
+                may('evaluate') && (attempt.discarded || !lacksFiles(attempt)) && discard(attempt),
+              ),
             ),
           ),
         ),
       )
     : quiet('Nothing has been handed in.');
-  if (!may('evaluate')) return dialog(student.name, attempts);
-  return dialog(
-    student.name,
+  if (!may('evaluate')) return dialog(student.label, attempts);
+  return edits.dialog(
+    student.label,
     [
+      student.attention.map(({ message }) => make('p', { className: 'error' }, message)),
       attempts,
       make(
         'p',
@@ -62,20 +84,12 @@ export async function manageStudent(assignment, id) {
         button('Revoke it and make a new one', () => showLink({ revoke: true })),
         !student.counted &&
           !student.adjusted &&
-          button(
-            'Give a mark …',
-            async ({ target }) =>
-              (await adjust(assignment.id, student.project, assignment.scale)) && target.closest('dialog').close(),
-          ),
+          command('Give a mark …', () => adjust(edits, assignment.id, student.project, assignment.scale)),
       ),
       shown,
-      input('deadline', `Extended deadline (${zone}); empty for none`, {
-        type: 'datetime-local',
-        step: 'any',
-        value: student.deadline ? wallClock(student.deadline, zone).replace(/:00$/, '') : '',
-      }),
+      timeField('deadline', `Extended deadline (${zone}); empty for none`, student.deadline, zone),
     ],
     'Save the deadline',
-    ({ values }) => change({ deadline: fromWallClock(values.deadline, zone) }),
+    ({ values }) => put({ deadline: fromWallClock(values.deadline, zone) }, path),
   );
 }

@@ -1,5 +1,6 @@
 /* details: GET /evaluation/<id>/tests, every test of an evaluation, page by page. */
 #include "node/marks/names.h"
+#include "node/marks/said.h"
 #include "node/report/reader.h"
 #include "node/report/report.h"
 #include "proto/base/clock.h"
@@ -214,6 +215,32 @@ static void put_place(struct json_out *out, const struct explain_place *place)
     json_out_close_object(out);
 }
 
+static void put_words(struct json_out *out, const char *key, struct words words)
+{
+    if (!words.at)
+        return;
+    json_out_key(out, key);
+    json_out_strn(out, words.at, words.len);
+}
+
+/* A failed `assert A == B`, as the feedback explains it. The text of a format stays whole. */
+static void put_comparison(struct json_out *out, const json_t *record, const char *module)
+{
+    const char *message = json_in_str(record, "message", NULL);
+    struct explained found;
+    if (said_message(record, module) != message)
+        return;
+    explain(message, json_in_str(record, "longrepr", NULL), module, NULL, &found);
+    if (!found.expected.at)
+        return;
+    json_out_key(out, "comparison");
+    json_out_open_object(out);
+    put_words(out, "check", found.check);
+    put_words(out, "expected", found.expected);
+    put_words(out, "got", found.got);
+    json_out_close_object(out);
+}
+
 static void put_item(struct page *self, const struct summary_module *module,
                      const struct view_test *test)
 {
@@ -239,11 +266,15 @@ static void put_item(struct page *self, const struct summary_module *module,
         json_out_key_real(out, "cost", (double)test->cost_e5 / 1e5, 5);
     if (test->is_hidden)
         json_out_key_bool(out, "hidden", true);
+    if (test->lacks_details)
+        json_out_key_bool(out, "details_hidden", true);
     struct explain_place place;
     if (self->has_detail && view_place(&self->reader.view, module, test, &place))
         put_place(out, &place);
-    if (self->has_detail)
+    if (self->has_detail) {
         put_details(out, test->record);
+        put_comparison(out, test->record, sight_plain_id(module->path));
+    }
     json_out_close_object(out);
 }
 

@@ -319,6 +319,7 @@ struct view_test view_test(struct view *self, const struct summary_module *modul
     char letter = cell_letter(json_in_str(record, "outcome", ""));
     struct view_test test = {.record = sight_record(record, visibility),
                              .is_nameless = visibility == VISIBILITY_COUNT,
+                             .lacks_details = visibility != VISIBILITY_ALL,
                              .counts_as_failed =
                                  cell_is_skip(letter) &&
                                  result_is_lost_skip(scores(self), full, name, &told, letter),

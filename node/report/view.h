@@ -74,6 +74,7 @@ struct view_test {
     struct score score;
     int64_t cost_e5; /* what the mark has lost by it; negative for extra credit */
     bool is_hidden;  /* from students, in whole or in part; false in their own view */
+    bool lacks_details; /* the viewer may not see its message and output */
 };
 
 /* Turns a stored record into what the viewer sees. Takes `record_owned`; NULL stands for the module

@@ -59,6 +59,8 @@ def create(page: Any, folder: pathlib.Path) -> None:
 
 def hand_in(page: Any, folder: pathlib.Path, source: str, number: int, counts: str) -> None:
     (folder / "calc.py").write_text(source)
+    if number > 1:
+        press(page, "Hand in again")
     choose(page, "Your work", folder / "calc.py")
     press(page, "Hand in")
     page.locator(".receipt").get_by_text(f"Attempt {number} was received").wait_for()
@@ -116,6 +118,7 @@ def whole_course(chromium: Browser, address: str, folder: pathlib.Path, look: Ca
     staff.get_by_label("Mark, out of 20").fill("19")
     staff.get_by_label("Comment").fill("Only a slip.")
     press(staff, "Save")
+    press(staff, "Apply")
     staff.locator(".big").get_by_text("19.00 of 20").wait_for()
     look(staff)
     staff.get_by_role("link", name="Week 3").click()

@@ -37,7 +37,7 @@ def student_page(chromium: Browser, course: Course, name: str) -> Any:
 
 
 def wait_in_row(page: Any, name: str, text: str) -> None:
-    page.get_by_role("row", name=name).get_by_text(text).first.wait_for()
+    page.locator(".students").get_by_role("row", name=name).get_by_text(text).first.wait_for()
 
 
 def test_more_students_and_a_platforms_download(chromium: Browser, guarded: Node, tmp_path: pathlib.Path) -> None:
@@ -49,6 +49,7 @@ def test_more_students_and_a_platforms_download(chromium: Browser, guarded: Node
     page.get_by_label("Or type the names").fill("Inês Reis\nZoé Müller")
     check_accessible(page)
     press(page, "Send")
+    press(page, "Apply")
     page.get_by_text("0 of 4 handed in").wait_for()
 
     (tmp_path / "moodle.zip").write_bytes(calculators.download())
@@ -59,8 +60,9 @@ def test_more_students_and_a_platforms_download(chromium: Browser, guarded: Node
     page.get_by_role("button", name="Remove").wait_for()
     check_accessible(page)
     press(page, "Send")
+    press(page, "Apply")
     for name, mark in (calculators.MARKS | {"Zoé Müller": "13.33"}).items():  # each function weighs 1
-        page.get_by_role("row", name=name).get_by_role("cell", name=mark, exact=True).wait_for()
+        page.locator(".students tr", has_text=name).get_by_role("cell", name=mark, exact=True).wait_for()
     page.get_by_role("status").get_by_text("Max Lopes").first.wait_for()  # who was not on the roster
     page.get_by_text("Marks and feedback").click()
     check_accessible(page)
@@ -80,6 +82,7 @@ def test_new_tests_outdate_an_adjustment(chromium: Browser, guarded: Node, tmp_p
     page.get_by_label("Mark, out of 20").fill("15")
     page.get_by_label("Comment").fill("Only a slip.")
     press(page, "Save")
+    press(page, "Apply")
     page.locator(".big").get_by_text("15.00 of 20").wait_for()
     page.get_by_role("link", name="Week 1").click()
 
@@ -89,11 +92,12 @@ def test_new_tests_outdate_an_adjustment(chromium: Browser, guarded: Node, tmp_p
     choose(page, "Your solution", tmp_path / "calc.py")
     check_accessible(page)
     press(page, "Send")
+    press(page, "Apply")
     page.get_by_text("your solution gets 20.00").wait_for()
     wait_in_row(page, "Rui", "13.33 with the earlier tests")
-    wait_in_row(page, "Rui", "adjusted, but the automatic mark has changed since")
+    wait_in_row(page, "Rui", "The adjusted mark still counts")
     press(page, "Changed by the new tests 1")
-    assert page.locator("tbody th").all_inner_texts() == ["Rui"]
+    assert page.locator(".students th").all_inner_texts() == ["Rui"]
     check_accessible(page)
     page.get_by_role("link", name="Rui").click()
     page.locator(".adjusted").get_by_text("The automatic mark was 13.33").wait_for()
@@ -113,6 +117,7 @@ def test_a_mark_without_a_hand_in(chromium: Browser, guarded: Node) -> None:
     page.get_by_label("Mark, out of 20").fill("12")
     page.get_by_label("Comment").fill("Oral exam.")
     press(page, "Save")
+    press(page, "Apply")
     page.get_by_role("link", name="Ana").click()
     page.locator(".big").get_by_text("12.00 of 20").wait_for()
     check_accessible(page)
@@ -135,8 +140,9 @@ def test_stopped_attempts_are_run_again(chromium: Browser, guarded: Node) -> Non
     page.get_by_text("Warning: One attempt has stopped.").wait_for()
     wait_in_row(page, "Ana", "stopped after repeated faults")
     check_accessible(page)
-    with page.expect_response("**/retry") as retried:
-        press(page, "Run the stopped attempts again")
+    press(page, "Run the stopped attempts again …")
+    with page.expect_response(f"**{course.path}/retry") as retried:
+        press(page, "Run")
     assert retried.value.ok
     chromium.check_quiet(401)
 
@@ -158,7 +164,7 @@ def test_extend_withdraw_and_delete(chromium: Browser, guarded: Node, tmp_path: 
     press(page, "Publish")
     ana.get_by_text("Your mark: 20.00 of 20").wait_for()
     check_accessible(ana)
-    press(page, "Withdraw the marks …")
+    manage(page, "Withdraw the marks …")
     check_accessible(page)
     press(page, "Withdraw")
     ana.get_by_text("Your mark and the hidden tests appear when").wait_for()

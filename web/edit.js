@@ -1,0 +1,94 @@
+// The staff's edits of an assignment. Each one is a dry run first, and is sent once the user has seen its changes.
+import { address, byName, isolated, joined, make, mark, plural, quiet, table } from './text.js';
+import { ask } from './data.js';
+import { dialog, explain } from './form.js';
+
+const row = change =>
+  make(
+    'tr',
+    {},
+    make('th', { scope: 'row' }, isolated(change.name)),
+    make('td', {}, mark(change.old_mark)),
+    make(
+      'td',
+      {},
+      change.pending
+        ? 'pending'
+        : make('b', { className: change.new_mark < change.old_mark ? 'failed' : '' }, mark(change.new_mark)),
+    ),
+    make('td', { className: 'words' }, isolated(change.reason)),
+  );
+
+export const notesOf = (notes = []) => notes.map(note => make('p', { className: 'said' }, isolated(note)));
+
+/** The changes and the notes of an edit or its dry run. `verb`: "changed" or "will change". */
+export function effects({ changes = [], notes }, verb) {
+  const pending = changes.filter(change => change.pending).length;
+  const known = changes.length - pending;
+  return make(
+    'div',
+    { className: 'effects' },
+    make(
+      'b',
+      {},
+      joined([
+        (known || !pending) && `${known ? plural(known, 'mark') : 'No mark'} ${verb}`,
+        pending && `${plural(pending, 'mark')} may change when the tests have run`,
+      ]),
+    ),
+    changes.length > 0 &&
+      table(
+        ['Student', 'Old mark', 'New mark', 'Reason'],
+        make('tbody', {}, changes.toSorted((a, b) => byName(a.name, b.name)).map(row)),
+      ),
+    notes?.length > 0 && make('div', { tabIndex: 0 }, notesOf(notes)),
+  );
+}
+
+// An edit has a `path` below the assignment, and `send`, which makes the request to a URL. If the edit itself has
+// another route, that is its `url`.
+export const put = (json, path = '') => ({ path, send: url => ask(url, { method: 'PUT', json }) });
+
+export class Edits {
+  /** `took` gets the response of each edit that was applied. */
+  constructor(id, took = () => {}) {
+    this.base = address('assignments', id);
+    this.took = took;
+  }
+
+  preview({ path, send }) {
+    return send(`${this.base}/preview${path}`);
+  }
+
+  async apply({ path, send, url = this.base + path }) {
+    await this.took(await send(url));
+  }
+
+  /** Shows the effects of an edit, or its refusal, and asks. Resolves to whether it was applied. */
+  confirm(title, text, verb, edit, preview = this.preview(edit)) {
+    return preview.then(
+      found =>
+        dialog(
+          title,
+          [text && make('p', {}, text), effects(found, 'will change')],
+          verb,
+          () => this.apply(edit),
+          'Cancel',
+        ),
+      error => dialog(title, [make('p', { className: 'failed' }, explain(error)), quiet('Nothing has changed.')]),
+    );
+  }
+
+  // A dialog whose form `editOf` turns into an edit. A second dialog asks if there are changes or notes; cancelling it
+  // leads back to the form.
+  dialog(title, parts, verb, editOf) {
+    return dialog(title, parts, verb, async form => {
+      const edit = await editOf(form);
+      const preview = this.preview(edit);
+      const { changes, notes } = await preview;
+      if (!form.element.isConnected) return; // closed during the dry run
+      if (!changes.length && !notes.length) return this.apply(edit);
+      return !(await this.confirm('Check the changes', '', 'Apply', edit, preview));
+    });
+  }
+}

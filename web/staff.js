@@ -1,0 +1,146 @@
+// The staff's commands for an assignment as a whole.
+import { button, isolated, make, quiet } from './text.js';
+import { ask } from './data.js';
+import { dialog, input, valuesOf } from './form.js';
+import { submissionsDrop } from './drop.js';
+import { menu } from './gradebook.js';
+import { scaleField, trustField } from './submit.js';
+import { rosterFields, testFields } from './assignments.js';
+import { put } from './edit.js';
+import { ruleFields, settingsOf } from './rules.js';
+
+const publishMarks = (edits, it) =>
+  edits.dialog(
+    'Publish the marks',
+    [
+      make('p', {}, 'Students then see their marks, your comments, and the results of hidden tests.'),
+      it.is_open && [
+        make(
+          'p',
+          { className: 'error' },
+          'Hand-ins are still open, so students could use these results for another attempt.',
+        ),
+        input('closes', 'Also close hand-ins now', { type: 'checkbox' }),
+      ],
+    ],
+    'Publish',
+    ({ values }) => put({ published: true, ...(values.closes && { closes: 'now' }) }),
+  );
+
+/** Sends only the settings that the user has changed, so that a colleague's edits stay. */
+function changeRules(edits, it) {
+  const fields = ruleFields(it);
+  const before = { ...settingsOf(valuesOf(make('form', {}, fields))), time_zone: it.time_zone };
+  edits.dialog('Change the rules', fields, 'Save', ({ values }) =>
+    put(Object.fromEntries(Object.entries(settingsOf(values)).filter(([key, value]) => value !== before[key]))),
+  );
+}
+
+/** Returns the elements, and a function that takes each new state of the assignment. */
+export function commands(edits) {
+  const { base } = edits;
+  let it;
+  const asker = (title, text, verb, edit) => button(title + ' …', () => edits.confirm(title, text, verb, edit));
+  const sender = (title, hint, path, fields) =>
+    button(title + ' …', () => {
+      const [parts, entriesOf] = fields();
+      edits.dialog(title, [quiet(hint), parts], 'Send', async form => {
+        const entries = await entriesOf(form.values);
+        return { path, send: url => form.send(url, entries) };
+      });
+    });
+  const publish = button('Publish the marks …', () => publishMarks(edits, it), { className: 'main' });
+  const withdraw = asker(
+    'Withdraw the marks',
+    'Students no longer see their marks and the results of hidden tests.',
+    'Withdraw',
+    put({ published: false }),
+  );
+  const close = asker(
+    'Close hand-ins',
+    'Accepted work stays. A student with an extension can hand in until it ends.',
+    'Close hand-ins',
+    put({ closes: 'now' }),
+  );
+  const reopen = asker(
+    'Reopen hand-ins',
+    'The closing time is removed. The deadline and the rule for late work still apply.',
+    'Reopen',
+    put({ closes: null }),
+  );
+  const upgrade = asker(
+    'Switch to the current rules',
+    'This assignment has the rules of an earlier release for deadlines and for the attempt that counts.',
+    'Switch',
+    put({ attempt_rules: 2 }),
+  );
+  const retry = asker('Run the stopped attempts again', 'The attempts keep their times.', 'Run', {
+    path: '/retry',
+    send: url => ask(url, { method: 'POST' }),
+  });
+  const manage = menu('Manage', [
+    make(
+      'a',
+      { href: `${base}/links.csv?` + new URLSearchParams({ base: location.origin }), download: '' },
+      'Personal links',
+      make('span', {}, '.csv'),
+    ),
+    button('Change the rules …', () => changeRules(edits, it)),
+    sender(
+      'Replace the tests',
+      'All permitted attempts are marked again. If you use a solution, send it again.',
+      '/tests',
+      () => {
+        const [parts, files] = testFields();
+        return [
+          [parts, scaleField({ value: it.scale }), trustField()],
+          async ({ scale, trust_tests }) => ({
+            settings: { scale: +scale || undefined },
+            options: trust_tests ? { trust_tests } : undefined,
+            ...(await files()),
+          }),
+        ];
+      },
+    ),
+    sender('Add students', 'Nobody is removed.', '/roster', () => {
+      const [parts, file] = rosterFields();
+      return [parts, async values => ({ roster: await file(values) })];
+    }),
+    sender('Add submissions', 'Each one becomes an attempt of its student.', '/download', () => {
+      const drop = submissionsDrop();
+      return [drop.element, async () => ({ file: await drop.required() })];
+    }),
+    reopen,
+    upgrade,
+    withdraw,
+    button('Delete …', () =>
+      dialog(
+        'Delete this assignment',
+        make(
+          'p',
+          {},
+          'All hand-ins and marks of ',
+          make('b', {}, isolated(it.name)),
+          ' are deleted on all nodes. This cannot be undone.',
+        ),
+        'Delete',
+        async () => {
+          await ask(base, { method: 'DELETE' });
+          location.href = '/assignment';
+        },
+      ),
+    ),
+  ]);
+  return [
+    [manage, retry, close, publish],
+    news => {
+      it = news;
+      publish.hidden = it.published;
+      withdraw.hidden = !it.published;
+      close.hidden = !it.is_open;
+      reopen.hidden = it.is_open || !it.closes;
+      upgrade.hidden = it.attempt_rules !== 1;
+      retry.hidden = !it.stalled;
+    },
+  ];
+}
