@@ -117,8 +117,11 @@ static int run(const void *options, const struct opt_list *operands, const struc
     if (http_expect(http, &request, &answer, &err) != 0 ||
         result_read_answer(&result, buf_str(&answer.body), answer.body.len, &err) != 0)
         return verb_fail(&err);
+    owned_mem char *project = self->project ? which_project(http, id, self->project, &err) : NULL;
+    if (self->project != NULL && project == NULL)
+        return verb_fail(&err);
     if (self->recipe)
-        return show_recipe(http, &result, self->project, &err) == 0 ? CLI_PASSED : verb_fail(&err);
+        return show_recipe(http, &result, project, &err) == 0 ? CLI_PASSED : verb_fail(&err);
     if (self->shared.json || self->shared.csv)
         verb_warn(result.json);
     if (self->shared.json) {

@@ -11,7 +11,7 @@
 #include <ctype.h>
 #include <string.h>
 
-#define TITLE_SHOWN 40 /* bytes */
+#define TEXT_SHOWN 40 /* bytes */
 
 static int bad(struct err *err, const char *why)
 {
@@ -113,7 +113,7 @@ static void describe_columns(const struct sheet *sheet, const struct columns *co
             continue;
         const char *title = sheet_text(sheet, sheet->head, used[i].column);
         buf_puts(to, count++ > 0 ? ", \"" : " \"");
-        utf8_repair(title, strlen(title), TITLE_SHOWN, to);
+        utf8_repair(title, strlen(title), TEXT_SHOWN, to);
         buf_printf(to, "\" (%s)", used[i].meaning);
     }
     buf_puts(to, count < sheet_columns(sheet) ? "; the others are ignored." : ".");
@@ -128,12 +128,35 @@ static bool is_extra_row(const struct sheet *sheet, const struct columns *column
             (*name && strcmp(name, sheet_text(sheet, sheet->head, columns->name)) == 0));
 }
 
+/* The rows that have one flaw. */
+struct flawed {
+    size_t count;
+    const char *first; /* the name */
+};
+
+static void count_flaw(struct flawed *self, const char *name)
+{
+    self->first = self->count++ > 0 ? self->first : name;
+}
+
+static void describe_flaw(const struct flawed *self, const char *flaw, struct buf *to)
+{
+    if (self->count == 0)
+        return;
+    buf_printf(to, " %s: \"", flaw);
+    utf8_repair(self->first, strlen(self->first), TEXT_SHOWN, to);
+    buf_putc(to, '"');
+    if (self->count > 1)
+        buf_printf(to, " and %zu more", self->count - 1);
+    buf_putc(to, '.');
+}
+
 static void read_table(struct enrolment *self, const struct sheet *sheet,
                        const struct columns *columns)
 {
     const struct columns former = former_columns(sheet);
     struct arena *scratch = arena_new(4096);
-    size_t skipped = 0, first_skipped = 0;
+    struct flawed skipped = {0}, nameless = {0}, unreadable = {0};
     self->has_group_column = columns->group != SHEET_NONE;
     self->is_moodle = columns->platform == PLATFORM_MOODLE;
     for (size_t r = sheet->head + 1; r < sheet->row_count; r++) {
@@ -144,9 +167,14 @@ static void read_table(struct enrolment *self, const struct sheet *sheet,
         if (!is_name(row.person.name))
             continue;
         if (!columns_is_student(columns, sheet, r) || is_extra_row(sheet, columns, r)) {
-            first_skipped = skipped++ > 0 ? first_skipped : r;
+            count_flaw(&skipped, row.person.name);
             continue;
         }
+        if (!*sheet_text(sheet, r, columns->name))
+            count_flaw(&nameless, row.person.name);
+        if ((!*row.person.number && is_name(sheet_text(sheet, r, columns->number))) ||
+            (!*row.person.email && is_name(sheet_text(sheet, r, columns->email))))
+            count_flaw(&unreadable, row.person.name);
         if (former.name != SHEET_NONE || columns->platform != PLATFORM_NONE)
             columns_put_name(&former, sheet, r, &name);
         else
@@ -156,10 +184,9 @@ static void read_table(struct enrolment *self, const struct sheet *sheet,
         enrolment_add(self, &row);
     }
     describe_columns(sheet, columns, &self->reading);
-    if (skipped > 0)
-        buf_printf(&self->reading, " Skipped: %zu row%s \"%s\".", skipped,
-                   skipped == 1 ? "," : "s, such as",
-                   columns_person(columns, sheet, first_skipped, scratch).name);
+    describe_flaw(&skipped, "Skipped", &self->reading);
+    describe_flaw(&nameless, "Named after another cell, because the name is empty", &self->reading);
+    describe_flaw(&unreadable, "With an unreadable address or number", &self->reading);
     arena_free(scratch);
 }
 
@@ -176,10 +203,12 @@ static char *trimmed(const char *text, size_t len)
     return mem_strndup(text, len);
 }
 
+/* "SID" is a title, and "Sid" a name. */
 static bool is_title(const char *text, size_t len)
 {
     owned_mem char *title = mem_strndup(text, len);
-    return title_read(title) <= TITLE_EMAIL;
+    enum title meaning = title_read(title);
+    return meaning <= TITLE_EMAIL || (meaning == TITLE_STUDENT_NUMBER && !strstr(title, "Sid"));
 }
 
 /* Whether a text is several cells. The comma of "Silva, Ana" has a space after it. */
@@ -238,19 +267,31 @@ static int read_list(struct enrolment *self, const void *bytes, size_t len, stru
     return 0;
 }
 
+/* In a table without titles, "Student" is the role in every row. */
+static bool is_titled(const struct sheet *sheet, size_t column)
+{
+    return column != SHEET_NONE && (sheet->head + 1 == sheet->row_count ||
+                                    strcmp(sheet_text(sheet, sheet->head, column),
+                                           sheet_text(sheet, sheet->head + 1, column)) != 0);
+}
+
 static int read_any(struct enrolment *self, const void *bytes, size_t len, struct err *err)
 {
     owned_sheet sheet = {0};
     struct columns columns;
     if (sheet_read(&sheet, bytes, len, err))
         return err->code == ERR_TOO_LARGE ? err->code : read_list(self, bytes, len, err);
-    if (columns_find_students(&columns, &sheet, err))
-        return err->code;
-    if ((columns.name == SHEET_NONE || *first_email(&sheet, sheet.head)) &&
-        columns.platform == PLATFORM_NONE)
-        return read_list(self, bytes, len, err);
-    read_table(self, &sheet, &columns);
-    return 0;
+    /* The titles may have a row of headings above them. */
+    size_t end = sheet.head + 2 < sheet.row_count ? sheet.head + 2 : sheet.head + 1;
+    for (; sheet.head < end && !*first_email(&sheet, sheet.head); sheet.head++) {
+        if (columns_find_students(&columns, &sheet, err))
+            return err->code;
+        if (is_titled(&sheet, columns.name) || columns.platform != PLATFORM_NONE) {
+            read_table(self, &sheet, &columns);
+            return 0;
+        }
+    }
+    return read_list(self, bytes, len, err);
 }
 
 int enrolment_read(struct enrolment *self, const void *bytes, size_t len, struct err *err)

@@ -60,7 +60,7 @@ static void add_students(const struct ledger *ledger, enum marking_state state, 
         const struct ledger_attempt *attempt = find_trouble(&ledger->rows[i], state);
         if (!attempt)
             continue;
-        owned_mem char *name = mem_printf("%s (%s)", ledger->rows[i].student->name,
+        owned_mem char *name = mem_printf("%s (%s)", ledger->rows[i].student->label,
                                           clock_format(attempt->files->of.at_ms, when));
         opt_list_add(&names, name);
     }
@@ -78,7 +78,7 @@ static void add_lost_attempts(const struct ledger *ledger, struct gap_causes cau
             if (!gaps_is_lost(causes, ledger_evaluation(&row->attempts[a])))
                 continue;
             owned_mem char *name =
-                mem_printf("%s (attempt %u)", row->student->name, row->attempts[a].number);
+                mem_printf("%s (attempt %u)", row->student->label, row->attempts[a].number);
             opt_list_add(&names, name);
         }
     }
@@ -118,7 +118,7 @@ static void add_old_rules(const struct ledger *ledger, struct opt_list *out)
         const char *why = why_rules_differ(ledger, &ledger->rows[i]);
         if (!why)
             continue;
-        owned_mem char *name = mem_printf("%s (%s)", ledger->rows[i].student->name, why);
+        owned_mem char *name = mem_printf("%s (%s)", ledger->rows[i].student->label, why);
         opt_list_add(&names, name);
     }
     add_list("This assignment has the old attempt rules. The new ones (`testmesh assignment set "

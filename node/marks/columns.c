@@ -135,7 +135,12 @@ struct person columns_person(const struct columns *self, const struct sheet *she
     owned_mem char *id = read_id(self->platform ? sheet_text(sheet, row, self->id) : "");
     const char *email = sheet_text(sheet, row, self->email);
     const char *number = sheet_text(sheet, row, self->number);
-    columns_put_name(self, sheet, row, &name);
+    const char *last = sheet_text(sheet, row, self->name);
+    const char *first = sheet_text(sheet, row, self->first_name);
+    if (!*first && !*last && columns_is_email(email))
+        buf_puts(&name, email);
+    else
+        columns_put_name(self, sheet, row, &name);
     return (struct person){.name = arena_text(arena, buf_str(&name), STUDENT_FACT_MAX),
                            .email = columns_is_email(email) ? email : "",
                            .id = arena_text(arena, id, STUDENT_FACT_MAX),
@@ -313,7 +318,7 @@ static int find_moodle(struct columns *self, const struct sheet *sheet, struct e
     find_maximum(&found, sheet);
     if (found.maximum == SHEET_NONE && is_moodle && refuse_scale(&found, sheet, err))
         return err->code;
-    if (found.maximum == SHEET_NONE && strncasecmp(id, "Particip", strlen("Particip")) != 0)
+    if (found.maximum == SHEET_NONE && !title_is_participant(id))
         return 0;
     *self = found;
     self->platform = is_moodle ? PLATFORM_MOODLE : PLATFORM_NONE;
@@ -505,6 +510,17 @@ static void find_names(struct columns *self, const size_t *titled)
     }
 }
 
+/* Whether each cell of the column `whole` has the words of the column `part`, and more. */
+static bool includes(const struct sheet *sheet, size_t whole, size_t part)
+{
+    for (size_t r = sheet->head + 1; r < sheet->row_count; r++) {
+        const char *text = sheet_text(sheet, r, whole), *words = sheet_text(sheet, r, part);
+        if (*words && (!strchr(text, ' ') || !strstr(text, words)))
+            return false;
+    }
+    return true;
+}
+
 /* The column with the title, else that with the most different addresses. A column in which most
  * addresses repeat is the tutors'. */
 static size_t find_emails(const struct columns *self, const struct sheet *sheet, size_t titled)
@@ -550,6 +566,10 @@ int columns_find_students(struct columns *out, const struct sheet *sheet, struct
                             .maximum = SHEET_NONE,
                             .unlocked = sheet_find_title(sheet, "Grade can be changed"),
                             .comments = SHEET_NONE};
+    if (titled[TITLE_FULL_NAME] == SHEET_NONE &&
+        includes(sheet, titled[TITLE_NAME], titled[TITLE_FAMILY_NAME]) &&
+        includes(sheet, titled[TITLE_NAME], titled[TITLE_GIVEN_NAME]))
+        titled[TITLE_FULL_NAME] = titled[TITLE_NAME];
     find_names(out, titled);
     find_canvas(out, sheet);
     size_t last = SHEET_NONE, assignments = count_assignments(out, sheet, &last);

@@ -1,6 +1,7 @@
 #include "node/marks/roster.h"
 
 #include "node/marks/student.h"
+#include "node/marks/titles.h"
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
 
@@ -389,6 +390,8 @@ void roster_init(struct roster *out, const struct sheet *sheet, const struct col
         rows[r].person.aliases = read_aliases(&self, r);
         rows[r].group = groups ? groups_find(groups, sheet_text(sheet, r, columns->id))
                                : sheet_text(sheet, r, group);
+        if (people && title_is_no_group(rows[r].group)) /* such students have their own links */
+            rows[r].group = "";
     }
     match(&self);
 }

@@ -29,7 +29,7 @@ static const char *const titles[TITLE_UNKNOWN] = {
         "matrikelnummer matrikelnr idnummer studentnummer matricula matricola matricule "
         "numeroetudiant numerodidentification numerodealuno numerodeestudante numerodeid nmec "
         "学号 ",
-    [TITLE_NUMBER] = " id number no nº nr nummer numero ",
+    [TITLE_NUMBER] = " id number no nr nummer numero ",
     [TITLE_GROUP] = " group team grupo groupe gruppe gruppo groep grupp grupa grup grupe taldea "
                     "группа группы група ομαδα クルーフ 小组 ",
 };
@@ -58,6 +58,14 @@ static bool has_word(const char *words, const char *letters)
     return strstr(words, word) != NULL;
 }
 
+static bool has_beginning(const char *words, const char *letters)
+{
+    for (const char *at = words + 1; *at; at += strcspn(at, " ") + 1)
+        if (strncmp(letters, at, strcspn(at, " ")) == 0)
+            return true;
+    return false;
+}
+
 enum title title_read(const char *text)
 {
     owned_mem char *letters = people_letters(text);
@@ -70,10 +78,14 @@ enum title title_read(const char *text)
 bool title_is_no_group(const char *text)
 {
     owned_mem char *letters = people_letters(text);
-    for (const char *at = no_group_sentences + 1; *at; at += strcspn(at, " ") + 1)
-        if (strncmp(letters, at, strcspn(at, " ")) == 0)
-            return true;
-    return strcmp(text, "-") == 0 || has_word(default_groups, letters);
+    return strcmp(text, "-") == 0 || has_word(default_groups, letters) ||
+           has_beginning(no_group_sentences, letters);
+}
+
+bool title_is_participant(const char *text)
+{
+    owned_mem char *letters = people_letters(text);
+    return has_beginning(" particip partecipante teilnehmer deelnemer участник ", letters);
 }
 
 bool title_is_total(const char *text)

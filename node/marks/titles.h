@@ -24,6 +24,9 @@ enum title title_read(const char *text);
 /* Whether a group's cell is "-", or Moodle's text for a student with no group or with several. */
 bool title_is_no_group(const char *text);
 
+/* Whether a text begins as Moodle's "Participant 41234" does. */
+bool title_is_participant(const char *text);
+
 /* Whether a row that begins with this text has sums or averages. */
 bool title_is_total(const char *text);
 

@@ -43,7 +43,7 @@ char *people_fold(const char *text)
     utf8proc_ssize_t len =
         utf8proc_map_custom((const utf8proc_uint8_t *)text, 0, &out,
                             UTF8PROC_NULLTERM | UTF8PROC_STABLE | UTF8PROC_DECOMPOSE |
-                                UTF8PROC_CASEFOLD | UTF8PROC_STRIPMARK,
+                                UTF8PROC_COMPAT | UTF8PROC_CASEFOLD | UTF8PROC_STRIPMARK,
                             plain_apostrophe, NULL);
     return len >= 0 ? (char *)out : mem_strdup(text);
 }
@@ -93,7 +93,7 @@ static uint64_t key_letters(const char *text, size_t first, size_t end)
 
 uint64_t people_number_key(const char *text)
 {
-    if (!text || !strpbrk(text, "0123456789") || strcasestr(text, "e+"))
+    if (!text || !*text || strcasestr(text, "e+") || strchr(text, '!'))
         return 0;
     size_t len = strlen(text), zeros = 0;
     while (zeros < 2 && zeros + 1 < len && text[len - zeros - 1] == '0')
@@ -101,7 +101,7 @@ uint64_t people_number_key(const char *text)
     owned_mem char *whole =
         mem_strndup(text, strchr(".,", text[len - zeros - 1]) ? len - zeros : len);
     owned_mem char *letters = people_letters(whole);
-    return key_exact(letters + strspn(letters, "0"));
+    return strpbrk(letters, "0123456789") ? key_exact(letters + strspn(letters, "0")) : 0;
 }
 
 /* ---- an index of keys ------------------------------------------------------------------------ */

@@ -54,7 +54,8 @@ char *people_fold(const char *text);
 char *people_letters(const char *text);
 
 /* Returns a hash of a student number that ignores a spreadsheet's formatting: "#007001", "7,001"
- * and "7001.0" have the same one. 0 for NULL, a text without digits, and a rounded "7.0E+3". */
+ * and "7001.0" have the same one. 0 for NULL, a text without digits, "#DIV/0!" and a rounded
+ * "7.0E+3". */
 uint64_t people_number_key(const char *text);
 
 #endif

@@ -35,6 +35,10 @@ static void columns_are_found_or_the_table_is_refused(void **unused)
         {"Name,Tutor,Contact\nAna,t@x.org,a@x.org\nRui,t@x.org,r@x.org\n",
          "Ana|a@x.org|;Rui|r@x.org|;"},
         {"Name,Tutor\nAna,t@x.org\nRui,t@x.org\nName,Tutor\nTotal,2\n", "Ana||;Rui||;"},
+        {"Name,Surname\nAna Silva,Silva\n", "Ana Silva||;"},
+        {"Who,What\nName,SID\nAna,7.0E+3\nRui,#DIV/0!\nEva,７\n", "Ana||;Rui||;Eva||７;"},
+        {"Tutor,Name,Email\nt@x.org,,a@x.org\n", "a@x.org|a@x.org|;"},
+        {"Ana,1,Student\nRui,2,Student\nEva,3,Student\n", "several columns"},
         {"Kuka,Osoite\nAna,a@x.org\n", "several columns"},
         {"Kuka, Email\nAna, a@x.org\n", "several columns"},
         {"Ana Silva, 7001\nRui Costa, 7002\n", "several columns"},
@@ -120,6 +124,7 @@ static void a_second_roster_finds_its_students(void **unused)
         {"Name,SID\nSam,07001\n", "Name,SID\nSam,7002\nSam,7001.0\n",
          "Sam=Sam (07001);Sam-2=Sam (7002);", "\"SID\" (student number)"},
         {"Ana <t@x.org>\nRui <t@x.org>", "Eva <t@x.org>", "Ana=Ana;Eva=Eva;Rui=Rui;", "is new"},
+        {"Ana", "Name,SID\nAna,7.0E+3\n", "Ana=Ana;", "unreadable address or number: \"Ana\""},
         /* The first roster is how release 3fc932f7 read the second. */
         {"Brandt", "Name;Vorname\nBrandt;Ivo\nBrandt;Uta\n",
          "Brandt=Ivo Brandt;Uta Brandt=Uta Brandt;", "renamed"},
