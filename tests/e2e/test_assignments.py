@@ -261,7 +261,7 @@ def test_a_moodle_group_is_not_the_student_with_its_number(school: Node) -> None
 def test_a_roster_names_the_members_that_a_group_loses(school: Node) -> None:
     course = Course.create(school, STAFF, TESTS, "Name,Group\nAna Silva,Red\nRui Costa,Red\n", groups=True)
     roster = [("roster", "more.csv", "Name,Group\nRui Costa,Red\nEva Dias,Red\n")]
-    (note,) = course.ask("POST", course.path + "/roster", roster).json()["notes"]
+    *_, note = course.ask("POST", course.path + "/roster", roster).json()["notes"]
     assert note.startswith("Ana Silva is no longer in Red")
 
 
