@@ -48,6 +48,12 @@ static int read_changes(struct assignment_request *self, struct settings setting
 
 /* ---- tests ----------------------------------------------------------------------------------- */
 
+static bool takes_documents(const struct submit *submit)
+{
+    return submit->controls.project_count > DOC_CONTROL_SOLUTION &&
+           submit->controls.projects[DOC_CONTROL_SOLUTION].has_only_documents;
+}
+
 static void show_created(struct assignment_request *self)
 {
     if (self->pending.request.x)
@@ -77,7 +83,7 @@ static void store_tests(struct assignment_request *self, const struct submit *su
     }
     for (size_t i = 0; i < req->remark_count; i++)
         edits_note_about(&self->edits, req->remarks[i].path, req->remarks[i].why);
-    edits_set_tests(&self->edits, doc, submit->outcome.id, req->grading);
+    edits_set_tests(&self->edits, doc, submit->outcome.id, req->grading, takes_documents(submit));
     if (!self->is_dry_run)
         log_info("assignment_tests", "id=%" PRIu64 " tests=%" PRIu64 " user=%s", self->id,
                  submit->outcome.id, self->pending.request.viewer.name);

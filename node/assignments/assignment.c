@@ -94,6 +94,7 @@ static void read_tests(struct assignment *self, const struct doc_fact *fact)
                                   .changed_ms = fact ? fact->rev : 0,
                                   .seed = number_of(value, "seed", ID_EVAL_MAX),
                                   .scale = (uint32_t)number_of(value, "scale", DOC_SCALE_MAX),
+                                  .takes_documents = json_in_bool(value, "documents", false),
                                   .has_solution = json_in_bool(value, "solution", false)};
     self->tests.rules = (enum doc_marking)number_of(value, "rules", DOC_MARKING_NEWEST);
 }

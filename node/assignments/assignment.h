@@ -57,6 +57,7 @@ struct assignment_tests {
     enum doc_marking rules; /* stay too */
     uint32_t scale;
     bool has_solution;
+    bool takes_documents; /* the solution has only documents (runner/intake/documents.h) */
 };
 
 struct assignment {
@@ -115,6 +116,12 @@ enum discard assignment_discard(const struct assignment *self, const struct doc_
 
 /* The protocol version that a node needs to apply all settings and discards. */
 unsigned assignment_version(const struct assignment *self);
+
+/* Whether a hand-in that has only documents is refused. */
+static inline bool assignment_needs_code(const struct assignment *self)
+{
+    return self->settings.has_new_rules && !self->tests.takes_documents;
+}
 
 /* The student as the project of an evaluation, without files. Borrows. */
 struct doc_project assignee_project(const struct assignee *self);

@@ -157,7 +157,7 @@ int edits_set(struct edits *self, const struct doc *doc, const json_t *changes,
 }
 
 void edits_set_tests(struct edits *self, const struct doc *doc, uint64_t id,
-                     const struct doc_grading *grading)
+                     const struct doc_grading *grading, bool takes_documents)
 {
     owned_assignment before;
     bool has_solution = grading->control_count > DOC_CONTROL_SOLUTION;
@@ -167,6 +167,7 @@ void edits_set_tests(struct edits *self, const struct doc *doc, uint64_t id,
                                   (json_int_t)before.tests.id, "seed", (json_int_t)grading->seed,
                                   "scale", (int)doc_scale(grading), "solution", has_solution);
     json_object_set_new(value, "rules", json_integer(grading->rules));
+    json_object_set_new(value, "documents", json_boolean(takes_documents));
     change_json(self, doc, ASSIGNMENT_TESTS, value);
     if (before.tests.has_solution && !has_solution)
         edits_note(self, mem_strdup("The earlier tests had a solution, and these have none: a "

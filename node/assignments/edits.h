@@ -33,7 +33,7 @@ int edits_set(struct edits *self, const struct doc *doc, const json_t *changes,
 
 /* Makes the check `id` with this grading the assignment's tests. Does nothing if it already is. */
 void edits_set_tests(struct edits *self, const struct doc *doc, uint64_t id,
-                     const struct doc_grading *grading);
+                     const struct doc_grading *grading, bool takes_documents);
 
 /* Adds students, and updates the names and members of known ones. Removes nobody. */
 int edits_enrol(struct edits *self, const struct doc *doc, const struct enrolment *roster,

@@ -57,22 +57,24 @@ void graft_draft(const struct assignment *assignment, const struct assignee *stu
     bool by_staff = earlier ? earlier->hand_in.by_staff : files != NULL;
     if (files)
         project = graft_files(&project, files);
-    const struct doc_req req = {.name = assignment->settings.name,
-                                .hand_in = {.assignment = assignment->id,
-                                            .student = student->id,
-                                            .at_ms = place.at_ms,
-                                            .order_ms = place.order_ms,
-                                            .tests = assignment->tests.id,
-                                            .max_bytes = files ? 0 : assignment->settings.max_bytes,
-                                            .by_staff = by_staff},
-                                .user = {.id = assignment_user(assignment->id, student->id),
-                                         .name = user,
-                                         .is_limited = true},
-                                .rules = DOC_RULES,
-                                .projects = &project,
-                                .project_count = 1,
-                                .ignored = earlier ? earlier->ignored : NULL,
-                                .ignored_count = earlier ? earlier->ignored_count : 0};
+    const struct doc_req req = {
+        .name = assignment->settings.name,
+        .hand_in = {.assignment = assignment->id,
+                    .student = student->id,
+                    .at_ms = place.at_ms,
+                    .order_ms = place.order_ms,
+                    .tests = assignment->tests.id,
+                    .max_bytes = files ? 0 : assignment->settings.max_bytes,
+                    .needs_code = !files && assignment_needs_code(assignment),
+                    .by_staff = by_staff},
+        .user = {.id = assignment_user(assignment->id, student->id),
+                 .name = user,
+                 .is_limited = true},
+        .rules = DOC_RULES,
+        .projects = &project,
+        .project_count = 1,
+        .ignored = earlier ? earlier->ignored : NULL,
+        .ignored_count = earlier ? earlier->ignored_count : 0};
     delta_copy(&(struct delta){.req = &req}, out);
 }
 

@@ -15,6 +15,7 @@ void put_hand_in(struct json_out *json, const struct doc_hand_in *self)
     put_count(json, "order_ms", self->order_ms);
     put_count(json, "tests", self->tests);
     put_count(json, "max_bytes", self->max_bytes);
+    put_flag(json, "needs_code", self->needs_code);
     put_flag(json, "by_staff", self->by_staff);
     json_out_close_object(json);
 }
@@ -31,5 +32,6 @@ struct doc_hand_in take_hand_in(struct take *in, const void *req_json)
                                 .order_ms = take_uint(in, from, "order_ms", ID_EVAL_MAX),
                                 .tests = take_uint(in, from, "tests", ID_EVAL_MAX),
                                 .max_bytes = take_uint(in, from, "max_bytes", ID_EVAL_MAX),
+                                .needs_code = take_flag(in, from, "needs_code"),
                                 .by_staff = take_flag(in, from, "by_staff")};
 }

@@ -17,6 +17,7 @@ struct doc_hand_in {
     uint64_t order_ms;   /* replaces `at_ms` in the order of attempts; 0 if the clock sufficed */
     uint64_t tests;      /* the check that has its tests */
     uint64_t max_bytes;  /* of the files of a repository that is yet to be cloned; 0: no limit */
+    bool needs_code;     /* such a repository fails if it has only documents */
     bool by_staff;       /* from a platform's download */
 };
 

@@ -14,7 +14,7 @@ unsigned doc_req_version(const struct doc_req *req)
         {req->by || req->rerun_of, DOC_VERSION_RERUN},
         {req->who != 0, DOC_VERSION_WHO},
         {req->hand_in.assignment != 0, DOC_VERSION_HAND_IN},
-        {req->hand_in.order_ms != 0, DOC_VERSION_ATTEMPTS},
+        {req->hand_in.order_ms != 0 || req->hand_in.needs_code, DOC_VERSION_ATTEMPTS},
         {req->rules != 0, DOC_VERSION_RULES},
         {doc_has_recipes(req), DOC_VERSION_RECIPES},
         {doc_has_real_runners(req->grading), DOC_VERSION_RUNNERS},

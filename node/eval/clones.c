@@ -4,6 +4,7 @@
 #include "proto/base/clock.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
+#include "runner/intake/documents.h"
 
 #include <event2/event.h>
 #include <inttypes.h>
@@ -23,6 +24,7 @@ struct clone {
     struct git_url url;
     bool lacks_secret; /* so it ends without a result, and the mesh fetches the secret */
     uint64_t max_bytes; /* of its files; 0: the policy's limit */
+    bool needs_code;
     bool has_recipes;   /* only then may the document have the date of the commit */
     char *folder; /* of the child; gone at the end */
     struct fetch *fetch;
@@ -125,6 +127,19 @@ static void on_adopted(void *arg, const struct err *err, const struct hash *hash
     kick(self->owner);
 }
 
+static int check_hand_in(const struct clone *self, const struct intake_project *project,
+                         struct err *err)
+{
+    if (self->max_bytes > 0 && project->source_bytes > self->max_bytes)
+        return err_refuse(err, ERR_UNPROCESSABLE, "repo-too-large",
+                          "its files have %" PRIu64 " bytes, and a hand-in may have %" PRIu64,
+                          project->source_bytes, self->max_bytes);
+    if (self->needs_code && project->has_only_documents)
+        return err_refuse(err, ERR_UNPROCESSABLE, "only-documents",
+                          "the repository has " DOCUMENTS_ONLY ", and the tests need your code");
+    return 0;
+}
+
 static void on_fetched(void *arg, struct intake_result *result, const struct fetch_facts *facts,
                        const struct err *err)
 {
@@ -145,11 +160,8 @@ static void on_fetched(void *arg, struct intake_result *result, const struct fet
     log_info("repository_fetched", "source=%s bytes=%" PRIu64 " tries=%u", buf_str(&source),
              facts->received_bytes, facts->tries);
     owner->stats.bytes += facts->received_bytes;
-    if (self->max_bytes > 0 && result->projects[0].source_bytes > self->max_bytes) {
-        struct err why = ERR_INIT;
-        (void)err_refuse(&why, ERR_UNPROCESSABLE, "repo-too-large",
-                         "its files have %" PRIu64 " bytes, and a hand-in may have %" PRIu64,
-                         result->projects[0].source_bytes, self->max_bytes);
+    struct err why = ERR_INIT;
+    if (check_hand_in(self, &result->projects[0], &why)) {
         found_fail(&self->found, buf_str(&source), &why);
         return;
     }
@@ -184,6 +196,7 @@ static int start_child(struct clone *self, const struct doc_req *req, struct err
                           "the mesh did not begin to clone it within %" PRIu64 " s of the hand-in, "
                           "and it may have changed since", wait_ms / 1000);
     self->max_bytes = req->hand_in.max_bytes;
+    self->needs_code = req->hand_in.needs_code;
     self->has_recipes = doc_has_recipes(req);
     if (doc_hash_is_set(&req->secret))
         rc = secret_open(&owner->config.secrets, req, &secret, err);

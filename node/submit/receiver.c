@@ -2,6 +2,7 @@
 
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
+#include "runner/intake/documents.h"
 #include "runner/intake/foreign.h"
 #include "runner/intake/nested.h"
 #include "runner/intake/tar.h"
@@ -134,6 +135,15 @@ static bool is_archive(const struct receiver *self, enum submit_archive archive)
     return is_read && foreign_guess(&source, &guess, NULL) == 0 && guess != FOREIGN_UNKNOWN;
 }
 
+/* Of a field with one part. Many office files are zip archives, so their names decide. */
+static bool is_plain(const struct receiver *self, enum submit_archive archive)
+{
+    const char *path = self->fields[archive].path;
+    if (path && documents_include(path))
+        return self->takes_document || archive == SUBMIT_SOLUTION;
+    return is_python(path) && !is_archive(self, archive);
+}
+
 /* ---- the form -------------------------------------------------------------------------------- */
 
 static struct receiver_field *field_of(struct receiver *self)
@@ -198,8 +208,7 @@ int receiver_finish(struct receiver *self, struct err *err)
         const struct receiver_field *field = &self->fields[archive];
         if (field->parts > 1 && field->archives == field->parts)
             return refuse_twice(archive, err);
-        if (field->parts == 1 && is_python(field->path) && !is_archive(self, archive) &&
-            make_tar(self, archive, err))
+        if (field->parts == 1 && is_plain(self, archive) && make_tar(self, archive, err))
             return err->code;
     }
     mem_close_at(&self->fd);

@@ -16,6 +16,7 @@ struct receiver {
     struct submit_form form;
     struct submit_job *job; /* borrowed */
     uint64_t bytes;         /* of all archives and files so far */
+    bool takes_document;    /* a single PDF, office or image file is a plain file, too */
 
     /* private */
     int fd; /* of the archive that is being written; or -1 */

@@ -3,6 +3,7 @@
 #include "node/submit/stages.h"
 
 #include "node/assignments/graft.h"
+#include "runner/intake/documents.h"
 
 static int refuse(struct submit *self, const struct submit_facts *facts, struct submit_effect *out,
                   struct err *err)
@@ -41,6 +42,11 @@ static int join_tests(struct submit *self, const struct submit_event *event,
             return files->is_clusters
                        ? err_refuse(err, ERR_UNAVAILABLE, "unavailable", "%s", files->failure)
                        : err_refuse(err, ERR_UNPROCESSABLE, "unprocessable", "%s", files->failure);
+        if (req.hand_in.needs_code && self->unpacked[SUBMIT_PROJECTS].projects->has_only_documents)
+            return err_refuse(err, ERR_UNPROCESSABLE, "only-documents",
+                              "you sent " DOCUMENTS_ONLY ", and the tests need your code; nothing "
+                              "was handed in, and no attempt was used");
+        req.hand_in.needs_code &= input->git.url_count > 0;
         project = graft_files(&project, files);
         project.student.is_late = false; /* a student's file name says nothing about that */
         req.kind = input->git.url_count > 0 ? DOC_GIT : DOC_ZIP;

@@ -19,7 +19,7 @@ bool git_reason_is_projects(const char *reason)
         "repo-url",       "repo-page",      "repo-host",      "repo-address", "repo-redirect",
         "repo-not-found", "repo-token",     "repo-empty",     "repo-branch",  "repo-folder",
         "repo-commit",    "repo-too-large", "repo-forbidden", "repo-damaged", "repo-not-git",
-        "repo-format",    "special-file",   "link-outside",
+        "repo-format",    "special-file",   "link-outside",   "only-documents",
     };
     return reason &&
            (strncmp(reason, "archive-", 8) == 0 || is_one_of(reason, names, countof(names)));

@@ -73,7 +73,7 @@ static void edit(struct sim *sim, unsigned at, const char *changes, const char *
         check_violation(sim, "scenario", "%s", err.text);
     if (names) {
         edits_create(&edits, NULL);
-        edits_set_tests(&edits, doc, TESTS, &(struct doc_grading){0});
+        edits_set_tests(&edits, doc, TESTS, &(struct doc_grading){0}, false);
     }
     note(sim, at, ASSIGNMENT, edits.facts, edits.count);
 }

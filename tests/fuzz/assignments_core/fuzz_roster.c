@@ -14,7 +14,7 @@ static size_t enrol(struct doc *doc, const struct enrolment *roster, bool has_gr
     owned_assignment assignment = {0};
     unsigned changed;
     edits_create(&edits, NULL);
-    edits_set_tests(&edits, doc, 1, &(struct doc_grading){0});
+    edits_set_tests(&edits, doc, 1, &(struct doc_grading){0}, false);
     if (edits_enrol(&edits, doc, roster, has_groups, &err))
         return 0;
     if (doc_apply(doc, &(struct delta){.id = 1, .facts = edits.facts, .fact_count = edits.count},

@@ -124,7 +124,7 @@ static void new_tests_take_the_marks_away_until_the_attempts_have_run_again(void
     course_init(&course, "{\"attempts\": 1}", "Ana\n", false);
     const struct marking first = run(&course, 10, MARKING_MARKED, 20);
     const struct marking extra = run(&course, 20, MARKING_MARKED, 5);
-    edits_set_tests(&course.edits, course.doc, TESTS + 1, &(struct doc_grading){.seed = 9});
+    edits_set_tests(&course.edits, course.doc, TESTS + 1, &(struct doc_grading){.seed = 9}, false);
     course_store(&course);
     LEDGER(waiting, course, first, extra);
     assert_int_equal(waiting.rows[0].counted->state, MARKING_RUNNING);
