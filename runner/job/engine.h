@@ -312,7 +312,7 @@ struct job_callbacks {
      * begun. So the last one is left for `done`, with the process's fault. `result` is lent as that
      * of `done` is. */
     void (*passed)(void *arg, struct job *job, size_t module, struct job_result *result);
-    /* A process of the instructor's tests was killed at a time limit. Either `done` follows at
+    /* A process of the instructor's tests has ended after a timeout. Either `done` follows at
      * once, or tests are left and the job is suspended. Not called for a notebook. May be NULL: the
      * job then continues by itself. */
     void (*timed_out)(void *arg, struct job *job);

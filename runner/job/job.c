@@ -51,7 +51,7 @@ static void finish(struct job *self)
         self->timed = NULL; /* the limit is the cause, not the time of the test that ran */
     job_end_turn(self, 0);
     bool has_timed_out = self->callbacks.timed_out && self->spec.given && !self->was_interrupted &&
-                         (end.late_ms > 0 || end.struck == JOB_LIMIT_WALL);
+                         (end.late_ms > 0 || end.struck == JOB_LIMIT_WALL || self->has_late_import);
     if (has_timed_out)
         self->callbacks.timed_out(self->arg, self);
     if (job_goes_on(self, &end, has_timed_out))

@@ -135,6 +135,7 @@ struct job {
     bool late;        /* it was over its time, and the process is ended for that */
     uint64_t late_ms; /* what such tests took, in all processes */
     uint32_t late_limit_ms; /* the limit that the last one was over */
+    bool has_late_import;   /* in the current process */
     bool was_interrupted;   /* a notebook's cell was over its time */
     bool cancelled;
     uint64_t earlier_cpu_us;

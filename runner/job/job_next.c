@@ -64,7 +64,7 @@ static void forget_process(struct job *self)
     self->lost = false;
     self->lost_text[0] = 0;
     self->turn = 0;
-    self->late = false;
+    self->late = self->has_late_import = false;
     self->together.now = self->outputs.now = 0;
     self->together.is_sharing = false;
 }

@@ -151,6 +151,7 @@ static void watch_import(struct job *self)
     if (limit_ms == 0 || !is_importing(self) || !own_span_is_over(&span, limit_ms))
         return;
     disturbance_add(&current(self)->disturbance, own_span_judge(&span, limit_ms));
+    self->has_late_import = true;
     (void)kill(self->payload, SIGURG);
 }
 

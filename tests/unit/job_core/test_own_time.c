@@ -227,7 +227,8 @@ static void a_skipped_span_neither_counts_nor_excuses(void **state)
     run(&world, 10, (struct step){.worked = 50});
     struct own_span suspended = world.clock.total;
     run(&world, 1000, (struct step){0});
-    run(&world, 10, (struct step){.paused = 100});
+    world.sample.paused_ms += 100;
+    run(&world, 1, (struct step){0});
     struct own_span span = own_time_since(&world.clock, &suspended, world.sample.now_ms);
     own_mark_skip(&start, &span);
     run(&world, 10, (struct step){.worked = 50});

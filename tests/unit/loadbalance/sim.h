@@ -26,6 +26,7 @@
 struct sim_module {
     uint32_t ms;          /* how long it takes */
     uint32_t estimate_ms; /* what the owner believes */
+    uint32_t timeouts;    /* so many times it yields, and then takes `ms` once more */
     bool is_measured;
     bool is_poison; /* takes its node with it after a third of its time */
     bool is_over;
@@ -47,6 +48,7 @@ struct sim_eval {
     uint32_t count;
     uint32_t weight;
     uint64_t submitter; /* 0: not known */
+    bool is_link;
     uint64_t at_ms;   /* when it comes */
     uint64_t done_ms; /* 0: not yet */
     uint64_t busy_ms; /* slot time that it had */
@@ -102,6 +104,8 @@ struct sim_event {
 struct sim_session {
     struct work works[SIM_SESSION_MAX];
     uint32_t count, at;
+    uint32_t timeouts; /* of the module `at`, so far */
+    struct sim_session *next; /* of those that have yielded */
     uint64_t began_ms;
 };
 
@@ -110,6 +114,7 @@ struct sim_node {
     uint32_t life;
     uint32_t running; /* sessions and chores */
     struct sim_session sessions[SIM_SLOTS_MAX];
+    struct sim_session *yielded; /* owned list */
     bool has_environment[SIM_PROJECTS_MAX];
     bool is_ready[SIM_EVALS_MAX][SIM_PROJECTS_MAX];
     bool is_known;    /* to the owner */
@@ -418,7 +423,7 @@ static void sim_module_begins(struct sim *self, uint32_t n, uint32_t slot)
     const struct work *work = &session->works[session->at];
     struct sim_module *module = &self->evals[work->eval - 1]->projects[work->p].modules[work->m];
     bool is_deadly = module->is_poison && n != 0;
-    module->runs++;
+    module->runs += session->timeouts == 0;
     struct sim_event *event =
         sim_node_event(self, n, is_deadly ? SIM_DEATH : SIM_MODULE_ENDS, work);
     event->step = 1;
@@ -432,11 +437,56 @@ static void sim_module_begins(struct sim *self, uint32_t n, uint32_t slot)
         n);
 }
 
+static void sim_yield(struct sim *self, uint32_t n, struct sim_session *session)
+{
+    struct sim_node *node = &self->nodes[n];
+    struct work work = session->works[session->at];
+    session->timeouts++;
+    session->next = node->yielded;
+    node->yielded = mem_dup(session, sizeof *session);
+    session->count = session->at = session->timeouts = 0;
+    node->running--;
+    sim_agent_step(self, n, (struct agent_event){.kind = AGENT_WANTS_SLOT, .work = work});
+}
+
+static void sim_resume(struct sim *self, uint32_t n, const struct agent_effect *effect)
+{
+    struct sim_node *node = &self->nodes[n];
+    struct sim_session **at = &node->yielded;
+    while (*at && !work_is_same(&(*at)->works[(*at)->at], &effect->work))
+        at = &(*at)->next;
+    owned_mem struct sim_session *session = *at;
+    if (!session)
+        return;
+    *at = session->next;
+    if (++node->running > self->config.slots || node->sessions[effect->slot].count > 0)
+        sim_break(self, "a session resumes in a busy slot");
+    node->sessions[effect->slot] = *session;
+    struct sim_event *event = sim_node_event(self, n, SIM_MODULE_BEGINS, &effect->work);
+    event->slot = effect->slot;
+    sim_schedule(self, event, self->now_ms + self->config.start_ms);
+}
+
+static void sim_node_fini(struct sim_node *node)
+{
+    agent_free(node->agent);
+    while (node->yielded) {
+        owned_mem struct sim_session *session = node->yielded;
+        node->yielded = session->next;
+    }
+}
+
 static void sim_module_ends(struct sim *self, uint32_t n, const struct sim_event *event)
 {
     struct sim_node *node = &self->nodes[n];
     struct sim_session *session = &node->sessions[event->slot];
     self->evals[event->work.eval - 1]->busy_ms += self->now_ms - event->began_ms;
+    const struct sim_project *project = &self->evals[event->work.eval - 1]->projects[event->work.p];
+    if (session->timeouts < project->modules[event->work.m].timeouts) {
+        sim_yield(self, n, session);
+        return;
+    }
+    session->timeouts = 0;
     uint64_t lasted_ms = self->now_ms - session->began_ms;
     bool is_late = lasted_ms > SIM_SESSION_MS && lasted_ms > 5 * (uint64_t)self->config.start_ms &&
                    agent_is_slot_wanted(node->agent, event->slot);
@@ -492,11 +542,8 @@ static void sim_result(struct sim *self, uint32_t n, const struct agent_effect *
 
 /* What has not begun is out of its session; what has runs to its end, and brings a record like any
  * other. */
-static void sim_stop(struct sim *self, uint32_t n, const struct agent_effect *effect)
+static void sim_stop(struct sim_session *session, const struct agent_effect *effect)
 {
-    if (effect->slot >= SIM_SLOTS_MAX)
-        return;
-    struct sim_session *session = &self->nodes[n].sessions[effect->slot];
     uint32_t kept = session->at + 1;
     for (uint32_t i = kept; i < session->count; i++)
         if (!work_is_same(&session->works[i], &effect->work))
@@ -517,10 +564,16 @@ static void sim_agent_effect(struct sim *self, uint32_t n, const struct agent_ef
         sim_prepare(self, n, &effect->work);
         break;
     case AGENT_GIVE_SLOT:
-        sim_chore_has_slot(self, n, &effect->work);
+        if (effect->work.m == WORK_CHORE)
+            sim_chore_has_slot(self, n, &effect->work);
+        else
+            sim_resume(self, n, effect);
         break;
     case AGENT_STOP:
-        sim_stop(self, n, effect);
+        if (effect->slot < SIM_SLOTS_MAX)
+            sim_stop(&self->nodes[n].sessions[effect->slot], effect);
+        for (struct sim_session *at = self->nodes[n].yielded; at; at = at->next)
+            sim_stop(at, effect);
         break;
     case AGENT_DRAINED:
         break;
@@ -593,7 +646,7 @@ static void sim_die(struct sim *self, uint32_t n)
     if (!node->agent)
         return;
     self->deaths++;
-    agent_free(node->agent);
+    sim_node_fini(node);
     node->agent = NULL;
     node->life++;
     node->is_known = false;
@@ -668,7 +721,7 @@ static void sim_free(struct sim *self)
         free(self->evals[i]);
     }
     for (uint32_t n = 0; n < self->config.nodes; n++)
-        agent_free(self->nodes[n].agent);
+        sim_node_fini(&self->nodes[n]);
     queue_free(self->queue);
     queue_out_fini(&self->queue_out);
     agent_out_fini(&self->agent_out);
@@ -757,6 +810,7 @@ static void sim_at_agent(struct sim *self, const struct sim_event *event)
             (struct agent_event){.kind = AGENT_MESSAGE, .peer = self->ballot.owner, .msg = &msg};
         if (msg.kind == WIRE_OFFER)
             message.submitter = self->evals[msg.offer.eid - 1]->submitter;
+        message.is_link = msg.kind == WIRE_OFFER && self->evals[msg.offer.eid - 1]->is_link;
     }
     sim_agent_step(self, event->node, message);
 }

@@ -767,6 +767,142 @@ static void the_wait_for_a_slot_is_no_time_of_a_chore(void **unused)
 
 int main(void)
 {
+/* ---- links, and sessions that yield ---------------------------------------------------------- */
+
+enum { TURN_MS = 6000 };
+
+static bool resumed(void) { return effect(AGENT_GIVE_SLOT, 0); }
+
+static void offer_of_link(uint64_t eval, uint32_t queued)
+{
+    struct wire_msg msg = {.kind = WIRE_OFFER,
+                           .offer = {.eid = eval, .fence = first, .queued = queued, .weight = 1}};
+    step((struct agent_event){
+        .kind = AGENT_MESSAGE, .msg = &msg, .submitter = eval, .is_link = true});
+}
+
+static void run_loop(void)
+{
+    slots(1);
+    offer_of_link(1, 1);
+    assign(1, 0, 1);
+    offer_of_link(1, 0);
+    now += TURN_MS;
+}
+
+static void yield_to_other(void)
+{
+    run_loop();
+    offer_of_link(2, 10);
+    nowork(2, 10);
+    tell(AGENT_WANTS_SLOT, work_of(1, 0), 0);
+    assign(2, 0, 1);
+    assert_int_equal(effect(AGENT_START, 0)->work.eval, 2);
+}
+
+static void a_link_gets_a_second_slot_only_if_nobody_waits(void **unused)
+{
+    (void)unused;
+    offer_of_link(1, 10);
+    offer(2, 10);
+    slots(6);
+    assert_int_equal(claims(0)->slots, 1);
+    assert_int_equal(claims(1)->slots, 5);
+    assign(1, 0, 1);
+    nowork(2, 0);
+    assert_int_equal(claims(0)->eid, 1);
+    assert_int_equal(claims(0)->slots, 5);
+}
+
+static void a_link_takes_no_second_slot_in_the_gap_of_another(void **unused)
+{
+    (void)unused;
+    slots(2);
+    offer_of_link(1, 10);
+    assign(1, 0, 2);
+    offer_of_link(2, 1);
+    nowork(1, 8);
+    tell(AGENT_FREED, work_of(1, 0), 0);
+    assert_int_equal(claims(0)->eid, 2);
+    nowork(2, 1);
+    nowork(2, 1);
+    for (size_t i = 0; claims(i); i++)
+        assert_int_equal(claims(i)->slots, 0);
+}
+
+static void a_session_that_is_alone_resumes_at_once(void **unused)
+{
+    (void)unused;
+    run_loop();
+    tell(AGENT_WANTS_SLOT, work_of(1, 0), 0);
+    assert_true(resumed());
+    assert_int_equal(said(WIRE_BEAT, 0)->msg.beat.running[0].phase, WORK_WAITING);
+}
+
+static void a_slot_is_kept_from_a_session_for_a_second(void **unused)
+{
+    (void)unused;
+    run_loop();
+    offer_of_link(2, 1); /* whose leader never responds */
+    tell(AGENT_WANTS_SLOT, work_of(1, 0), 0);
+    uint64_t yielded_ms = now;
+    assert_true(passes_until(5000, resumed));
+    assert_in_range(now - yielded_ms, 1000, 1000 + AGENT_CLAIM_MAX_MS);
+}
+
+static void an_overdue_session_goes_before_new_work(void **unused)
+{
+    (void)unused;
+    yield_to_other();
+    assert_false(agent_is_slot_wanted(agent, 0));
+    now += AGENT_YIELD_TURNS * TURN_MS + 1;
+    step((struct agent_event){.kind = AGENT_TICK});
+    assert_true(agent_is_slot_wanted(agent, 0));
+    tell(AGENT_FREED, work_of(2, 0), 0);
+    assert_true(resumed());
+}
+
+static void a_session_is_cancelled_without_a_slot(void **unused)
+{
+    (void)unused;
+    yield_to_other();
+    cancel(1, 0);
+    assert_int_equal(count_of(AGENT_STOP), 1);
+    tell(AGENT_ENDED, work_of(1, 0), WORK_CANCELLED);
+    assert_int_equal(agent_load(agent, now).waiting, 0);
+    assert_int_equal(agent_load(agent, now).busy, 1);
+    offer_of_link(1, 1);
+    slots(2);
+    assert_int_equal(claims(0)->eid, 1);
+}
+
+static void a_session_resumes_on_a_draining_node_without_slots(void **unused)
+{
+    (void)unused;
+    yield_to_other();
+    step((struct agent_event){.kind = AGENT_DRAIN});
+    slots(0);
+    tell(AGENT_ENDED, work_of(2, 0), WORK_LEFT);
+    assert_true(resumed());
+    assert_null(effect(AGENT_DRAINED, 0));
+    tell(AGENT_ENDED, work_of(1, 0), WORK_DONE);
+    tell(AGENT_ACKED, work_of(1, 0), 0);
+    assert_non_null(effect(AGENT_DRAINED, 0));
+}
+
+static void the_number_of_waiting_sessions_is_bounded(void **unused)
+{
+    (void)unused;
+    run_loop();
+    for (uint64_t eval = 1; eval <= AGENT_YIELDED_MAX + 1; eval++) {
+        offer_of_link(eval + 1, 1);
+        assign(eval + 1, 0, 1);
+        tell(AGENT_WANTS_SLOT, work_of(eval, 0), 0);
+        assert_int_equal(resumed(), eval > AGENT_YIELDED_MAX);
+    }
+    assert_int_equal(effect(AGENT_GIVE_SLOT, 0)->work.eval, AGENT_YIELDED_MAX + 1);
+}
+
 #define TOLD(story) cmocka_unit_test_setup_teardown(story, given_an_agent, agent_ends)
     const struct CMUnitTest tests[] = {
         TOLD(free_slots_are_claimed_and_no_more),
@@ -804,6 +940,14 @@ int main(void)
         TOLD(a_slot_is_wanted_when_it_is_the_turn_of_another),
         TOLD(modules_that_were_given_back_were_not_served),
         TOLD(the_wait_for_a_slot_is_no_time_of_a_chore),
+        TOLD(a_link_gets_a_second_slot_only_if_nobody_waits),
+        TOLD(a_link_takes_no_second_slot_in_the_gap_of_another),
+        TOLD(a_session_that_is_alone_resumes_at_once),
+        TOLD(a_slot_is_kept_from_a_session_for_a_second),
+        TOLD(an_overdue_session_goes_before_new_work),
+        TOLD(a_session_is_cancelled_without_a_slot),
+        TOLD(a_session_resumes_on_a_draining_node_without_slots),
+        TOLD(the_number_of_waiting_sessions_is_bounded),
     };
     return cmocka_run_group_tests_name("agent", tests, NULL, NULL);
 }
