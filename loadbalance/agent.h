@@ -22,8 +22,8 @@
  * - A student's link gets a second slot only if no other submitter waits.
  * - A session yields its slot after a test that timed out, and its submitter claims nothing until
  *   the session has resumed. New work of submitters with no larger share goes first, and a free
- *   slot is kept for such work for up to a second. If no session has resumed for AGENT_YIELD_TURNS
- *   times the last turn of the next one, that session goes first.
+ *   slot is kept for up to a second: for such work, and after a hand-in for the next one. If no
+ *   session has resumed for AGENT_YIELD_TURNS times the last turn of the next one, that goes first.
  *
  * A CHORE is prepared without a slot until it asks for one (AGENT_WANTS_SLOT).
  *

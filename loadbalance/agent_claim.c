@@ -115,6 +115,7 @@ static void start_first(struct agent *self, uint64_t now_ms, struct agent_out *o
 {
     struct agent_entry *first = self->waiting.first;
     uint32_t slot = agent_slot_find(self);
+    self->expects_hand_ins |= first->eval->party->is_link;
     start(self, first, slot, out);
     agent_slot_begin(self, first, now_ms);
     while (self->waiting.first && self->waiting.first->session == first->session)

@@ -144,6 +144,7 @@ struct agent {
     uint64_t beat_ms;   /* next; 0: nothing to say */
     uint64_t resend_ms; /* next; UINT64_MAX: nothing */
     uint64_t deadline_ms;
+    bool expects_hand_ins; /* a link's session has started since the last yield */
     bool is_draining;
     bool is_drained;
     struct agent_stats stats;

@@ -34,6 +34,7 @@ void agent_yield(struct agent *self, const struct agent_entry *entry, struct age
         place++;
     uint64_t patience_ms = AGENT_YIELD_TURNS * (self->now_ms - self->slots[slot].since_ms);
     move_session(self, slot, place);
+    self->expects_hand_ins = false;
     self->slots[place].patience_ms = patience_ms < PATIENCE_MAX_MS ? patience_ms : PATIENCE_MAX_MS;
     /* The beat restarts the leader's clock, whether or not the session has to wait. */
     agent_beat(self, entry->eval->ballot.owner, self->now_ms, out);
@@ -86,8 +87,10 @@ uint64_t agent_resume_what_fits(struct agent *self, struct agent_out *out)
         if (!is_overdue(self, &self->slots[place])) {
             if (self->slot_count > 0 && self->busy + promised + self->wanting >= slots)
                 break;
-            uint64_t until_ms = agent_kept_from(self, self->slots[place].eval);
-            if (until_ms > 0)
+            uint64_t until_ms = self->expects_hand_ins && !self->is_draining
+                                    ? self->full_ms + AGENT_COMING_MS
+                                    : agent_kept_from(self, self->slots[place].eval);
+            if (until_ms > self->now_ms)
                 return until_ms;
         }
         resume(self, place, agent_slot_find(self), out);

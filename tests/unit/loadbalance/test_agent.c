@@ -765,8 +765,6 @@ static void the_wait_for_a_slot_is_no_time_of_a_chore(void **unused)
     assert_int_equal(effect(AGENT_RESULT, 0)->ending.took_ms, 300);
 }
 
-int main(void)
-{
 /* ---- links, and sessions that yield ---------------------------------------------------------- */
 
 enum { TURN_MS = 6000 };
@@ -903,6 +901,21 @@ static void the_number_of_waiting_sessions_is_bounded(void **unused)
     assert_int_equal(effect(AGENT_GIVE_SLOT, 0)->work.eval, AGENT_YIELDED_MAX + 1);
 }
 
+static void a_slot_is_kept_for_the_next_hand_in(void **unused)
+{
+    (void)unused;
+    yield_to_other();
+    offer_of_link(2, 0);
+    tell(AGENT_ENDED, work_of(2, 0), WORK_LEFT);
+    assert_false(resumed());
+    step((struct agent_event){.kind = AGENT_DROP, .eval = 2});
+    uint64_t freed_ms = now;
+    assert_true(passes_until(5000, resumed));
+    assert_int_equal(now - freed_ms, 1000);
+}
+
+int main(void)
+{
 #define TOLD(story) cmocka_unit_test_setup_teardown(story, given_an_agent, agent_ends)
     const struct CMUnitTest tests[] = {
         TOLD(free_slots_are_claimed_and_no_more),
@@ -944,6 +957,7 @@ static void the_number_of_waiting_sessions_is_bounded(void **unused)
         TOLD(a_link_takes_no_second_slot_in_the_gap_of_another),
         TOLD(a_session_that_is_alone_resumes_at_once),
         TOLD(a_slot_is_kept_from_a_session_for_a_second),
+        TOLD(a_slot_is_kept_for_the_next_hand_in),
         TOLD(an_overdue_session_goes_before_new_work),
         TOLD(a_session_is_cancelled_without_a_slot),
         TOLD(a_session_resumes_on_a_draining_node_without_slots),
