@@ -42,7 +42,7 @@ bool warnings_include(const json_t *document, const char *path, const char *why)
     const json_t *warnings = json_object_get(document, "warnings");
     for (size_t i = 0; i < json_array_size(warnings); i++) {
         const json_t *warning = json_array_get(warnings, i);
-        if (strcmp(json_in_str(warning, "path", ""), path) == 0 &&
+        if ((path == NULL || strcmp(json_in_str(warning, "path", ""), path) == 0) &&
             strstr(json_in_str(warning, "why", ""), why) != NULL)
             return true;
     }

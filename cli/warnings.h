@@ -15,7 +15,8 @@ const char *warnings_withheld(const json_t *document);
  * the marks are withheld, then "warning: …". Returns the number of lines. */
 size_t warnings_put(const json_t *document, bool colour, struct buf *out);
 
-/* Says whether a warning already tells this remark about `path`. */
+/* Says whether a warning already tells this remark about `path`.
+ * A NULL `path` matches any. */
 bool warnings_include(const json_t *document, const char *path, const char *why);
 
 #endif

@@ -116,7 +116,7 @@ static void tell_warnings(const json_t *report, const json_t *document)
     {
         owned_buf line = BUF_INIT;
         text_safe(json_is_string(warning) ? json_string_value(warning) : "", WARNING_SHOWN, &line);
-        if (!warnings_include(document, "", buf_str(&line)))
+        if (!warnings_include(document, NULL, buf_str(&line)))
             fprintf(stderr, "warning: %s\n", buf_str(&line));
     }
 }

@@ -28,7 +28,7 @@ static void put_attempt(const struct ledger *ledger, const struct ledger_row *ro
         [MARKING_FAULT] = "fault",       [MARKING_NOT_CLONED] = "not-cloned",
         [MARKING_STALLED] = "stalled"};
     const struct marking *files = attempt->files;
-    const struct doc_standing mark = standing_of_attempt(ledger, attempt);
+    const struct doc_standing mark = standing_of_attempt(attempt, ledger->withheld);
     bool shows_mark = mark.has_nota && !is_hidden;
     bool is_withheld = attempt->state == MARKING_MARKED && ledger->withheld;
     char hash[HASH_HEX];

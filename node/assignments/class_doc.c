@@ -1,8 +1,8 @@
 #include "node/assignments/class_doc.h"
 
 #include "node/assignments/graft.h"
+#include "node/assignments/standing.h"
 #include "node/doc/arena.h"
-#include "node/marks/review.h"
 #include "proto/base/mem.h"
 
 #include <assert.h>
@@ -16,19 +16,10 @@ static struct doc_project project_of(struct arena *arena, const struct ledger_ro
                             &project.student.name, &project.student.group};
     for (size_t i = 0; i < countof(texts); i++)
         *texts[i] = arena_text(arena, *texts[i], DOC_NAME_MAX);
-    if (!attempt) {
-        project.failure = "no attempt counts";
-        project.standing.is_set = true;
-        return project;
-    }
-    bool is_marked = attempt->state == MARKING_MARKED;
-    project.student.is_late = attempt->late_days > 0;
-    project.standing = (struct doc_standing){
-        .is_set = true,
-        .has_nota = is_marked,
-        .nota_e5 = attempt->mark_e5,
-        .deducted_e5 = is_marked ? attempt->run->nota_e5 - attempt->mark_e5 : 0,
-        .late_days = attempt->late_days};
+    /* The summary withholds marks itself, and needs them to name the cause. */
+    project.standing = standing_of_attempt(attempt, false);
+    project.student.is_late = project.standing.late_days > 0;
+    project.failure = attempt ? NULL : "no attempt counts";
     return project;
 }
 

@@ -39,9 +39,14 @@ static uint32_t late_days(const struct deadline *deadline, uint64_t at_ms)
                : 0;
 }
 
+uint64_t ledger_deduction_e5(const struct settings *settings, uint32_t scale, uint32_t days)
+{
+    return (uint64_t)days * settings->late_e2 * scale * 10;
+}
+
 static uint32_t deduct(const struct settings *settings, const struct marking *run, uint32_t days)
 {
-    uint64_t deduction_e5 = (uint64_t)days * settings->late_e2 * run->scale * 10;
+    uint64_t deduction_e5 = ledger_deduction_e5(settings, run->scale, days);
     return deduction_e5 < run->nota_e5 ? run->nota_e5 - (uint32_t)deduction_e5 : 0;
 }
 

@@ -69,6 +69,9 @@ void ledger_fini(struct ledger *self);
 /* Returns borrowed, NULL if the roster lacks the student. */
 const struct ledger_row *ledger_find(const struct ledger *self, uint64_t student);
 
+/* The cost of `days` late days, out of `scale`. The cost may exceed the mark. */
+uint64_t ledger_deduction_e5(const struct settings *settings, uint32_t scale, uint32_t days);
+
 /* Returns the id of the evaluation that shows an attempt. */
 uint64_t ledger_evaluation(const struct ledger_attempt *attempt);
 

@@ -6,15 +6,42 @@
 
 #include <assert.h>
 
-struct doc_standing standing_of_attempt(const struct ledger *ledger,
-                                        const struct ledger_attempt *attempt)
+struct doc_standing standing_of_attempt(const struct ledger_attempt *attempt, bool is_withheld)
 {
-    struct doc_standing self = {.is_set = true, .late_days = attempt ? attempt->late_days : 0};
-    if (attempt && attempt->run && attempt->state == MARKING_MARKED && !ledger->withheld) {
+    struct doc_standing self = {.is_set = true,
+                                .is_pending = attempt && attempt->state >= MARKING_RUNNING,
+                                .late_days = attempt ? attempt->late_days : 0};
+    if (attempt && attempt->run && attempt->state == MARKING_MARKED && !is_withheld) {
         self.has_nota = true;
         self.nota_e5 = attempt->mark_e5;
         self.deducted_e5 = attempt->run->nota_e5 - attempt->mark_e5;
     }
+    return self;
+}
+
+struct gaps_attempt standing_of_run(const struct ledger *ledger, const struct doc *run,
+                                    enum audience audience)
+{
+    assert(run->req && run->req->hand_in.assignment == ledger->assignment->id);
+    const struct doc_hand_in *of = &run->req->hand_in;
+    const struct ledger_row *row = ledger_find(ledger, of->student);
+    const struct ledger_attempt *attempt = NULL;
+    struct gaps_attempt self = {.is_withheld = ledger->withheld != NULL};
+    for (size_t a = 0; row && a < row->attempt_count; a++)
+        if (row->attempts[a].files->of.at_ms == of->at_ms)
+            attempt = &row->attempts[a];
+    if (!attempt)
+        return self;
+    bool is_early = audience == AUDIENCE_EARLY;
+    bool counts = attempt == row->counted && attempt->run && attempt->run->id == run->id;
+    uint64_t deduction_e5 = ledger_deduction_e5(&ledger->assignment->settings,
+                                                doc_scale(run->req->grading), attempt->late_days);
+    self.late_days = attempt->late_days;
+    self.deduction_e5 = deduction_e5 < UINT32_MAX ? (uint32_t)deduction_e5 : UINT32_MAX;
+    self.is_pending = standing_of_attempt(attempt, false).is_pending;
+    /* The choice of the best attempt would reveal hidden results. */
+    self.is_uncounted = !counts && !(is_early && row->has_hidden);
+    self.has_review = counts && !is_early;
     return self;
 }
 
@@ -33,11 +60,11 @@ void standing_init(struct standing *out, const struct ledger *ledger, const stru
                    const struct doc *review)
 {
     assert(ledger && row);
-    const struct doc_standing automatic = standing_of_attempt(ledger, row->counted);
+    const struct doc_standing automatic = standing_of_attempt(row->counted, ledger->withheld);
     *out = (struct standing){.scale = ledger->assignment->tests.scale,
                              .automatic = automatic,
                              .tests_e5 = automatic.nota_e5 + automatic.deducted_e5,
-                             .is_pending = row->counted && row->counted->state >= MARKING_RUNNING};
+                             .is_pending = automatic.is_pending};
     out->is_adjusted = review_find(review, row->student->project, out->scale, &out->adjustment);
     out->has_mark = out->is_adjusted || automatic.has_nota;
     out->mark_e5 = out->is_adjusted ? out->adjustment.mark_e5 : automatic.nota_e5;

@@ -4,7 +4,9 @@
 #define NODE_ASSIGNMENTS_STANDING_H
 
 #include "node/assignments/ledger.h"
+#include "node/marks/gaps.h"
 #include "node/marks/review.h"
+#include "node/marks/sight.h"
 
 /* Reasons for the staff to look at a student. An adjustment settles the first two. */
 enum standing_warning {
@@ -35,8 +37,12 @@ void standing_fini(struct standing *self); /* a zeroed one is fine */
 #define owned_standing __attribute__((cleanup(standing_fini))) struct standing
 
 /* The automatic mark of any attempt, counted or not. NULL has no mark. */
-struct doc_standing standing_of_attempt(const struct ledger *ledger,
-                                        const struct ledger_attempt *attempt);
+struct doc_standing standing_of_attempt(const struct ledger_attempt *attempt, bool is_withheld);
+
+/* What `audience` may know of the place of an attempt's evaluation in the ledger. The deduction
+ * is right even if the ledger has not seen the result yet. */
+struct gaps_attempt standing_of_run(const struct ledger *ledger, const struct doc *run,
+                                    enum audience audience);
 
 /* Each writes one field of an open object. "attention" has the warnings, for the staff.
  * "mark_reasons" says why the mark is not that of the tests, in the sentences of the feedback. */

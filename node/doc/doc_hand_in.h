@@ -21,11 +21,13 @@ struct doc_hand_in {
     bool by_staff;       /* from a platform's download */
 };
 
-/* The mark of a student in the document of a class (node/assignments/class_doc.h). Never stored. */
+/* The mark of a student as the ledger has it (node/assignments/standing.h). Never stored. */
 struct doc_standing {
     bool is_set;
     bool has_nota;
-    uint32_t nota_e5; /* after the deduction */
+    bool is_pending;   /* the attempt waits for a run */
+    bool is_uncounted; /* only in the evaluation of one attempt */
+    uint32_t nota_e5;  /* after the deduction */
     uint32_t deducted_e5;
     uint32_t late_days;
 };

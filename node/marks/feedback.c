@@ -80,6 +80,8 @@ static void put_head(const struct feedback *self, const struct summary_project *
         buf_puts(to, "No mark yet.\n");
     }
     if (!is_masked(self)) {
+        if (project->standing.is_uncounted)
+            buf_puts(to, "This result does not count for the assignment.\n");
         result_put_changes(project, self->out_of, "", "\n", to);
         result_put_count(project, "", ".\n", to);
     }

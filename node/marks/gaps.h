@@ -14,11 +14,22 @@ enum gap {
     GAP_KINDS,
 };
 
+/* The ledger's part in the evaluation of an attempt. Zero for any other evaluation. */
+struct gaps_attempt {
+    uint32_t late_days;
+    uint32_t deduction_e5; /* may exceed the mark */
+    bool is_withheld;      /* the other attempts here withhold the class's marks */
+    bool is_pending;
+    bool is_uncounted;
+    bool has_review; /* the assignment's adjustments apply */
+};
+
 /* A zeroed value has no gaps. */
 struct gaps {
     bool has[GAP_KINDS];
-    bool is_withheld; /* of an attempt: the other attempts here withhold the class's marks */
+    struct gaps_attempt attempt;
 };
+_Static_assert(sizeof(struct gaps) == GAP_KINDS + 12, "tags would hash padding");
 
 /* The data that a node lacks or may lack. */
 struct gap_causes {

@@ -140,7 +140,7 @@ static void warn(struct summary *summary, const struct summary_project *project)
     summary->warnings =
         mem_resize(summary->warnings, summary->warning_count + 1, sizeof *summary->warnings);
     summary->warnings[summary->warning_count++] =
-        (struct summary_warning){.kind = "adjustment-outdated",
+        (struct summary_warning){.kind = REVIEW_OUTDATED,
                                  .path = mem_strdup(project->name),
                                  .why = mem_strdup(buf_str(&why))};
 }
@@ -156,6 +156,7 @@ void review_apply(struct review *out, const struct doc *review, struct summary *
             continue;
         project->adjustment = &out->adjustments[p];
         project->is_outdated = project->phase == SUMMARY_FINISHED && !summary->is_undecided &&
+                               !project->standing.is_pending &&
                                adjustment_is_outdated(project->adjustment, mark_has_nota(project),
                                                       project->marks.nota_e5);
         if (project->is_outdated)

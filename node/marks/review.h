@@ -18,6 +18,8 @@
 #define REVIEW_VERSION     4    /* the first version of the protocol whose nodes apply reviews */
 #define REVIEW_COMMENT_MAX 2000 /* bytes */
 
+#define REVIEW_OUTDATED "adjustment-outdated" /* the kind of a warning */
+
 /* The id of the subject's review. */
 uint64_t review_id(uint64_t subject);
 

@@ -3,6 +3,7 @@
 #include "node/marks/brief.h"
 #include "node/marks/mark.h"
 #include "node/marks/result.h"
+#include "node/marks/review.h"
 #include "node/score/no_sandbox.h"
 #include "proto/base/mem.h"
 
@@ -193,6 +194,9 @@ void worksheet_fill(struct sheet *sheet, const struct columns *columns,
             warn(&self, gap_why(gap));
     if (no_sandbox_find(summary))
         warn(&self, NO_SANDBOX_WHY);
+    for (size_t i = 0; i < summary->warning_count; i++)
+        if (strcmp(summary->warnings[i].kind, REVIEW_OUTDATED) == 0)
+            warn(&self, summary->warnings[i].why);
     warn_of_ids(&self);
     warn_of_names(&self);
     warn_of_maximum(&self);

@@ -90,8 +90,8 @@ static void respond(const struct request *request, const struct doc *doc)
     }
     struct host_live live;
     host_live(request->backend->config.host, doc->id, &live);
-    const struct doc *review = reviews_find(request->backend, doc_origin(doc));
-    struct gaps gaps = classes_gaps(request->backend, doc);
+    struct gaps gaps = classes_gaps(request->backend, doc, request_audience(request));
+    const struct doc *review = reviews_of(request->backend, doc, gaps);
     owned_mem char *tag = document_tag(doc, review, &live, gaps, request_audience(request));
     if (http_not_modified(request->x, tag)) {
         host_live_fini(&live);
@@ -99,7 +99,7 @@ static void respond(const struct request *request, const struct doc *doc)
     }
     struct snapshot *self = pending_new(request, &kind, sizeof *self);
     self->doc = doc_view_new(doc);
-    self->review = reviews_snapshot(request->backend, doc);
+    self->review = reviews_snapshot(review);
     self->live = live;
     self->gaps = gaps;
     self->tag = steal_ptr(&tag);

@@ -339,19 +339,20 @@ static void look(struct watched *self, const struct doc *doc, uint64_t stale_ms)
 {
     if (self->turn || self->is_looking)
         return;
+    struct gaps gaps = classes_gaps(self->backend, doc, self->audience);
     struct look *look = mem_new(sizeof *look);
     *look = (struct look){.work = {.step = make_texts, .done = on_texts},
                           .watched = self,
                           .doc = doc,
-                          .review = reviews_find(self->backend, doc_origin(doc)),
-                          .gaps = classes_gaps(self->backend, doc),
+                          .review = reviews_of(self->backend, doc, gaps),
+                          .gaps = gaps,
                           .is_search = doc->req && doc->req->search};
     host_live(self->backend->config.host, doc->id, &look->live);
     look->is_new = note_look(self, look, stale_ms);
     look->is_state_due = !self->state && is_state_awaited(self);
     if (look->is_new || look->is_state_due) {
         look->doc = doc_view_new(doc);
-        look->review = reviews_snapshot(self->backend, doc);
+        look->review = reviews_snapshot(look->review);
         self->is_looking = true;
         pool_submit(self->backend->config.pool, QUEUE_DOCUMENTS, &look->work);
         return;

@@ -38,8 +38,6 @@ void *reader_new(const struct request *request, const struct doc *doc,
     struct reader *self = pending_new(request, &pending_kind, kind->size);
     self->kind = kind;
     self->doc = doc_view_new(doc);
-    self->review = reviews_snapshot(request->backend, doc);
-    self->gaps = classes_gaps(request->backend, doc);
     self->fd = -1;
     return self;
 }
@@ -345,7 +343,12 @@ static bool run_slice(struct pending *pending)
 
 /* ---- on the loop ----------------------------------------------------------------------------- */
 
-static void resume(struct pending *pending) { reader_start((struct reader *)pending); }
+static void fetch_missing(struct pending *pending);
+
+static void resume(struct pending *pending)
+{
+    pending_work(pending, QUEUE_REPORTS, run_slice, fetch_missing);
+}
 
 static void fetch_missing(struct pending *pending)
 {
@@ -356,5 +359,11 @@ static void fetch_missing(struct pending *pending)
 
 void reader_start(struct reader *self)
 {
-    pending_work(&self->pending, QUEUE_REPORTS, run_slice, fetch_missing);
+    const struct request *request = &self->pending.request;
+    assert(self->state == READER_NEW);
+    enum audience audience =
+        request->viewer.is_student ? request_audience(request) : self->recipient;
+    self->gaps = classes_gaps(request->backend, self->doc, audience);
+    self->review = reviews_snapshot(reviews_of(request->backend, self->doc, self->gaps));
+    resume(&self->pending);
 }

@@ -9,9 +9,15 @@ const struct doc *reviews_find(const struct backend *backend, uint64_t subject)
     return store_find(backend->config.store, review_id(subject), NULL);
 }
 
-const struct doc *reviews_snapshot(const struct backend *backend, const struct doc *evaluation)
+const struct doc *reviews_of(const struct backend *backend, const struct doc *evaluation,
+                             struct gaps gaps)
 {
-    const struct doc *review = reviews_find(backend, doc_origin(evaluation));
+    return reviews_find(backend, gaps.attempt.has_review ? evaluation->req->hand_in.assignment
+                                                         : doc_origin(evaluation));
+}
+
+const struct doc *reviews_snapshot(const struct doc *review)
+{
     return review ? doc_view_new(review) : NULL;
 }
 

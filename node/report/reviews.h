@@ -7,8 +7,12 @@
 /* Returns the review of a subject, borrowed as from store_find(); NULL if there is none. */
 const struct doc *reviews_find(const struct backend *backend, uint64_t subject);
 
-/* Returns an evaluation's review as it is now, for any thread: owned (doc_view_free), or NULL. */
-const struct doc *reviews_snapshot(const struct backend *backend, const struct doc *evaluation);
+/* Returns the review that applies to an evaluation with these classes_gaps(), as reviews_find(). */
+const struct doc *reviews_of(const struct backend *backend, const struct doc *evaluation,
+                             struct gaps gaps);
+
+/* Returns a review as it is now, for any thread: owned (doc_view_free). NULL gives NULL. */
+const struct doc *reviews_snapshot(const struct doc *review);
 
 /* Erases the review of a subject that is being deleted, on all nodes. Does not wait. */
 void reviews_erase(const struct backend *backend, uint64_t subject);

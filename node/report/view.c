@@ -184,6 +184,7 @@ static void mask_project(struct view *self, struct summary_project *project)
     project->failed_skips = 0;
     project->has_nota = false;
     project->adjustment = NULL;
+    project->standing.deducted_e5 = 0;
 }
 
 static void mask_results(struct view *self)
@@ -204,6 +205,22 @@ static bool may_hide(const struct summary *summary, enum audience audience)
     return sight_hides_any(summary, audience);
 }
 
+/* Gives an attempt the mark that it has in its class. */
+static void follow_ledger(struct summary *summary, struct gaps_attempt attempt)
+{
+    struct summary_project *project = &summary->projects[0];
+    if (attempt.is_withheld)
+        doubts_withhold_attempt(summary);
+    uint32_t most_e5 = mark_has_nota(project) ? project->marks.nota_e5 : 0;
+    uint32_t deducted_e5 = attempt.deduction_e5 < most_e5 ? attempt.deduction_e5 : most_e5;
+    project->standing = (struct doc_standing){.is_pending = attempt.is_pending,
+                                              .is_uncounted = attempt.is_uncounted,
+                                              .deducted_e5 = deducted_e5,
+                                              .late_days = attempt.late_days};
+    project->marks.nota_e5 -= deducted_e5;
+    summary->mean_nota_e5 -= deducted_e5;
+}
+
 void view_init(struct view *out, const struct doc *doc, const struct doc *review,
                const struct summary_live *live, struct gaps gaps, enum audience audience)
 {
@@ -214,8 +231,8 @@ void view_init(struct view *out, const struct doc *doc, const struct doc *review
                          .audience = audience,
                          .recipient = audience};
     summary_init(&out->full, doc, live);
-    if (gaps.is_withheld)
-        doubts_withhold_attempt(&out->full);
+    if (out->full.hand_in.student && out->full.project_count == 1)
+        follow_ledger(&out->full, gaps.attempt);
     review_apply(&out->review, review, &out->full);
     choose_runs(out);
     *shown = out->full;

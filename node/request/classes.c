@@ -164,12 +164,14 @@ const struct ledger *classes_find(const struct backend *backend, uint64_t id)
     return known->is_readable ? &known->ledger : NULL;
 }
 
-struct gaps classes_gaps(const struct backend *backend, const struct doc *doc)
+struct gaps classes_gaps(const struct backend *backend, const struct doc *doc,
+                         enum audience audience)
 {
     struct gaps gaps = gaps_of_evaluation(backend_gap_causes(backend), doc);
     if (doc->req && doc->req->hand_in.student && doc_is_complete(doc)) {
         const struct ledger *ledger = classes_find(backend, doc->req->hand_in.assignment);
-        gaps.is_withheld = ledger && ledger->withheld;
+        if (ledger)
+            gaps.attempt = standing_of_run(ledger, doc, audience);
     }
     return gaps;
 }

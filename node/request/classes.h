@@ -3,7 +3,7 @@
 #ifndef NODE_REQUEST_CLASSES_H
 #define NODE_REQUEST_CLASSES_H
 
-#include "node/assignments/ledger.h"
+#include "node/assignments/standing.h"
 #include "node/request/backend.h"
 
 /* Creates and frees `backend->classes`. */
@@ -24,8 +24,9 @@ uint64_t *classes_list(const struct backend *backend, size_t *count);
  * assignment is deleted, or is not here completely. */
 const struct ledger *classes_find(const struct backend *backend, uint64_t id);
 
-/* gaps_of_evaluation() on this node, with `is_withheld`. `doc` stays valid. */
-struct gaps classes_gaps(const struct backend *backend, const struct doc *doc);
+/* gaps_of_evaluation() on this node, with standing_of_run(). `doc` stays valid. */
+struct gaps classes_gaps(const struct backend *backend, const struct doc *doc,
+                         enum audience audience);
 
 /* Returns the states of all evaluations of an assignment, with its checks: an owned array. */
 struct marking *classes_runs(const struct backend *backend, uint64_t id, size_t *count);
