@@ -53,6 +53,8 @@ def test_a_table_of_nodes():
     (node("n2", "incompatible", compatible=False), "n2 uses another version of the protocol"),
     (node("n2", reachable=False), "n2 is alive, but the link to it from this node is broken"),
     (node("n2", "repairing"), "n2 is repairing its store"),
+    (node("n2", clock_ahead_s=-89.9), "n2 has a clock that is 90 s behind"),
+    (node("n2", clock_ahead_s=3), "n2 has a clock that is 3 s ahead"),
     (node("n2", "full"), "n2 has a full disk"),
     (me({"net": {"datagrams_keyless": 2, "datagrams_forged": 1}}), "3 refused packets or links have another key"),
     (me({"net": {"links_mismatched": 4}}), "4 refused packets or links belong to another node"),
