@@ -140,7 +140,7 @@ static void add_notes(const struct comparison *self)
     if (self->refused > 0 && (was->accepts_late || was->deadline.ms != now->deadline.ms)) {
         owned_mem char *note =
             mem_printf("Accepted attempts that this change refuses as late: %zu. To end hand-ins "
-                       "and keep accepted work, have \"%s\" as before, and set \"closes\" instead.",
+                       "and keep accepted work, use the previous \"%s\" and set \"closes\".",
                        self->refused, was->accepts_late ? "late" : "deadline");
         opt_list_add(&self->changes->notes, note);
     }
