@@ -1,8 +1,9 @@
 """A sleeping suite of 10 minutes on 16 nodes of two slots, divided, against the least that any schedule can take.
 
 The suite has the files, classes and tests of a real project. Each test sleeps for the share of the time that it has
-under plain pytest, so that two cores can stand for 32. The time is that from the upload to the result, in the second
-run. No schedule is shorter than the total over the slots, nor than the longest class or single test.
+under plain pytest, so that two cores can stand for 32. The first run is `pytest --mesh`, from its start to its end,
+on nodes that have its packages but no durations. The second run is timed from the upload to the result.
+No schedule is shorter than the total over the slots, nor than the longest class or single test.
 """
 from __future__ import annotations
 
@@ -14,15 +15,18 @@ import subprocess
 import sys
 import time
 
+import made
 import plain_venv
+import pytest_mesh
 import rivals
 import zips
 from mesh import Mesh
 from node import Node
 from rivals import corpus
 
-ABOUT = "a sleeping suite of 10 minutes, 16 nodes of two slots, divided, second run / max(total / 32, longest class)"
+ABOUT = "a sleeping suite of 10 minutes, 16 nodes of two slots, divided / max(total / 32, longest class)"
 GOAL = 1.25
+GOAL_OF_FIRST = 2
 SLOTS = 2
 
 TIMER = """\
@@ -80,19 +84,28 @@ def evaluate(node: Node, data: bytes, expected: dict[str, int]) -> float:
     while node.get_json(f"/evaluation/{id}?wait=60")["status"] != "done":
         pass
     seconds = time.perf_counter() - started
-    files = node.evaluation(id)["module_results"]["suite"]
+    files = node.evaluation(id)["module_results"]["project"]
     assert {path: file["passed"] for path, file in files.items() if file["outcome"] == "passed"} == expected, files
     print(f"{seconds:.2f} s, {len(files)} files in {sum(file['parts'] for file in files.values())} parts", flush=True)
     return seconds
 
 
-def run(arguments: list[str]) -> float:
+def run_pytest(node: Node, python: str, folder: str, files: dict[str, str], count: int) -> float:
+    parent, _, name = folder.rpartition("/")
+    made.write(parent, {name: files})
+    seconds, counts = pytest_mesh.run_side(python, folder, [f"--mesh={node.address}", "--mesh-dist=load"], status=0)
+    assert counts == {"project": {"passed": count}}, counts
+    print(f"{seconds:.2f} s, pytest --mesh in {name}", flush=True)
+    return seconds
+
+
+def run(arguments: list[str]) -> dict[str, tuple[float, float]]:
     parser = argparse.ArgumentParser(prog="bench/run ten-minutes", description=__doc__)
     parser.add_argument("--project", default="humanize", help="of the corpus; in most, one class sets the bound")
     parser.add_argument("--seconds", type=float, default=600)
     parser.add_argument("--nodes", type=int, default=16)
     options = parser.parse_args(arguments)
-    with rivals.Scratch() as folder:
+    with rivals.Scratch() as folder, plain_venv.made([]) as (_, python):
         suite = measure(options.project, folder, options.seconds)
         files = {f"test_{number:03}.py": units for number, units in enumerate(suite.values())}
         expected = {path: sum(map(len, units.values())) for path, units in files.items()}
@@ -101,8 +114,13 @@ def run(arguments: list[str]) -> float:
         print(f"{sum(expected.values())} tests; longest file "
               f"{max(sum(map(sum, units.values())) for units in suite.values()):.1f} s, longest class {longest:.1f} s, "
               f"bound {bound:.2f} s", flush=True)
-        data = zips.of_files({"suite/testmesh.ini": "dist = load\n",
-                              **{f"suite/{path}": write_file(units) for path, units in files.items()}})
+        texts = {path: write_file(units) for path, units in files.items()}
+        # Durations are remembered by the name of the project, which is "project" for pytest --mesh.
+        data = zips.of_files({"project/testmesh.ini": "dist = load\n",
+                              **{f"project/{path}": text for path, text in texts.items()}})
+        slots = options.nodes * SLOTS
         with Mesh(f"{folder}/mesh", options.nodes, ["--slots", str(SLOTS)]) as mesh:
-            evaluate(mesh[0], data, expected)
-            return evaluate(mesh[0], data, expected) / bound
+            run_pytest(mesh[0], python, f"{folder}/warm-up", {"test_warm.py": zips.sleeping(10, slots)}, slots)
+            first = run_pytest(mesh[0], python, f"{folder}/first", texts, sum(expected.values()))
+            return {"first run": (first / bound, GOAL_OF_FIRST),
+                    "second run": (evaluate(mesh[0], data, expected) / bound, GOAL)}

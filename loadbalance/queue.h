@@ -19,6 +19,7 @@
  * - else with it others of its project, in the plan's order, as many as session.h says. They run
  *   one after the other; if the session has to make way for others, the rest comes back. (A node of the first release
  *   has no sessions, and gets one module for each slot.)
+ *   Such a session has only one part of each dealt file.
  * - a module that is wanted first goes before all but lost ones. If its project is divided, its
  *   session has no other modules before it than such ones.
  * - of an undivided project: all that waits, in one session that nobody takes anything from.
@@ -132,6 +133,7 @@ struct queue_module {
     uint32_t estimate_ms;
     bool is_measured; /* the estimate is of this very module, not a guess */
     bool is_wanted;   /* it starts first, where its project is divided anyway */
+    uint32_t deck;    /* not 0: neighbours with the same number are the parts of a dealt file */
     uint64_t kin;     /* not 0: modules of other projects with the same number take about as long */
 };
 

@@ -172,9 +172,13 @@ static void give_session(struct grant *grant, struct queue_project *project, uin
     uint64_t sum_ms = (uint64_t)(project->modules[urgent].estimate_ms * pace);
     bool is_first = true;
     bool is_part = is_divided(project, share_ms, pace);
+    uint32_t last_deck = 0;
     grant->sessions++;
     for (uint32_t m = 0; queue_project_next(project, &m);) {
-        if (!project->modules[m].is_wanted && has_wanted(project, is_part)) {
+        uint32_t deck = m == urgent ? 0 : project->modules[m].deck;
+        bool has_sibling = deck && (deck == last_deck || deck == project->modules[urgent].deck);
+        if ((is_part && has_sibling) ||
+            (!project->modules[m].is_wanted && has_wanted(project, is_part))) {
             m++;
             continue;
         }
@@ -184,6 +188,7 @@ static void give_session(struct grant *grant, struct queue_project *project, uin
             m = urgent;
         else if (m > urgent && !(has_room && session_has_room(sum_ms, expected_ms, share_ms)))
             return;
+        last_deck = project->modules[m].deck;
         sum_ms += m == urgent ? 0 : expected_ms;
         queue_task_leave(grant->eval, project, m, TASK_RUNNING);
         give(grant, project->p, m, grant->sessions, is_first);

@@ -81,6 +81,7 @@ void queue_add_modules(struct queue *self, const struct queue_event *event, stru
             continue;
         }
         task->estimate_ms = module->estimate_ms ? module->estimate_ms : 1;
+        task->deck = module->deck;
         task->is_measured = module->is_measured;
         task->is_wanted = module->is_wanted;
         task->kin = module->kin;

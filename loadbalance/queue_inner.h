@@ -32,6 +32,7 @@ enum task_state {
 /* A module, or a project's chore. */
 struct queue_task {
     uint32_t estimate_ms;
+    uint32_t deck; /* as in struct queue_module */
     uint64_t kin;
     uint16_t n; /* the last attempt */
     uint8_t state;

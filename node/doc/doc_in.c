@@ -210,7 +210,8 @@ static void take_plan(struct take *in, const json_t *from, struct doc_plan *to)
             slices = arena_take_array(in->arena, to->module_count, sizeof *slices);
         if (slices)
             slices[i] = (struct slices){(uint8_t)take_uint(in, module, "from", SLICES - 1),
-                                        (uint8_t)take_uint(in, module, "to", SLICES)};
+                                        (uint8_t)take_uint(in, module, "to", SLICES),
+                                        (uint8_t)take_uint(in, module, "dealt", SLICES)};
     }
     to->modules = modules;
     to->slices = slices;

@@ -187,6 +187,7 @@ static void put_plan_content(struct json_out *json, const struct doc_plan *plan)
         put_count(json, "bytes", plan->modules[i].bytes);
         put_count(json, "from", doc_slices(plan, i).from);
         put_count(json, "to", doc_slices(plan, i).to);
+        put_count(json, "dealt", doc_slices(plan, i).dealt);
         json_out_close_object(json);
     }
     json_out_close_array(json);

@@ -2,6 +2,7 @@
 
 #include "node/score/lineage.h"
 #include "node/score/parts.h"
+#include "node/score/summary.h"
 #include "proto/base/mem.h"
 
 #define GUESS_MS_PER_KIB 4
@@ -9,6 +10,7 @@
 
 #define PART_MS   1500 /* the least that is worth a process: ten ordinary starts */
 #define SLICED_MS 1000 /* the slices of a quicker file are not worth a place in its record */
+#define DEALT_MAX 1024 /* parts of a project that dealing may make: each costs an import */
 
 /* No path has a line break. Returns owned. */
 static char *name_slice(const char *path, size_t slice)
@@ -52,6 +54,8 @@ uint32_t divide_known_ms(const struct executor *executor, const struct doc *doc,
     uint32_t file_ms = executor_known_ms(executor, doc, plan->p, path);
     if (file_ms == 0 || !slices_are_part(range))
         return file_ms;
+    if (range.dealt)
+        return file_ms / range.dealt + 1;
     uint64_t weights[SLICES], sum_us = 0;
     weigh(executor, doc, plan->p, path, file_ms, weights);
     for (size_t slice = range.from; slice < range.to; slice++)
@@ -82,11 +86,39 @@ void divide_record(struct slices range, const struct slices_report *report,
     rec->slice_ms = slice_ms;
 }
 
+/* Any part of a dealt file may have tests of any slice, so the times are known only when all parts
+ * have a record. A file without tests gets a time as well, or it would be dealt in every run. */
+static void learn_dealt(struct executor *executor, const struct doc *doc,
+                        const struct doc_plan *plan, uint32_t m)
+{
+    uint32_t first = parts_first(plan, m);
+    uint64_t slice_ms[SLICES] = {0}, file_ms = 1;
+    for (size_t i = parts_count(plan, first); i-- > 0;) {
+        const struct doc_rec *rec = doc_counted(doc, plan->p, first + (uint32_t)i);
+        if (!rec || !rec->real || rec->cached || (!rec->slice_ms && summary_is_bad(rec->outcome)))
+            return;
+        for (size_t slice = 0; rec->slice_ms && slice < SLICES; slice++) {
+            slice_ms[slice] += rec->slice_ms[slice];
+            file_ms += rec->slice_ms[slice];
+        }
+    }
+    const char *path = plan->modules[m].path;
+    for (size_t slice = 0; file_ms >= SLICED_MS && slice < SLICES; slice++) {
+        owned_mem char *name = name_slice(path, slice);
+        executor_remember(executor, doc, plan->p, name, capped(slice_ms[slice] + 1));
+    }
+    executor_remember(executor, doc, plan->p, path, capped(file_ms));
+}
+
 void divide_learn(struct executor *executor, const struct doc *doc, const struct doc_plan *plan,
                   const struct doc_rec *rec)
 {
     const char *path = plan->modules[rec->m].path;
     struct slices range = doc_slices(plan, rec->m);
+    if (range.dealt) {
+        learn_dealt(executor, doc, plan, rec->m);
+        return;
+    }
     bool has_slices = rec->slice_ms && !rec->cached;
     for (size_t slice = range.from; has_slices && slice < range.to; slice++) {
         owned_mem char *name = name_slice(path, slice);
@@ -127,6 +159,7 @@ static uint64_t find_share_ms(const struct executor *executor, const struct doc 
 struct bounds {
     uint64_t share_ms;
     size_t count;
+    size_t least_dealt; /* a large file may get more; at most `count` */
 };
 
 static size_t cut_file(const struct executor *executor, const struct doc *doc,
@@ -138,11 +171,20 @@ static size_t cut_file(const struct executor *executor, const struct doc *doc,
     uint64_t part_ms = is_measured && bounds.share_ms < PART_MS ? PART_MS : bounds.share_ms;
     uint64_t weights[SLICES];
     ranges[0] = SLICES_ALL;
-    if (file_ms <= part_ms)
-        return 1;
-    weigh(executor, doc, plan->p, plan->modules[m].path, file_ms, weights);
-    return parts_cut(weights, part_ms * 1000, bounds.count, ranges);
+    size_t count = 1;
+    if (file_ms > part_ms) {
+        weigh(executor, doc, plan->p, plan->modules[m].path, file_ms, weights);
+        count = parts_cut(weights, part_ms * 1000, bounds.count, ranges);
+    }
+    if (is_measured || !doc_has_recipes(doc->req))
+        return count;
+    count = count > bounds.least_dealt ? count : bounds.least_dealt;
+    for (unsigned part = 0; count > 1 && part < count; part++)
+        ranges[part] = slices_dealt(part, (unsigned)count);
+    return count;
 }
+
+static size_t smaller(size_t a, size_t b) { return a < b ? a : b; }
 
 static void divide(struct executor *executor, const struct doc *doc, struct division *out,
                    struct doc_plan *plan)
@@ -150,11 +192,13 @@ static void divide(struct executor *executor, const struct doc *doc, struct divi
     size_t slots = executor->config.events->slots(executor->config.arg);
     slots = slots > 0 ? slots : 1;
     uint64_t share_ms = find_share_ms(executor, doc, plan, slots);
+    size_t own_slots = (slots - 1) / doc->req->project_count + 1;
+    size_t dealt = smaller(smaller(own_slots, SLICES), DEALT_MAX / plan->module_count);
     size_t count = 0, module_capacity = 0, slice_capacity = 0;
     for (size_t m = 0; m < plan->module_count; m++) {
         struct slices ranges[SLICES];
         size_t room = DOC_MODULES_MAX - count - (plan->module_count - m - 1);
-        struct bounds bounds = {share_ms, slots < room ? slots : room};
+        struct bounds bounds = {share_ms, smaller(slots, room), smaller(dealt, room)};
         size_t parts = cut_file(executor, doc, plan, m, bounds, ranges);
         out->modules =
             mem_grow(out->modules, &module_capacity, count + parts, sizeof *out->modules);

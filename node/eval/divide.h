@@ -1,7 +1,8 @@
 /* divide: which files of a plan run in parts (node/score/parts.h), and how long each module takes.
  *
  * A node remembers the time of each slice of a long file beside the time of the file. Without
- * these, the slices count as equal. */
+ * these, the slices count as equal. A file without any time is dealt (proto/base/slices.h), unless
+ * a node of an earlier release may run it. */
 #ifndef NODE_EVAL_DIVIDE_H
 #define NODE_EVAL_DIVIDE_H
 

@@ -6,6 +6,7 @@
 #include "node/mesh/search.h"
 #include "node/mesh/step.h"
 #include "node/score/lineage.h"
+#include "node/score/parts.h"
 #include "proto/base/byid.h"
 #include "proto/base/mem.h"
 
@@ -27,6 +28,7 @@ static void feed_modules(struct mesh *self, const struct doc *doc, const struct 
         struct queue_module *module = &modules[count++];
         module->m = m;
         module->is_wanted = first_has(doc->req, plan->modules[m].path);
+        module->deck = doc_slices(plan, m).dealt ? parts_first(plan, m) + 1 : 0;
         module->kin = lineage_kin(doc, plan->p, plan->modules[m].path);
         module->estimate_ms =
             self->config.estimate(self->config.estimate_arg, doc, plan->p, m, &module->is_measured);

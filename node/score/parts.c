@@ -25,11 +25,11 @@ static size_t cut_at(const uint64_t *weights, uint64_t limit, struct slices *out
 {
     size_t count = 0;
     uint64_t sum = 0;
-    out[0].from = 0;
+    out[0] = (struct slices){0};
     for (uint8_t slice = 0; slice < SLICES; slice++) {
         if (sum + weights[slice] > limit && sum > limit / SLACK) {
             out[count++].to = (uint8_t)(slice + PARTS_BREAK(PARTS_COUNT_TWICE));
-            out[count].from = slice;
+            out[count] = (struct slices){.from = slice};
             sum = 0;
         }
         sum += weights[slice];
@@ -58,6 +58,13 @@ size_t parts_count(const struct doc_plan *plan, uint32_t m)
     while (count < SLICES && m + count < plan->module_count && doc_slices(plan, m + count).from > 0)
         count++;
     return count;
+}
+
+uint32_t parts_first(const struct doc_plan *plan, uint32_t m)
+{
+    while (m > 0 && doc_slices(plan, m).from > 0)
+        m--;
+    return m;
 }
 
 static const struct doc_rec *find_worst(const struct parts_result *self)

@@ -26,6 +26,9 @@ size_t parts_cut(const uint64_t weights[static SLICES], uint64_t share, size_t m
 /* The number of modules, from `m` on, that are the file of module `m`: 1 to SLICES. */
 size_t parts_count(const struct doc_plan *plan, uint32_t m);
 
+/* The first module of the file of module `m`. */
+uint32_t parts_first(const struct doc_plan *plan, uint32_t m);
+
 /* The result of a divided file. Borrows from the document. */
 struct parts_result {
     /* The sum of `recs`, with the worst outcome. Its `cases` only identifies their lists, and is no

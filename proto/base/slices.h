@@ -2,7 +2,10 @@
  *
  * Each process that collects a file distributes its tests over SLICES slices, in the order of the
  * source (runner/harness/slices.py). Ranges that cover all slices therefore cover all tests, also
- * tests that were added after the ranges were chosen. */
+ * tests that were added after the ranges were chosen.
+ *
+ * Slow tests are often neighbours. A file without known times is therefore dealt: its tests go to
+ * its parts in turn. The times in a report are still those of the slices in the source's order. */
 #ifndef PROTO_BASE_SLICES_H
 #define PROTO_BASE_SLICES_H
 
@@ -14,9 +17,18 @@
 /* The slices from `from` up to, and without, `to`. All zero: a whole file that is not sliced. */
 struct slices {
     uint8_t from, to;
+    uint8_t dealt; /* the number of parts of a dealt file, else 0; needs doc_has_recipes() */
 };
 
-#define SLICES_ALL ((struct slices){0, SLICES})
+#define SLICES_ALL ((struct slices){.to = SLICES})
+
+/* The range of one of the `count` parts of a dealt file; `count` is at most SLICES. */
+static inline struct slices slices_dealt(unsigned part, unsigned count)
+{
+    return (struct slices){.from = (uint8_t)(part * SLICES / count),
+                           .to = (uint8_t)((part + 1) * SLICES / count),
+                           .dealt = (uint8_t)count};
+}
 
 /* Says whether the file has tests that may run elsewhere. */
 static inline bool slices_are_part(struct slices range)

@@ -28,9 +28,12 @@ def labels_of(item: Any, name: str) -> list[str]:
     return classes[:1] + sorted(groups) or [name]
 
 
-def assign(tests: Sequence[tuple[str, str, list[str]]]) -> list[int]:
+def assign(tests: Sequence[tuple[str, str, list[str]]], dealt: int = 0) -> list[int]:
     """The slice of each (function, id, labels), given in the order of the collection. The cases of a function are
-    ordered by their ids: parameters from a set have another order in each process."""
+    ordered by their ids: parameters from a set have another order in each process.
+
+    With `dealt`, the tests go in turn to the first slices of so many parts. Files begin at different parts, or else
+    one slot would get the first class of every file."""
     firsts: dict[str, int] = {}
     for function, _, _ in tests:
         firsts.setdefault(function, len(firsts))
@@ -50,8 +53,9 @@ def assign(tests: Sequence[tuple[str, str, list[str]]]) -> list[int]:
         unit = leader(labels[0])
         units[unit] = units.get(unit, 0) + 1
     slices, before = {}, 0
-    for unit, count in units.items():
-        slices[unit] = before * SLICES // len(tests)
+    first_turn = digest({labels[0] for _, _, labels in tests}) // 2 if dealt else 0
+    for turn, (unit, count) in enumerate(units.items(), first_turn):
+        slices[unit] = turn % dealt * SLICES // dealt if dealt else before * SLICES // len(tests)
         before += count
     return [slices[leader(labels[0])] for _, _, labels in tests]
 
@@ -63,15 +67,17 @@ def digest(lines: set[str]) -> int:
 
 
 class Slicer:
-    """A plugin beside the recorder. `paths` are the job's modules, and `ranges` has two bytes for each of them."""
+    """A plugin beside the recorder. `paths` are the job's modules, and `ranges` has three bytes for each of them."""
 
     def __init__(self, paths: list[str], ranges: bytes, path_of: Callable[[Any], str]) -> None:
         self.path_of = path_of
         self.ranges: dict[str, list[tuple[int, int, int]]] = {}  # path -> (from, to, place of the module)
         for place, path in enumerate(paths):
-            self.ranges.setdefault(path, []).append((ranges[2 * place], ranges[2 * place + 1], place))
+            self.ranges.setdefault(path, []).append((ranges[3 * place], ranges[3 * place + 1], place))
+        self.dealt = dict(zip(paths, ranges[2::3]))
         self.order: dict[int, int] = {}        # id() of an item -> its place in the collection
         self.slices: dict[str, int] = {}       # by nodeid; a test that a hook adds later is in slice 0
+        self.timed: dict[str, int] = {}        # the same, as if no file were dealt
         self.lines: dict[str, set[str]] = {}   # path -> what its digest is made of
         self.problems: dict[str, set[str]] = {}  # path -> its classes that could not be collected
         self.wide_seconds = 0.0
@@ -108,7 +114,7 @@ class Slicer:
     def spent(self, report: Any) -> tuple[int, int]:
         """The slice of a test, and the microseconds of its set-up or call."""
         seconds, self.wide_seconds = report.duration - self.wide_seconds, 0.0
-        return self.slices.get(report.nodeid, 0), max(0, int(seconds * 1e6)) + TEST_US // 2
+        return self.timed.get(report.nodeid, 0), max(0, int(seconds * 1e6)) + TEST_US // 2
 
     def pytest_itemcollected(self, item: Any) -> None:
         self.order[id(item)] = len(self.order)
@@ -129,6 +135,9 @@ class Slicer:
             tests = [(item.parent.nodeid + "::" + (getattr(item, "originalname", None) or item.name),
                       names[item.nodeid], labels_of(item, names[item.nodeid])) for item in found]
             slices = assign(tests)
+            self.timed.update(zip((item.nodeid for item in found), slices))
+            if self.dealt.get(path):
+                slices = assign(tests, self.dealt[path])
             self.slices.update(zip((item.nodeid for item in found), slices))
             self.lines[path] = {"%d %s" % (place, labels[0]) for place, (_, _, labels) in zip(slices, tests)}
         self.keep(items)

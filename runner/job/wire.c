@@ -148,16 +148,16 @@ static void put_together(msgpack_packer *packer, const struct wire_job *job)
     put_key_texts(packer, "modules", together->modules, together->module_count);
 }
 
-/* Two bytes for each module of the job; none unless they are sliced, which all are or none. */
+/* Three bytes for each module of the job; none unless they are sliced, which all are or none. */
 static void put_slices(msgpack_packer *packer, const struct job_spec *spec)
 {
     size_t count = spec->together ? spec->together->module_count : 1;
     count = count > 0 && job_slices(spec, 0).to > 0 ? count : 0;
     put_text(packer, "slices");
-    msgpack_pack_bin(packer, 2 * count);
+    msgpack_pack_bin(packer, 3 * count);
     for (size_t i = 0; i < count; i++) {
         struct slices range = job_slices(spec, i);
-        msgpack_pack_bin_body(packer, (uint8_t[]){range.from, range.to}, 2);
+        msgpack_pack_bin_body(packer, (uint8_t[]){range.from, range.to, range.dealt}, 3);
     }
 }
 

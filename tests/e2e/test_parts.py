@@ -1,6 +1,6 @@
 """Long files in parts, through whole nodes.
 
-A file that was never measured is divided by its size alone, so each test names its files anew and needs no long ones.
+A file that was never measured is dealt over the slots, so each test names its files anew and needs no long ones.
 """
 from __future__ import annotations
 
@@ -122,6 +122,43 @@ def test_parts_share_a_process_after_their_node_was_killed(tmp_path: pathlib.Pat
         node.kill()
         node.start("--slots", "1")
         check_mixed(node, id)
+
+
+def check_dealt(node: Node, name: str) -> tuple[dict[str, Any], list[str]]:
+    """Runs eight tests beside some small files. Returns the modules, and the process of each of these tests."""
+    text = "import time, uuid\nPROCESS = uuid.uuid4().hex\n"
+    text += "".join(f"def test_{n}(): print(PROCESS); time.sleep({0.9 * (n < 4)}); assert 0\n" for n in range(8))
+    files = zips.project(name, test_a=text, test_b=zips.passing(1), test_c="",
+                         test_d="import pytest\ndef test(): pytest.skip()\n")
+    id = submit(node, files, dist="load")
+    modules = node.wait_done(id)["module_results"][name]
+    assert [(file["outcome"], file["passed"], file["failed"], file["skipped"]) for file in modules.values()] == [
+        ("failed", 0, 8, 0), ("passed", 1, 0, 0), ("no_tests", 0, 0, 0), ("skipped", 0, 0, 1)]
+    tests = sorted(node.tests(id), key=lambda test: test["test"])[:8]
+    assert [test["test"] for test in tests] == [f"tests/test_a.py::test_{n}" for n in range(8)]
+    return modules, [test["stdout"] for test in tests]
+
+
+def test_a_first_run_deals_the_tests_and_learns_their_times(wide: Node) -> None:
+    modules, processes = check_dealt(wide, "dealt")
+    assert [file["parts"] for file in modules.values()] == [4] * 4
+    assert processes[:4] == processes[4:] and len(set(processes)) > 1
+    modules, processes = check_dealt(wide, "dealt")
+    assert [file["parts"] > 1 for file in modules.values()] == [True, False, False, False]
+    assert len(set(processes[4:])) == 1
+
+
+@pytest.mark.soak
+def test_nothing_is_dealt_beside_a_node_that_cannot_deal(tmp_path: pathlib.Path) -> None:
+    with Mesh(tmp_path, 2, ["--slots", "4"], start=False) as mesh:
+        try:
+            mesh[1].program = released.program(released.LATEST)
+        except released.NoHistory as why:
+            pytest.skip(str(why))
+        mesh.start()
+        for number in range(2):
+            modules, processes = check_dealt(mesh[number], f"old{number}")
+            assert modules["tests/test_a.py"]["parts"] > 1 and processes[0] == processes[1]
 
 
 def test_the_result_of_a_part_is_final(wide: Node) -> None:

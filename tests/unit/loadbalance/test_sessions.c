@@ -522,6 +522,24 @@ static void an_undivided_project_is_not_cut_to_fit_an_assignment(void **unused)
     assert_int_equal(assigned_count(), 1000);
 }
 
+static void a_slot_gets_one_part_of_each_dealt_file(void **unused)
+{
+    (void)unused;
+    struct queue_module list[6];
+    for (uint32_t m = 0; m < countof(list); m++)
+        list[m] = (struct queue_module){.m = m, .estimate_ms = 1500, .deck = 1 + m / 2};
+    peer_with_sessions(A, 1);
+    peer_with_sessions(B, 1);
+    evaluation(1);
+    project(1, 0);
+    step((struct queue_event){
+        .kind = QUEUE_ADD_MODULES, .eval = 1, .modules = list, .module_count = countof(list)});
+    claim(A, 1, 1);
+    assert_int_equal(assigned_count(), 3);
+    for (size_t i = 0; i < 3; i++)
+        assert_int_equal(job(i)->m, 2 * i);
+}
+
 /* ---- modules that are wanted first ----------------------------------------------------------- */
 
 static void given_30_of_which_two_are_wanted(uint32_t ms)
@@ -639,6 +657,7 @@ int main(void)
         TOLD(an_undivided_project_is_not_cut_to_fit_an_assignment),
         TOLD(wanted_modules_begin_a_session_of_a_divided_project),
         TOLD(wanted_modules_divide_no_project),
+        TOLD(a_slot_gets_one_part_of_each_dealt_file),
         TOLD(a_wrong_guess_is_corrected_by_the_first_results),
         TOLD(the_half_that_has_not_begun_is_taken_over),
         TOLD(the_longest_rest_is_taken_from),

@@ -88,7 +88,8 @@ static int plan_files(void **unused)
     static const struct doc_project project = {.name = "p", .source = "p.zip", .bundle = {{1}}};
     static const struct doc_module modules[] = {
         {"a.py", 1}, {"b.py", 1}, {"b.py", 1}, {"b.py", 1}, {"c.py", 1}};
-    static const struct slices slices[] = {{0, 64}, {0, 10}, {10, 11}, {11, 64}, {0, 64}};
+    static const struct slices slices[] = {
+        {0, 64, 0}, {0, 10, 0}, {10, 11, 0}, {11, 64, 0}, {0, 64, 0}};
     struct doc_req req = {
         .name = "p", .rules = DOC_RULES, .projects = &project, .project_count = 1};
     struct doc_plan plan = {
