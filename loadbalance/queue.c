@@ -117,6 +117,7 @@ static void on_add_eval(struct queue *self, const struct queue_event *event)
     eval->news = 0;
     eval->weight = event->weight ? event->weight : 1;
     eval->submitter = event->submitter;
+    eval->is_link = event->is_link;
     eval->timeout_ms = event->timeout_ms;
     if (event->is_adopted)
         eval->adopt_until_ms = event->now_ms + QUEUE_ADOPT_MS;

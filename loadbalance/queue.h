@@ -28,7 +28,8 @@
  *   until the end (longest_first.h), so that it starts once.
  * - where nothing waits: the last modules of the session that has the most left of what it has not
  *   begun, so many that both end at the same time, if that saves enough. They are cancelled
- *   there. What begins at that moment runs twice, and the first result counts.
+ *   there. What begins at that moment runs twice, and the first result counts. The session of a
+ *   student's link keeps its modules: an endless loop would otherwise spread to every node.
  * - between a submitter's evaluations by deficit: the claimant gets the one that it asked for,
  *   unless another that it has asked for before, too, is more than a quantum of predicted
  *   work per weight behind (Shreedhar and Varghese, "Efficient fair queueing using deficit
@@ -181,6 +182,7 @@ struct queue_event {
     /* ADD_EVAL */
     uint32_t weight;     /* its share, ≥ 1 */
     uint64_t submitter;  /* whose it is; 0: not known */
+    bool is_link;        /* the submitter is a student's link; never changes */
     uint32_t timeout_ms; /* of one module, at the executor; an attempt that takes twice that, and
                             QUEUE_SILENCE_MS to begin and to end, is lost */
     bool is_adopted;     /* taken over: others may be running parts of it (QUEUE_ADOPT_MS) */

@@ -120,6 +120,7 @@ struct queue_eval {
     struct ballot ballot;
     uint32_t weight;
     uint64_t submitter;
+    bool is_link;
     uint32_t timeout_ms;
     uint64_t adopt_until_ms;
     uint64_t served; /* predicted ms per weight, from the queue's `turn` when it came */

@@ -40,7 +40,7 @@ uint64_t queue_running_ms(const struct queue *self, const struct queue_eval *eva
 
 static bool is_behind(const struct queue_run *run)
 {
-    return run->session > 0 && run->is_waiting && !run->had_turn;
+    return run->session > 0 && run->is_waiting && !run->had_turn && !run->eval->is_link;
 }
 
 void queue_run_wait(struct queue_run *run, bool is_waiting)

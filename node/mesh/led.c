@@ -150,6 +150,7 @@ void led_begin(struct mesh *self, uint64_t eval, struct ballot ballot)
                          .ballot = ballot,
                          .weight = (uint32_t)(WEIGHT_OF_PRIORITY_0 + doc->req->options.priority),
                          .submitter = doc->req->who,
+                         .is_link = mesh_is_by_link(doc),
                          .timeout_ms = timeout_of(self, doc),
                          .is_adopted = ballot.epoch > 1});
     for (uint32_t p = 0; p < doc->req->project_count; p++)

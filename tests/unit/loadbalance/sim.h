@@ -738,6 +738,7 @@ static void sim_add(struct sim *self, uint32_t e, bool is_adopted)
                                               .ballot = self->ballot,
                                               .weight = eval->weight,
                                               .submitter = eval->submitter,
+                                              .is_link = eval->is_link,
                                               .timeout_ms = 300000,
                                               .is_adopted = is_adopted});
     for (uint32_t p = 0; p < eval->count; p++) {

@@ -78,6 +78,7 @@ static void the_median_wait_is_below_one_limit(void **unused)
         for (size_t i = LOOPS; i < sim->eval_count; i++)
             slow += sim->evals[i]->done_ms - sim->evals[i]->at_ms >= LIMIT_MS;
         assert_in_range(slow, 0, (SIM_EVALS_MAX - LOOPS) / 2);
+        assert_int_equal(queue_stats(sim->queue).taken_over, 0);
         assert_int_equal(queue_stats(sim->queue).lost, 0);
         sim_free(sim);
     }
