@@ -1,6 +1,7 @@
 """The latest release and this one: an assignment with an adjusted mark, in one data folder and in one mesh."""
 from __future__ import annotations
 
+from datetime import datetime, timedelta, timezone
 from pathlib import Path
 from typing import Any
 
@@ -49,22 +50,58 @@ def wait_for_marks(mesh: Mesh, id: str, marks: dict[str, float | None]) -> None:
     mesh.wait(lambda: all(marks_at(node) == marks for node in mesh.nodes), f"the marks {marks} on all nodes", 180)
 
 
+def hours_ago(hours: int) -> str:
+    return (datetime.now(timezone.utc) - timedelta(hours=hours)).isoformat(timespec="seconds")
+
+
+def overtake_extension(course: Course) -> None:
+    """Under the old attempt rules, Ana is then two days late while the class is on time."""
+    path = f"{course.path}/students/{course.students()['Ana']['id']}"
+    assert course.ask("PUT", path, {"deadline": hours_ago(40)}).status == 200
+    course.change(deadline=hours_ago(-24), late=10)
+
+
+def check_switching(course: Course) -> None:
+    before = course.read()
+    (warning,) = [text for text in before["warnings"] if "old attempt rules" in text]
+    assert before["attempt_rules"] == 1 and "Ana" in warning and "Rui" not in warning
+    for route in ("/preview", ""):
+        assert course.students()["Ana"]["mark"] == 30
+        (change,) = course.ask("PUT", course.path + route, {"attempt_rules": 2}).json()["changes"]
+        assert (change["name"], change["old_mark"], change["new_mark"]) == ("Ana", 30, 50)
+    assert course.students()["Ana"]["mark"] == 50 and warning not in course.read()["warnings"]
+
+
 def test_a_data_folder_opens_with_the_same_marks(old_program: str, tmp_path: Path) -> None:
     with Node(tmp_path, *token_options(tmp_path), program=old_program) as node:
         course = start_course(node)
+        overtake_extension(course)
         before = read_results(course)
         assert before["marks"]["Rui"][:2] == [80, 87.5]
         node.stop()
         node.program = PROGRAM
         node.start()
         assert read_results(course) == before
+        check_switching(course)
         course.hand_in("Zoé", {"calc.py": calculators.SUM})  # with the old link, tests and points
         assert course.wait_marked() == {"Ana": 50, "Rui": 87.5, "Zoé": 80}
         assert "recipe" not in course.get(f"/evaluation/{course.id}")["projects"]["Zoé"]
+        tests = [("tests", "tests.zip", zips.of_files({calculators.MODULE: calculators.TESTS}))]
+        assert "inherited" in str(course.ask("POST", course.path + "/tests", tests).json()["notes"])
+        assert course.wait_marked() == {"Ana": 50, "Rui": 87.5, "Zoé": 80}
         newer = Course.create(node, STAFF, TESTS, ROSTER, name="Week 2")
         newer.hand_in("Zoé", {"calc.py": calculators.SUM})
         newer.wait_marked()
         assert "recipe" in newer.get(f"/evaluation/{newer.id}")["projects"]["Zoé"]
+
+
+def check_new_edits_are_refused(course: Course, old: Node) -> None:
+    student = f"{course.path}/students/{course.students()['Ana']['id']}"
+    for path, body in (course.path, {"closes": "now"}), (course.path, {"attempt_rules": 2}), (student, {"discard": 1}):
+        refusal = course.ask("PUT", path, body).json()
+        assert refusal["code"] == "mesh-upgrading" and old.home in refusal["detail"]
+    assert ask(old, STAFF, "PUT", course.path + "/preview", {"attempts": 1}).status == 404
+    assert [course.read()[key] for key in ("attempt_rules", "closes", "attempts")] == [1, None, 0]
 
 
 def check_both_run_modules(mesh: Mesh, receiver: Node) -> None:
@@ -94,3 +131,14 @@ def test_both_releases_work_in_one_mesh(old_program: str, tmp_path: Path) -> Non
             adjust(there, "Ana", 55)
             wait_for_marks(mesh, here.id, {"Ana": 55, "Rui": 87.5, "Zoé": 100})
             assert read_results(here) == read_results(there)
+
+        check_new_edits_are_refused(here, old)
+        assert here.ask("DELETE", f"/evaluation/{here.id}/marks/Ana").status == 200
+        overtake_extension(here)
+        wait_for_marks(mesh, here.id, {"Ana": 30, "Rui": 87.5, "Zoé": 100})
+        old.stop()
+        old.program = PROGRAM
+        old.start()
+        mesh.wait(lambda: here.ask("PUT", here.path + "/preview", {"closes": "now"}).status == 200, "the upgrade", 60)
+        check_switching(here)
+        wait_for_marks(mesh, here.id, {"Ana": 50, "Rui": 87.5, "Zoé": 100})
