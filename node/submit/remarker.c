@@ -76,7 +76,7 @@ static void add_due(struct remarker *self, const struct ledger *ledger)
     size_t students = ledger->assignment->student_count, running = count_running(ledger), first;
     uint64_t now_ms = clock_wall_ms();
     rand_system(&first, sizeof first);
-    for (size_t i = 0; i < 2 * students; i++) {
+    for (size_t i = 0; students > 0 && i < 2 * students; i++) {
         const struct ledger_row *row = &ledger->rows[(first % students + i) % students];
         for (size_t a = 0; a < row->attempt_count; a++) {
             const struct ledger_attempt *attempt = &row->attempts[a];
