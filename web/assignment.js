@@ -258,7 +258,8 @@ export function assignment(main, id) {
   function show(news) {
     if (it?.scale !== news.scale)
       fill(actions, gradebook(address('evaluation', id), news.scale), may('evaluate') && buttons);
-    it = news;
+    // behind a reverse proxy, an older node may respond
+    it = { ...news, students: news.students.map(student => ({ label: student.name, attention: [], ...student })) };
     document.title = `${it.name} · testmesh`;
     fill(title, isolated(it.name));
     fill(phase, phaseOf(it));

@@ -65,8 +65,10 @@ export class Edits {
   }
 
   /** Shows the effects of an edit, or its refusal, and asks. Resolves to whether it was applied. */
-  confirm(title, text, verb, edit, preview = this.preview(edit)) {
-    return preview.then(
+  async confirm(title, text, verb, edit, preview) {
+    if (this.isAsking) return false; // a second click during the dry run
+    this.isAsking = true;
+    const isApplied = await (preview ?? this.preview(edit)).then(
       found =>
         dialog(
           title,
@@ -77,6 +79,8 @@ export class Edits {
         ),
       error => dialog(title, [make('p', { className: 'failed' }, explain(error)), quiet('Nothing has changed.')]),
     );
+    this.isAsking = false;
+    return isApplied;
   }
 
   // A dialog whose form `editOf` turns into an edit. A second dialog asks if there are changes or notes; cancelling it

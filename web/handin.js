@@ -31,12 +31,7 @@ function receipt(attempt, { time_zone }) {
         `${writer(time_zone, 'medium')(attempt.received_at)} (${knownZone(time_zone)}).`,
     ),
     !lacksFiles(attempt) &&
-      make(
-        'p',
-        { className: 'quiet hash' },
-        'Hash of the files: ',
-        attempt.hash ? make('code', {}, attempt.hash) : 'not known yet',
-      ),
+      quiet('Hash of the files: ', attempt.hash ? make('code', {}, attempt.hash) : 'not known yet'),
     attempt.counts === false &&
       !lacksFiles(attempt) &&
       make(
@@ -118,33 +113,28 @@ const verdict = it => [
       it.published ? 'Your mark: ' : 'Your mark so far: ',
       make('b', {}, mark(it.mark, it.scale)),
     ),
-  it.mark_reasons.length > 0 &&
+  it.mark_reasons?.length > 0 &&
     make(
       'div',
       { className: 'reasons', tabIndex: 0 },
-      it.mark_reasons.map(reason => make('p', {}, isolated(reason))),
+      it.tests_mark !== null && `The tests give ${mark(it.tests_mark)}. `,
+      it.mark_reasons.join(' '),
     ),
   it.marks_hidden && quiet('Your mark and the hidden tests appear when the marks are published.'),
 ];
 
-/** Whether the student can hand in, and until when. */
-const chances = (it, isLate) => [
-  make(
-    'p',
-    {},
-    it.attempts_left === 0
-      ? 'You have used all your attempts.'
-      : joined([
-          openness(it),
-          it.is_open && it.attempts_left && `${plural(it.attempts_left, 'attempt')} left`,
-          isLate &&
-            (it.is_open
-              ? make('span', { className: 'error' }, 'The deadline has passed, so a hand-in is late')
-              : it.late === 'refuse' && 'The deadline has passed.'),
-        ]),
-  ),
-  it.deadline && quiet(`Deadline: ${due(it)}`),
-];
+/** Whether the student can hand in. */
+const chances = (it, isLate) =>
+  it.attempts_left === 0
+    ? 'You have used all your attempts.'
+    : joined([
+        openness(it),
+        it.is_open && it.attempts_left && `${plural(it.attempts_left, 'attempt')} left`,
+        isLate &&
+          (it.is_open
+            ? make('span', { className: 'error' }, 'The deadline has passed, so a hand-in is late')
+            : it.late === 'refuse' && 'The deadline has passed.'),
+      ]);
 
 /** The attempt that explains a published mark, else the latest one. */
 const firstShown = ({ history, published }) =>
@@ -163,7 +153,8 @@ export function handin(main) {
   const title = make('h1');
   const about = quiet();
   const final = make('div', { className: 'verdict' });
-  const limits = make('div');
+  const limits = make('p');
+  const deadline = quiet();
   const again = button('Hand in again', () => {
     wantsForm = !wantsForm;
     show(it);
@@ -203,7 +194,16 @@ export function handin(main) {
     },
   );
   main.className = 'personal';
-  fill(main, title, make('div', { className: 'chances' }, limits, again), form.element, final, below, attempts);
+  fill(
+    main,
+    title,
+    deadline,
+    make('div', { className: 'chances' }, limits, again),
+    form.element,
+    final,
+    below,
+    attempts,
+  );
 
   function choose(attempt) {
     chosen = attempt;
@@ -219,6 +219,7 @@ export function handin(main) {
     document.title = `${it.name} · testmesh`;
     fill(title, isolated(it.name), ' / ', isolated(it.student));
     fill(about, 'Rules: ', rules(it));
+    fill(deadline, it.deadline && `Deadline: ${due(it)}`);
     fill(final, verdict(it));
     fill(limits, chances(it, isLate));
     const hasResults = it.history.some(one => !lacksFiles(one) && !one.discarded);
@@ -259,7 +260,7 @@ export function handin(main) {
     if (!attempt) return;
     const key = [attempt.evaluation, it.published].join();
     if (shown?.key !== key) fill(below, (shown = { key, ...feedback(attempt, it) }).element);
-    fill(shown.head, receipt(attempt, it));
+    fill(shown.head, receipt(attempt, it)).classList.toggle('chosen', Boolean(chosen));
   }
   return repeat('/attempts', newest);
 }

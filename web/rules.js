@@ -11,7 +11,7 @@ export const openness = ({ is_open, closes, deadline, late, time_zone }) => {
   const endsAtDeadline = deadline && late === 'refuse' && new Date(deadline) < new Date(closes);
   return is_open
     ? state('running', 'Hand-ins are open' + (closes && !endsAtDeadline ? ` until ${writer(time_zone)(closes)}` : ''))
-    : state('skipped', 'Hand-ins are closed');
+    : is_open === false && state('skipped', 'Hand-ins are closed'); // an older node does not say
 };
 
 /** The rules other than the times. */

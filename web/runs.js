@@ -49,7 +49,7 @@ export async function runs(main) {
   const maySend = may('evaluate', 'submit');
   const find = make('input', { type: 'search', placeholder: 'name or person' });
   const open = make('input', { type: 'checkbox' });
-  const running = make('section', { hidden: true });
+  const running = make('section', { className: 'current', hidden: true });
   let items = [];
   let assignments = [];
   const draw = () => {
@@ -73,7 +73,7 @@ export async function runs(main) {
     await repeat('/assignments', list => {
       if (JSON.stringify(assignments) === JSON.stringify(list.items)) return; // the focus stays
       assignments = list.items;
-      const shown = assignments.filter(item => item.is_open || item.pending || !item.published);
+      const shown = assignments.filter(item => item.is_open || item.open_extensions || item.pending || !item.published);
       fill(running, make('h1', {}, 'Running assignments'), assignmentTable(shown)).hidden = !shown.length;
       draw();
     });
