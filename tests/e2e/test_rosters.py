@@ -1,6 +1,7 @@
 """One student in a roster, a worksheet, a download and the client's commands."""
 from __future__ import annotations
 
+import re
 import subprocess
 from pathlib import Path
 from typing import Iterator
@@ -64,14 +65,14 @@ def test_links_of_the_latest_release_stay(old_program: str, tmp_path: Path) -> N
                "Name;Vorname\nOkoro;Uta\n", "Name,Tutor,Email\nAna,tutor@example.org,ana@example.org\n",
                "Nome,Número\nRui,7001\n", "Eva <eva@example.org>\n", "Eva\n"]
 
-    def add_all(course: Course) -> set[tuple[str, str]]:
+    def add_all(course: Course) -> set[object]:
         for roster in rosters:
             assert course.ask("POST", course.path + "/roster", [("roster", roster)]).status == 200
-        return {(row["id"], row["project"]) for row in course.read()["students"]}
+        links = re.findall(rb"tml_\w+", course.ask("GET", course.path + "/links.csv").body)
+        return {*links, *((row["id"], row["project"]) for row in course.read()["students"])}
 
     with Node(tmp_path, *token_options(tmp_path), program=old_program) as old:
         course = Course.create(old, STAFF, TESTS, rosters[0])
-        students, links = add_all(course), Course(old, STAFF, course.id).links
+        students = add_all(course)
     with Node(tmp_path, *token_options(tmp_path)) as new:
         assert add_all(Course(new, STAFF, course.id)) == students
-        assert set(Course(new, STAFF, course.id).links.values()) == set(links.values())
