@@ -14,7 +14,11 @@ const row = change =>
       {},
       change.pending
         ? 'pending'
-        : make('b', { className: change.new_mark < change.old_mark ? 'failed' : '' }, mark(change.new_mark)),
+        : make(
+            'b',
+            { className: change.new_mark < change.old_mark ? 'failed' : '' },
+            change.new_mark === null ? 'no mark' : mark(change.new_mark),
+          ),
     ),
     make('td', { className: 'words' }, isolated(change.reason)),
   );
@@ -72,7 +76,7 @@ export class Edits {
       found =>
         dialog(
           title,
-          [text && make('p', {}, text), effects(found, 'will change')],
+          [text && make('div', {}, text), effects(found, 'will change')],
           verb,
           () => this.apply(edit),
           'Cancel',

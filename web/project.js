@@ -127,7 +127,11 @@ export function project(main, id, name) {
     fill(
       adjusted,
       doc.assignment && doc.assignment !== id
-        ? quiet('This is a single attempt, without a deduction or an adjustment.')
+        ? quiet(
+            'This is a single attempt. Its mark includes any late deduction',
+            own.adjustment && ' and the adjustment',
+            '.',
+          )
         : adjustment(doc, name, refresh),
     );
     if (!body.isConnected && !doc.assignment) history(doc, name).then(marks => fill(past, marks));

@@ -9,23 +9,16 @@ import { rosterFields, testFields } from './assignments.js';
 import { put } from './edit.js';
 import { ruleFields, settingsOf } from './rules.js';
 
-const publishMarks = (edits, it) =>
-  edits.dialog(
+function publishMarks(edits, it) {
+  const offer = input('closes', 'Also close hand-ins now (extensions stay)', { type: 'checkbox' });
+  const json = () => ({ published: true, ...(offer.querySelector(':checked') && { closes: 'now' }) });
+  edits.confirm(
     'Publish the marks',
-    [
-      make('p', {}, 'Students then see their marks, your comments, and the results of hidden tests.'),
-      it.is_open && [
-        make(
-          'p',
-          { className: 'error' },
-          'Hand-ins are still open, so students could use these results for another attempt.',
-        ),
-        input('closes', 'Also close hand-ins now', { type: 'checkbox' }),
-      ],
-    ],
+    ['Students then see their marks, your comments, and the results of hidden tests.', it.is_open && offer],
     'Publish',
-    ({ values }) => put({ published: true, ...(values.closes && { closes: 'now' }) }),
+    { path: '', send: url => ask(url, { method: 'PUT', json: json() }) },
   );
+}
 
 /** Sends only the settings that the user has changed, so that a colleague's edits stay. */
 function changeRules(edits, it) {

@@ -32,17 +32,21 @@ export async function manageStudent(assignment, id, edits) {
       { ariaLabel: title },
     );
   };
-  const showLink = async json =>
+  const showLink = async () =>
     fill(
       shown,
-      await ask(base + path, { method: 'PUT', json }).then(
-        ({ link }) => [
-          json.revoke && quiet('The earlier link no longer works.'),
-          copied(`${location.origin}/hand-in#${link}`),
-        ],
+      await ask(base + path, { method: 'PUT', json: {} }).then(
+        ({ link }) => copied(`${location.origin}/hand-in#${link}`),
         explain,
       ),
     );
+  const revoke = async () =>
+    (await edits.confirm(
+      'Revoke the personal link',
+      'The link stops working, and you get a new one to send.',
+      'Revoke',
+      put({ revoke: true }, path),
+    )) && showLink();
   const attempts = student.history.length
     ? table(
         ['Attempt', 'Received', 'Mark', 'State'],
@@ -63,8 +67,12 @@ export async function manageStudent(assignment, id, edits) {
               make(
                 'td',
                 { className: 'words' },
-                standing(attempt),
-                may('evaluate') && (attempt.discarded || !lacksFiles(attempt)) && discard(attempt),
+                make(
+                  'div',
+                  {},
+                  make('span', {}, standing(attempt)),
+                  may('evaluate') && (attempt.discarded || !lacksFiles(attempt)) && discard(attempt),
+                ),
               ),
             ),
           ),
@@ -75,13 +83,14 @@ export async function manageStudent(assignment, id, edits) {
   return edits.dialog(
     student.label,
     [
-      student.attention.map(({ message }) => make('p', { className: 'error' }, message)),
+      student.attention?.length > 0 &&
+        make('p', { className: 'error' }, student.attention.map(({ message }) => message).join(' ')),
       attempts,
       make(
         'p',
         { className: 'actions' },
-        button('Show the personal link', () => showLink({})),
-        button('Revoke it and make a new one', () => showLink({ revoke: true })),
+        button('Show the personal link', showLink),
+        button('Revoke it and make a new one …', revoke),
         !student.counted &&
           !student.adjusted &&
           command('Give a mark …', () => adjust(edits, assignment.id, student.project, assignment.scale)),

@@ -136,7 +136,8 @@ def whole_course(chromium: Browser, address: str, folder: pathlib.Path, look: Ca
     press(staff, "Close")
 
     press(staff, "Details of Ana Silva")
-    press(staff, "Revoke it and make a new one")
+    press(staff, "Revoke it and make a new one …")
+    press(staff, "Revoke")
     ana.get_by_role("heading", name="This link does not work").wait_for()
     chromium.open(staff.locator("dialog code").inner_text()).get_by_text("Your mark: 20.00 of 20").wait_for()
 

@@ -177,6 +177,7 @@ def test_extend_withdraw_and_delete(chromium: Browser, guarded: Node, tmp_path: 
     check_accessible(page)
     page.get_by_label("Extended deadline").fill("")
     press(page, "Save the deadline")
+    press(page, "Apply")
     ana.get_by_text("The deadline has passed.").wait_for()
     check_accessible(ana)
 

@@ -128,7 +128,7 @@ def test_the_first_screen_of_a_phone(chromium: Browser, guarded: Node, tmp_path:
     press(page, "Hand in again")
     choose(page, "Your work", tmp_path / "report.pdf")
     press(page, "Hand in")
-    page.get_by_role("alert").get_by_text("PDF").wait_for()
+    page.get_by_role("alert").get_by_text("no attempt was used").wait_for()
     assert course.get("/attempts", "Nora")["attempts_left"] == 1
     chromium.check_quiet(422)
 
@@ -150,3 +150,17 @@ def test_namesakes_and_a_cancelled_roster(chromium: Browser, guarded: Node) -> N
     agree(page, "Apply")
     assert set(course.students()) == {"Wei Li", "Tess"}
     chromium.check_quiet(401)
+
+
+@pytest.mark.soak
+def test_switching_the_rules(chromium: Browser, guarded: Node) -> None:
+    """Only an earlier release makes such an assignment, so the response is changed."""
+    course = Course.create(guarded, STAFF, TESTS, "Ivo\n")
+    earlier = course.read() | {"attempt_rules": 1}
+    page = staff_page(chromium, course)
+    page.route(f"**{course.path}", lambda route: route.fulfill(json=earlier))
+    manage(page, "Switch to the current rules …")
+    assert previewed(page) == []
+    with page.expect_request(lambda request: request.method == "PUT") as sent:
+        press(page, "Switch")
+    assert sent.value.url.endswith(course.path) and sent.value.post_data_json == {"attempt_rules": 2}
