@@ -9,6 +9,7 @@
 #include "node/report/document.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
+#include "runner/intake/documents.h"
 
 #include <assert.h>
 #include <string.h>
@@ -53,6 +54,15 @@ static void paired_fini(struct paired *self)
 }
 #define owned_paired __attribute__((cleanup(paired_fini))) struct paired
 
+/* Returns NULL if the tests can run on the project. */
+static const char *why_unusable(const struct assignment *assignment,
+                                const struct intake_project *project)
+{
+    if (!project->failure && project->has_only_documents && assignment_needs_code(assignment))
+        return "it has " DOCUMENTS_ONLY;
+    return project->failure;
+}
+
 static void pair(struct paired *out, const struct ledger *ledger, const struct intake_result *sent)
 {
     *out =
@@ -60,7 +70,7 @@ static void pair(struct paired *out, const struct ledger *ledger, const struct i
                         .projects = mem_new_array(sent->project_count + 1, sizeof *out->projects)};
     for (const struct intake_project *from = sent->projects;
          from < sent->projects + sent->project_count; from++)
-        if (!from->failure)
+        if (!why_unusable(out->ledger->assignment, from))
             out->projects[out->project_count++] =
                 (struct doc_project){.name = from->name,
                                      .source = from->source ? from->source : "download",
@@ -176,13 +186,19 @@ static void add_attempts(struct assignment_request *self)
 }
 
 static void note_left_out(struct edits *edits, const struct intake_result *sent,
-                          const struct doc *check)
+                          const struct assignment *assignment, const struct doc *check)
 {
     const struct doc_grading *grading = check && check->req ? check->req->grading : NULL;
-    for (size_t i = 0; i < sent->project_count; i++)
-        if (sent->projects[i].failure)
-            edits_note(edits, mem_printf("%s was not added: %s", sent->projects[i].name,
-                                         sent->projects[i].failure));
+    for (size_t i = 0; i < sent->project_count; i++) {
+        const struct intake_project *project = &sent->projects[i];
+        const char *why = why_unusable(assignment, project);
+        if (why)
+            edits_note(edits, mem_printf("%s was not added: %s", project->name, why));
+        else if (project->has_only_documents && !assignment->tests.takes_documents)
+            edits_note(edits,
+                       mem_printf("%s has " DOCUMENTS_ONLY "; attempt rules 2 would skip it.",
+                                  project->name));
+    }
     for (size_t i = 0; i < sent->remark_count; i++)
         if (document_shows_remark(grading, sent->remarks[i].why))
             edits_note_about(edits, sent->remarks[i].path, sent->remarks[i].why);
@@ -213,7 +229,7 @@ static void enrol_strangers(void *arg, const struct submit *submit)
         assignment_request_refuse(self, &err);
         return;
     }
-    note_left_out(&self->edits, self->download,
+    note_left_out(&self->edits, self->download, paired.ledger->assignment,
                   store_find(self->pending.request.backend->config.store,
                              paired.ledger->assignment->tests.id, NULL));
     draft_attempts(self);
