@@ -41,7 +41,7 @@ function welcome(main) {
   );
 }
 
-export async function runs(main) {
+export function runs(main) {
   if (!may('evaluate', 'submit', 'read')) return welcome(main);
   document.title = 'Evaluations · testmesh';
   const body = make('tbody');
@@ -70,7 +70,7 @@ export async function runs(main) {
   };
   find.oninput = open.onchange = draw;
   if (may('evaluate', 'read'))
-    await repeat('/assignments', list => {
+    repeat('/assignments', list => {
       if (JSON.stringify(assignments) === JSON.stringify(list.items)) return; // the focus stays
       assignments = list.items;
       const shown = assignments.filter(item => item.is_open || item.open_extensions || item.pending || !item.published);
