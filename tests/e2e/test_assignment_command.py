@@ -75,6 +75,7 @@ def test_from_the_roster_to_the_worksheet(desk: Desk) -> None:
     before = desk.marks("week")
     assert before["Ana Silva"] == 100 > before["Rui Costa"]
     (desk.folder / "easier").mkdir()
+    (desk.folder / "easier" / "testmesh.ini").write_text("[hidden]\n")
     (desk.folder / "easier" / "test_bank.py").write_text("def test_imports():\n    import bank\n")
     done = desk.run("assignment", "tests", "week", "easier")
     assert done.returncode == 0 and "the earlier tests had a solution" in done.stderr, done
