@@ -134,7 +134,9 @@ def test_lost_tests_can_be_uploaded_again(course: Course) -> None:
     remove_result(course.node, course.read()["tests"]["evaluation"])
     assert "has lost the tests" in course.read()["warnings"][1]
     assert course.ask("GET", f"/evaluation/{course.id}/results.csv").json()["code"] == "tests-lost"
-    assert course.ask("POST", course.path + "/tests", [("tests", "test_a.py", damage.TESTS)]).status == 200
+    tests = [("tests", "test_a.py", damage.TESTS)]
+    assert "[hidden]" in course.ask("POST", course.path + "/tests", tests).json()["detail"]
+    assert course.ask("POST", course.path + "/tests", [*tests, ("tests", "testmesh.ini", "[hidden]\n")]).status == 200
     assert course.wait_marked() == gradebook(course) == {"Ana": 16, "Cy": 13}
 
 
