@@ -57,7 +57,7 @@ def waiting(node: Node, evaluation: str) -> Iterator[None]:
     other = send_other(node, gate.module, evaluation)
     try:
         node.wait_until(lambda: node.evaluation(other)["executing"], "the other project to run")
-        assert has_yielded(node, evaluation) and node.evaluation(evaluation)["status"] == "running"
+        assert has_yielded(node, evaluation) and node.evaluation(evaluation)["projects"]["ivo"]["pending"]
         yield
     finally:
         gate.open(node)
