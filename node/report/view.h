@@ -72,8 +72,8 @@ struct view_test {
     bool counts_as_failed; /* was skipped, and loses its points for that */
     bool has_score;        /* the evaluation has a format */
     struct score score;
-    int64_t cost_e5; /* what the mark has lost by it; negative for extra credit */
-    bool is_hidden;  /* from students, in whole or in part; false in their own view */
+    int64_t cost_e5;    /* what the mark has lost by it; negative for extra credit */
+    bool is_hidden;     /* from students, in whole or in part; false in their own view */
     bool lacks_details; /* the viewer may not see its message and output */
 };
 
