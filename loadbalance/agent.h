@@ -46,7 +46,7 @@
 #define AGENT_CLAIM_MAX_MS  800 /* … at first and at most */
 #define AGENT_CLAIM_EACH_MS 20  /* … and this for each evaluation, when the answer was NOWORK */
 #define AGENT_WAIT_MS       500
-#define AGENT_YIELD_TURNS   4
+#define AGENT_YIELD_TURNS   16
 #define AGENT_YIELDED_MAX   64 /* sessions that wait to resume; a further one keeps its slot */
 
 struct agent_config {

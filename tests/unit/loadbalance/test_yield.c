@@ -38,7 +38,7 @@ static struct sim_eval *hand_in(struct sim *sim, uint64_t link, uint64_t at_ms, 
 
 static void run(struct sim *sim)
 {
-    sim_run(sim, 10000000);
+    sim_run(sim, 20000000);
     if (sim->broken > 0)
         fail_msg("SEED=%llu: %s", (unsigned long long)sim->config.seed, sim->why);
     assert_int_equal(queue_stats(sim->queue).given_up, 0);
@@ -84,7 +84,7 @@ static void the_median_wait_is_below_one_limit(void **unused)
     }
 }
 
-/* The leader allows 615 s. The loop takes 900 s alone, and waits four times as long beside a
+/* The leader allows 615 s. The loop takes 900 s alone, and waits 16 times as long beside a
  * submitter who always has work. */
 static void a_long_loop_runs_once_and_does_not_starve(void **unused)
 {
@@ -94,12 +94,12 @@ static void a_long_loop_runs_once_and_does_not_starve(void **unused)
         const struct sim_eval *loop =
             hand_in(sim, 1, 0, 1, (struct sim_module){.ms = 30000, .timeouts = 29});
         if (is_busy)
-            hand_in(sim, 2, 1000, 500, (struct sim_module){.ms = 10000, .estimate_ms = 10000});
+            hand_in(sim, 2, 1000, 550, (struct sim_module){.ms = 30000, .estimate_ms = 30000});
         run(sim);
         assert_int_equal(queue_stats(sim->queue).lost, 0);
         assert_int_equal(loop->projects[0].modules[0].runs, 1);
         if (is_busy)
-            assert_in_range(loop->done_ms, 3600000, sim->evals[1]->done_ms);
+            assert_in_range(loop->done_ms, AGENT_YIELD_TURNS * 900000, sim->evals[1]->done_ms);
         sim_free(sim);
     }
 }
