@@ -107,8 +107,8 @@ static void warn_of_clock(json_t *warnings, const json_t *node)
         " has a clock that is %.0f s %s this node's: synchronise the clocks, because deadlines "
         "depend on them",
         off_s, ahead_s < 0 ? "behind" : "ahead of");
-    if (off_s >= CLOCK_OFF_S)
-        warn(warnings, name_of(node), text);
+    if (off_s >= CLOCK_OFF_S) /* names need not be unique */
+        warn(warnings, json_in_str(node, "address", "?"), text);
 }
 
 static void warn_of_copies(json_t *warnings, const json_t *node)
