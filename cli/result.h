@@ -19,9 +19,9 @@ struct result_module {
     size_t project; /* index */
     char *path;
     enum result_state state;
-    char *outcome;   /* "" until done */
-    char *blame;     /* "" for nobody */
-    char *message;   /* why it ended so, "" where there is nothing to say */
+    char *outcome; /* "" until done */
+    char *blame;   /* "" for nobody */
+    char *message; /* why it ended so, "" where there is nothing to say */
     struct result_counts counts;
     double time_s;
 };

@@ -149,8 +149,11 @@ static void note_added(struct edits *edits, const struct pairing *pair,
         edits_note(edits, mem_printf("%s was added to %s, who has its id under another name.",
                                      project->name, row->student->label));
     if (row->counted && !row->counted->files->of.by_staff && !settings->counts_best)
-        edits_note(edits, mem_printf("%s now counts instead of attempt %u, which %s handed in.",
-                                     project->name, row->counted->number, row->student->label));
+        edits_note(
+            edits,
+            mem_printf(
+                "The submission \"%s\" now counts instead of attempt %u, which %s handed in.",
+                project->name, row->counted->number, row->student->label));
 }
 
 /* The time identifies an attempt, so it differs for each project. */

@@ -38,8 +38,8 @@ const struct doc_fact *doc_fact_after(const struct doc *doc, const char *key);
 /* The revision that a change of the fact needs. */
 uint64_t doc_fact_next(const struct doc *doc, const char *key);
 
-/* Returns a document (doc_free) that has the facts of `doc`, which may be NULL, joined with `facts`.
- * The result borrows from `doc` until its next doc_apply(). */
+/* Returns a document (doc_free) that has the facts of `doc`, which may be NULL, joined with
+ * `facts`. The result borrows from `doc` until its next doc_apply(). */
 struct doc *doc_with_facts(const struct doc *doc, uint64_t id, const struct doc_fact *facts,
                            size_t count);
 
