@@ -170,11 +170,12 @@ static void an_adjusted_mark_changes_only_with_the_scale(void **unused)
     review_adjust(NULL, term.course.assignment.students[0].project,
                   &(struct adjustment){.mark_e5 = 12 * POINT, .scale = 20}, 1, &change);
     term.review = doc_with_facts(NULL, review_id(COURSE), change.facts, change.count);
-    edits_set_tests(&term.course.edits, term.course.doc, TESTS + 1, &(struct doc_grading){0});
+    edits_set_tests(&term.course.edits, term.course.doc, TESTS + 1, &(struct doc_grading){0},
+                    false);
     expect(&term, "Ivo 10 ? The tests change.");
     assert_non_null(strstr(buf_str(&term.notes), "still counts: Ana."));
     edits_set_tests(&term.course.edits, term.course.doc, TESTS + 2,
-                    &(struct doc_grading){.scale = 100});
+                    &(struct doc_grading){.scale = 100}, false);
     expect(&term,
            "Ana 12 60 The adjusted mark is converted to the new scale.\nIvo ? ? The tests change.");
 }
