@@ -3,6 +3,7 @@
 #include "node/marks/table.h"
 #include "proto/base/mem.h"
 
+#include <assert.h>
 #include <string.h>
 
 const struct assignee **moves_origins(const struct assignment *before,
@@ -95,9 +96,11 @@ static size_t put_joined(const struct seats *joined, struct seats *left, const s
                             .to = joined->holders[i].after,
                             .leaves = moved[i].known != PEOPLE_NONE};
         if (move.leaves) {
+            assert(moved[i].known < left->count);
             move.from = left->holders[moved[i].known].before;
             left->people[moved[i].known] = NULL;
         } else if (known[i].known != PEOPLE_NONE) {
+            assert(known[i].known < former->count);
             move.from = former->holders[known[i].known].before;
         }
         if (!move.leaves && move.from && !move.from->is_group && !move.to->is_group)

@@ -1,5 +1,7 @@
 #include "node/assignments/reasons.h"
 
+#include <assert.h>
+
 static const struct settings *settings_of(struct reasons_side side)
 {
     return &side.ledger->assignment->settings;
@@ -69,6 +71,7 @@ static void put_deduction(struct reasons_side side, const struct ledger_attempt 
 static void put_attempt(struct reasons_side before, struct reasons_side after,
                         const struct ledger_attempt *now, struct buf *out)
 {
+    assert(now);
     const struct ledger_attempt *was = find_twin(before.row, now);
     if (was && was->number != now->number)
         buf_printf(out, " Attempt %u becomes attempt %u.", was->number, now->number);

@@ -188,7 +188,10 @@ static int split(struct splitter *self, int dir_fd, const char *name, struct bun
     if (fd < 0 || renameat(dir_fd, REST_FILE, dir_fd, name))
         return err_set(err, ERR_IO, "replace a bundle: %m");
     rest->given = given_read(fd, err);
-    return rest->given ? 0 : err->code;
+    if (!rest->given)
+        return err->code;
+    rest->given->inherited_line = self->given->inherited_line;
+    return 0;
 }
 
 int solution_take_out(int dir_fd, const char *name, struct bundle_writer *writer,
@@ -209,7 +212,6 @@ int solution_take_out(int dir_fd, const char *name, struct bundle_writer *writer
         struct bundle_facts rest = {0};
         rc = split(self, dir_fd, name, &rest, err);
         if (!rc) {
-            rest.given->inherited_line = given->inherited_line;
             given_free(given);
             *facts = rest;
         }

@@ -727,10 +727,9 @@ struct session *session_start(struct event_base *base, struct engine *engine,
 void session_cancel(struct session *self, size_t module)
 {
     self->parts[module].is_unwanted = true;
-    if (self->job && self->plan.modules[module] != SESSION_OVER && !stop_if_unwanted(self))
+    if (self->job ? self->plan.modules[module] != SESSION_OVER && !stop_if_unwanted(self)
+                  : self->yielded_ms > 0)
         go_on(self); /* what is taken away together is left out together */
-    else if (!self->job && self->yielded_ms)
-        go_on(self);
 }
 
 void session_resume(struct session *self, unsigned slot)
