@@ -36,7 +36,7 @@ def go(address: str, folder: pathlib.Path, lose_nodes: Callable[[], None]) -> No
         run = page.url
         page.locator(".matrix .f").first.wait_for()  # it fills while the run goes on
         log = chromium.open(f"{run}/group-00")
-        log.get_by_text("assert (1 + 1) == 3").first.wait_for()
+        log.locator(".message").get_by_text("expected: 3").first.wait_for()
         log.locator(".module").get_by_text("test_long.py").click()
         log.locator(".log").get_by_text("test_long.py ...").first.wait_for()  # as it is written
         lose_nodes()
