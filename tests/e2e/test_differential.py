@@ -246,7 +246,7 @@ def test_a_mirror_has_the_callers_packages_files_and_selection(node, tmp_path, s
     assert all(int(here) <= readers for here in re.findall(r", (\d+) here", meshed.stdout)), told
 
 
-@pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.parametrize("seed", SEEDS if FULL or CHOSEN else SEEDS[20:])
 def test_no_test_passes_that_passed_in_no_run(node, tmp_path, seed):
     """In default mode: plain pytest passes it with all files, with its own file, or alone."""
     suite = Suite(seed)
