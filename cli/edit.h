@@ -12,8 +12,8 @@
     }
 
 /* Sends `request`, whose path begins below the assignment `id`, to the route of its dry run, and
- * prints the notes and the changes. Errors: those of the edit; ERR_INVALID if the node is too old.
- */
+ * prints the notes and the changes. Errors: the edit's own errors; ERR_INVALID if the node is too
+ * old. */
 int edit_preview(struct http_client *http, const char *id, struct http_request request,
                  struct err *err) ERR_CHECKED;
 

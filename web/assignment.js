@@ -1,4 +1,4 @@
-// The class of an assignment: who has handed in, the marks, and who needs attention.
+// The class of an assignment: the hand-ins, the marks, and the students that need attention.
 import {
   address,
   button,

@@ -76,7 +76,7 @@ uint64_t ledger_deduction_e5(const struct settings *settings, uint32_t scale, ui
 uint64_t ledger_evaluation(const struct ledger_attempt *attempt);
 
 /* Says whether a hand-in that arrives now would be permitted. `err` may be NULL. Errors:
- * those of assignment_admit(); ERR_CONFLICT no-attempts-left. */
+ * ERR_CONFLICT hand-ins-closed, deadline-passed or no-attempts-left. */
 int ledger_admit(const struct ledger *self, const struct ledger_row *row, uint64_t now_ms,
                  struct err *err) ERR_CHECKED;
 
