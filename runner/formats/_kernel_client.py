@@ -104,6 +104,13 @@ class Client(NotebookClient):
         assert self.task_poll_for_reply
         return read_outputs(cell.outputs, self.task_poll_for_reply.result()["content"], place, self.printed)
 
+    def process_message(self, msg: dict[str, Any], cell: NotebookNode, cell_index: int) -> Any:
+        """An output widget sends on the shell socket without the event loop. A send consumes ZeroMQ's signal that the
+        cell's reply has arrived; reading EVENTS makes pyzmq look again."""
+        out = super().process_message(msg, cell, cell_index)
+        self.kc.shell_channel.socket.get(zmq.EVENTS)
+        return out
+
     def output(self, outs: list[Any], msg: dict[str, Any], display_id: str | None, cell_index: int) -> Any:
         """nbclient calls it for each message that it has no other use for. Keeps little of an endless output."""
         kind, content = msg["msg_type"], msg["content"]

@@ -28,6 +28,14 @@ def test_cells_behave_as_under_nbgrader(node: Node) -> None:
     assert ipynb.points_on(node, document["id"]) == {"ana": ipynb.KERNEL_POINTS}, messages(node, document["id"], "ana")
 
 
+def test_no_reply_is_lost_while_a_widget_gets_its_output(node: Node) -> None:
+    """The pauses differ, so that some cell ends while nbclient sends its long output back to the kernel."""
+    start = "import sys, time\n" + ipynb.KERNEL_CELLS["widget"][0].replace("'x'", "'x' * 10**6")
+    files = {"hw.ipynb": notebook(*(graded(f"w{ms}", f"{start}\ntime.sleep({ms} / 1000)", 1) for ms in range(20)))}
+    document = evaluate(node, {"ana": files}, files)
+    assert document["projects"]["ana"]["nota"] == 20, messages(node, document["id"], "ana")
+
+
 def test_seeds(node: Node) -> None:
     """Each test cell fails with its numbers. Neither a student's cell nor a hidden line shifts those of a later one."""
     draw = "raise ValueError(random.random(), random.Random().random(), hash('a'))"
