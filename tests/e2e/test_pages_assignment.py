@@ -96,7 +96,10 @@ def whole_course(chromium: Browser, address: str, folder: pathlib.Path, look: Ca
     staff.get_by_label("Time zone").select_option("UTC")
     next_second = staff.evaluate("new Date(Date.now() + 1000).toISOString().slice(0, 19)")
     staff.get_by_label("Deadline").fill(next_second.removesuffix(":00"))
+    staff.wait_for_timeout(1001)
     press(staff, "Save")
+    staff.get_by_text("The deadline has already passed.").wait_for()
+    press(staff, "Apply")
     staff.get_by_text("(UTC)").wait_for()
 
     ines.get_by_text("The deadline has passed, so a hand-in is late").wait_for()
