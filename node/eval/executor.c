@@ -310,13 +310,33 @@ void executor_expect(struct executor *self, const struct work *work, uint32_t es
         executor_remember(self, doc, work->p, path, estimate_ms);
 }
 
+/* Returns NULL if the record belongs to a plan that does not count. */
+static const struct doc_plan *find_plan(const struct doc *doc, const struct doc_rec *rec)
+{
+    const struct doc_plan *plan = doc_plan(doc, rec->p);
+    return plan && plan->hash == rec->plan && rec->m < plan->module_count ? plan : NULL;
+}
+
 void executor_learn(struct executor *self, const struct delta *delta)
 {
     const struct doc *doc = delta->res_count ? executor_doc(self, delta->id) : NULL;
     for (size_t i = 0; doc && doc->req && !doc->req->search && i < delta->res_count; i++) {
         const struct doc_rec *rec = &delta->res[i];
-        const struct doc_plan *plan = doc_plan(doc, rec->p);
-        if (plan && plan->hash == rec->plan && rec->m < plan->module_count)
+        const struct doc_plan *plan = find_plan(doc, rec);
+        if (plan)
+            divide_learn(self, doc, plan, rec);
+    }
+}
+
+void executor_learn_missed(struct executor *self, uint64_t eval)
+{
+    const struct doc *doc = executor_doc(self, eval);
+    if (!doc || !doc->req || doc->req->search || !doc->seal)
+        return;
+    for (size_t i = 0; i < doc->seal->vec_count; i++) {
+        const struct doc_rec *rec = &doc->seal->vec[i];
+        const struct doc_plan *plan = find_plan(doc, rec);
+        if (plan && executor_known_ms(self, doc, rec->p, plan->modules[rec->m].path) == 0)
             divide_learn(self, doc, plan, rec);
     }
 }

@@ -124,4 +124,8 @@ void executor_expect(struct executor *self, const struct work *work, uint32_t es
 /* Remembers how long modules took, wherever they ran: records as they come. */
 void executor_learn(struct executor *self, const struct delta *delta);
 
+/* Takes the durations that are still unknown from the seal of an evaluation. Gossip can miss a
+ * record, or bring it before its plan. */
+void executor_learn_missed(struct executor *self, uint64_t eval);
+
 #endif

@@ -21,6 +21,8 @@ static void on_appended(void *arg, const struct err *err, unsigned changed)
         host_copy_results(pending->host, pending->delta);
         executor_learn(pending->host->executor, pending->delta);
     }
+    if ((changed & DOC_CHANGED_SEAL) && !pending->host->is_gone)
+        executor_learn_missed(pending->host->executor, pending->delta->id);
     host_feed(pending->host, (struct mesh_event){.kind = MESH_APPENDED,
                                                  .token = pending->token,
                                                  .is_ok = code == ERR_NONE,

@@ -148,6 +148,19 @@ def test_a_first_run_deals_the_tests_and_learns_their_times(wide: Node) -> None:
     assert len(set(processes[4:])) == 1
 
 
+def test_a_node_that_missed_the_results_learns_from_the_final_one(tmp_path: pathlib.Path) -> None:
+    files = zips.project("late", test_a=zips.passing(2))
+    with Mesh(tmp_path, 2, ["--slots", "2"], start=False) as mesh:
+        first, late = mesh.nodes
+        mesh.start(first)
+        id = submit(first, files, dist="load")
+        assert only_file(first.wait_done(id))["parts"] == 2
+        mesh.start()
+        mesh.wait_same(id)
+        first.stop()
+        assert only_file(late.wait_done(submit(late, files, dist="load")))["parts"] == 1
+
+
 @pytest.mark.soak
 def test_nothing_is_dealt_beside_a_node_that_cannot_deal(tmp_path: pathlib.Path) -> None:
     with Mesh(tmp_path, 2, ["--slots", "4"], start=False) as mesh:
