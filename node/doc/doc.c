@@ -82,6 +82,7 @@ void doc_free(struct doc *self)
     free(self->tree_plans);
     free(self->plans);
     free(self->slots);
+    free(self->bases);
     doc_free_facts(self);
     arena_free(self->past_arena);
     free(self);
@@ -348,6 +349,7 @@ int doc_apply(struct doc *self, const struct delta *delta, unsigned *changed, st
     join_com(self, delta->com, changed);
     if (delta->degraded)
         join_degraded(self, changed);
+    doc_join_bases(self, delta, changed);
     doc_join_facts(self, delta->facts, delta->fact_count, changed);
     if (delta->past)
         doc_join_past(self, delta->past, changed);

@@ -15,6 +15,7 @@
  *   seal              (epoch, owner, gen, dig)          the plans and results that count for ever
  *   com               (epoch, owner)                    a majority of reps holds this seal
  *   degraded          false < true                      once committed without a majority
+ *   bases             union                             replace the base of a patch (doc_base.h)
  *   facts[key]        (rev, dig)                        no evaluation at all (doc_facts.h)
  *   past              digest                            it is no more (doc_past.h)
  *
@@ -29,6 +30,7 @@
 #ifndef NODE_DOC_DOC_H
 #define NODE_DOC_DOC_H
 
+#include "node/doc/doc_base.h"
 #include "node/doc/doc_facts.h"
 #include "node/doc/doc_grading.h"
 #include "node/doc/doc_hand_in.h"
@@ -147,6 +149,9 @@ struct doc_project {
     /* The rest is stored only with doc_has_recipes(). */
     uint32_t committed_s; /* the time of a repository's commit, since 1970; 0: not known */
     uint32_t kept;        /* its row of `doc_req.kept`, from 1; 0: none */
+    /* These need DOC_VERSION_PATCHES, and a request without an overlay. */
+    bool is_listed;       /* `bundle` has a listing, and `tree` is the hash of the merged listing */
+    struct doc_base base; /* if set, `bundle` is a patch to it */
 };
 
 struct doc_ignored {
@@ -374,6 +379,8 @@ struct delta {
     const struct doc_seal *seal;
     struct ballot com; /* never without a seal of at least this ballot, here or joined before */
     bool degraded;
+    const struct doc_base *bases;
+    size_t base_count;
     const struct doc_fact *facts;
     size_t fact_count;
     const struct doc_past *past;
@@ -410,6 +417,8 @@ struct doc {
     const struct doc_seal *seal; /* NULL until sealed */
     struct ballot com;
     bool degraded; /* its owner once committed alone: another result may have been shown */
+    struct doc_base *bases; /* ascending; doc_project() gives the one that counts */
+    size_t base_count;
     size_t fact_count; /* more than 0: this is no evaluation; read them with doc_fact() */
     const struct doc_past *past; /* NULL: it is not past. Else the rest stays as it was, or is gone */
 
@@ -442,6 +451,7 @@ enum doc_change {
     DOC_CHANGED_SOURCE = 256,
     DOC_CHANGED_FACT = 512,
     DOC_CHANGED_PAST = 1024,
+    DOC_CHANGED_BASE = 2048,
 };
 
 /* THE join: every change of a document goes through here. Copies what it keeps. `changed` gets the
@@ -510,10 +520,15 @@ void doc_make_seal(const struct doc *self, struct ballot ballot, uint64_t gen, u
  * until the next doc_apply(). */
 void doc_work(const struct doc *self, struct delta *out);
 
-/* Lists in `out` (room for a blob more than there are projects) what has to be there to run what a
+/* Lists in `out` (room for doc_bundles_max() blobs) what has to be there to run what a
  * submission leaves to do: the bundles, but of those projects whose results all came with it, and
  * the overlay. Returns how many. */
 size_t delta_bundles(const struct delta *submission, struct hash *out);
+
+static inline size_t doc_bundles_max(const struct doc_req *req)
+{
+    return 2 * req->project_count + 1;
+}
 
 /* Presents the whole document as deltas of bounded size, one call each; borrows them to `fn`.
  * Joined in any order into an empty document they give this one. */
@@ -521,7 +536,7 @@ typedef void doc_split_fn(void *arg, const struct delta *piece);
 void doc_split(const struct doc *self, doc_split_fn *fn, void *arg);
 
 /* Calls `fn` with each blob that the document names, bundles and overlay first; the secret while
- * the document is not final. */
+ * the document is not final; of the bases only the one that counts. */
 typedef void doc_blob_fn(void *arg, const struct hash *blob);
 void doc_each_blob(const struct doc *self, doc_blob_fn *fn, void *arg);
 
@@ -549,6 +564,7 @@ void delta_each_blob(const struct delta *self, doc_blob_fn *fn, void *arg);
 #define DOC_VERSION_RECIPES 5 /* the first that knows recipes */
 #define DOC_VERSION_RUNNERS 5 /* and DOC_MARKING_REAL_RUNNERS */
 #define DOC_VERSION_ATTEMPTS 5 /* and attempt rules 2, `closes` and discarded attempts */
+#define DOC_VERSION_PATCHES 5 /* and listed bundles */
 
 /* The values of `doc_req.rules`. Each includes the one before. */
 #define DOC_RULES         1

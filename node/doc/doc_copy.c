@@ -277,6 +277,11 @@ void delta_copy(const struct delta *from, struct delta *out)
     out->res_count = from->res_count;
     if (from->seal)
         out->seal = doc_copy_seal(arena, from->seal);
+    struct doc_base *bases = arena_take_array(arena, from->base_count, sizeof *bases);
+    for (size_t i = 0; i < from->base_count; i++)
+        bases[i] = from->bases[i];
+    out->bases = bases;
+    out->base_count = from->base_count;
     out->facts = doc_copy_facts(arena, from->facts, from->fact_count);
     out->fact_count = from->fact_count;
     if (from->past)

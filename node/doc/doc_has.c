@@ -60,7 +60,7 @@ bool delta_is_empty(const struct delta *self)
 {
     return !self->req && !self->fence && self->source_count == 0 && self->plan_count == 0 &&
            !self->cancel && self->res_count == 0 && !self->seal && self->com.epoch == 0 &&
-           !self->degraded && self->fact_count == 0 && !self->past;
+           !self->degraded && self->base_count == 0 && self->fact_count == 0 && !self->past;
 }
 
 bool doc_has(const struct doc *self, const struct delta *delta)
@@ -80,6 +80,9 @@ bool doc_has(const struct doc *self, const struct delta *delta)
             return false;
     for (size_t i = 0; i < delta->res_count; i++)
         if (!has_rec(self, &delta->res[i]))
+            return false;
+    for (size_t i = 0; i < delta->base_count; i++)
+        if (!doc_has_base(self, &delta->bases[i]))
             return false;
     for (size_t i = 0; i < delta->fact_count; i++)
         if (!doc_has_fact(self, &delta->facts[i]))

@@ -48,6 +48,8 @@ static void take_projects(struct take *in, const json_t *req, struct doc_req *ou
             .is_late = take_flag(in, from, "late")};
         to[i].committed_s = (uint32_t)take_uint(in, from, "committed_s", UINT32_MAX);
         to[i].kept = (uint32_t)take_uint(in, from, "kept", out->kept_count);
+        to[i].is_listed = take_flag(in, from, "listed");
+        to[i].base = take_base(in, from);
     }
     out->projects = to;
     if (out->grading && out->grading->control_count > out->project_count)
@@ -367,6 +369,7 @@ static void take_delta(struct take *in, const json_t *object, struct delta *out)
     if (com)
         out->com = take_ballot(in, com);
     out->degraded = take_flag(in, object, "degraded");
+    out->bases = take_bases(in, object, &out->base_count);
     out->facts = take_facts(in, object, &out->fact_count);
     out->past = take_past(in, object);
 }

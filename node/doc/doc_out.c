@@ -41,6 +41,8 @@ static void put_project(struct json_out *json, const struct doc_project *project
     put_flag(json, "late", project->student.is_late);
     put_count(json, "committed_s", project->committed_s);
     put_count(json, "kept", project->kept);
+    put_flag(json, "listed", project->is_listed);
+    put_base(json, &project->base);
     json_out_close_object(json);
 }
 
@@ -376,6 +378,7 @@ void delta_encode(const struct delta *delta, struct buf *out)
         put_recs(&json, "res", delta->res, delta->res_count);
     put_end(&json, delta->seal, delta->com);
     put_flag(&json, "degraded", delta->degraded);
+    put_bases(&json, delta->bases, delta->base_count);
     if (delta->fact_count > 0) {
         json_out_key(&json, "facts");
         json_out_open_array(&json);
@@ -432,6 +435,7 @@ void doc_encode(const struct doc *doc, struct buf *out)
     put_results(&json, doc);
     put_end(&json, doc->seal, doc->com);
     put_flag(&json, "degraded", doc->degraded);
+    put_bases(&json, doc->bases, doc->base_count);
     if (doc->fact_count > 0) {
         json_out_key(&json, "facts");
         json_out_open_array(&json);

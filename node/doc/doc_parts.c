@@ -83,9 +83,12 @@ size_t delta_bundles(const struct delta *self, struct hash *out)
     for (size_t i = 0; i < self->res_count; i++)
         if (self->res[i].p < req->project_count && left[self->res[i].p] > 0)
             left[self->res[i].p]--;
-    for (size_t p = 0; p < req->project_count; p++)
+    for (size_t p = 0; p < req->project_count; p++) {
         if (left[p] > 0 && doc_hash_is_set(&req->projects[p].bundle))
             out[count++] = req->projects[p].bundle;
+        if (left[p] > 0 && doc_hash_is_set(&req->projects[p].base.bundle))
+            out[count++] = req->projects[p].base.bundle;
+    }
     bool is_kept_whole = req->rerun_of && count == 0 && req->kind == DOC_ZIP;
     if (!is_kept_whole && doc_hash_is_set(&req->overlay))
         out[count++] = req->overlay;
@@ -142,6 +145,9 @@ static void split_content(const struct doc *self, doc_split_fn *fn, void *arg)
         fn(arg,
            &(struct delta){
                .id = self->id, .seal = self->seal, .com = self->com, .degraded = self->degraded});
+    if (self->base_count > 0)
+        fn(arg,
+           &(struct delta){.id = self->id, .bases = self->bases, .base_count = self->base_count});
     for (size_t i = 0; i < self->fact_count; i++)
         fn(arg, &(struct delta){.id = self->id, .facts = self->facts[i].fact, .fact_count = 1});
 }
@@ -167,11 +173,14 @@ static void name_rec_blobs(const struct doc_rec *rec, doc_blob_fn *fn, void *arg
     name_blob(&rec->files, fn, arg);
 }
 
-static void name_req_blobs(const struct doc_req *req, doc_blob_fn *fn, void *arg)
+static void name_req_blobs(const struct doc_req *req, bool with_base, doc_blob_fn *fn, void *arg)
 {
     name_blob(&req->overlay, fn, arg);
-    for (size_t p = 0; p < req->project_count; p++)
+    for (size_t p = 0; p < req->project_count; p++) {
         name_blob(&req->projects[p].bundle, fn, arg);
+        if (with_base)
+            name_blob(&req->projects[p].base.bundle, fn, arg);
+    }
 }
 
 static void name_plan_blobs(const struct doc_plan *plan, doc_blob_fn *fn, void *arg)
@@ -183,7 +192,9 @@ static void name_plan_blobs(const struct doc_plan *plan, doc_blob_fn *fn, void *
 void delta_each_blob(const struct delta *self, doc_blob_fn *fn, void *arg)
 {
     if (self->req)
-        name_req_blobs(self->req, fn, arg);
+        name_req_blobs(self->req, true, fn, arg);
+    for (size_t i = 0; i < self->base_count; i++)
+        name_blob(&self->bases[i].bundle, fn, arg);
     for (size_t i = 0; i < self->source_count; i++)
         name_blob(&self->sources[i].bundle, fn, arg);
     for (size_t i = 0; i < self->plan_count; i++)
@@ -195,7 +206,9 @@ void delta_each_blob(const struct delta *self, doc_blob_fn *fn, void *arg)
 void doc_each_blob(const struct doc *self, doc_blob_fn *fn, void *arg)
 {
     if (self->req)
-        name_req_blobs(self->req, fn, arg);
+        name_req_blobs(self->req, self->base_count == 0, fn, arg);
+    if (self->base_count > 0)
+        name_blob(&self->bases[self->base_count - 1].bundle, fn, arg);
     for (size_t p = 0; p < self->source_room; p++)
         if (self->sources[p])
             name_blob(&self->sources[p]->bundle, fn, arg);

@@ -70,6 +70,8 @@ void doc_project(const struct doc *self, uint32_t p, struct doc_project *out)
 {
     assert(self->req && p < self->req->project_count);
     *out = self->req->projects[p];
+    if (self->base_count > 0 && doc_hash_is_set(&out->base.bundle))
+        out->base = self->bases[self->base_count - 1];
     const struct doc_source *source = doc_source(self, p);
     if (!source)
         return;

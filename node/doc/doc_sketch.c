@@ -325,7 +325,9 @@ static void split_end(const struct split *self)
     if (self->with_seal || com_differs)
         piece.com = doc->com;
     piece.degraded = doc->degraded && !(self->theirs->flags & FLAG_DEGRADED);
-    if (piece.seal || piece.com.epoch > 0 || piece.degraded)
+    piece.bases = doc->bases; /* too rare for a place in the sketch */
+    piece.base_count = doc->base_count;
+    if (!delta_is_empty(&piece))
         self->fn(self->arg, &piece);
 }
 

@@ -35,7 +35,7 @@ static bool has_bundle(const struct docs *self, const struct doc *doc, uint32_t 
 {
     struct doc_project project;
     doc_project(doc, p, &project);
-    return !is_missing(self, &project.bundle);
+    return !is_missing(self, &project.bundle) && !is_missing(self, &project.base.bundle);
 }
 
 static bool may_be_cloned(const struct docs *self, const struct doc *doc, uint32_t p)

@@ -88,6 +88,8 @@ struct prepare_spec {
     const char *project; /* the folder's name in the job */
     const char *bundle_path;
     struct hash bundle;
+    const char *base_path; /* if not NULL, the bundle is a patch to it, and there is no overlay */
+    struct doc_base base;
     struct hash tree;
     uint32_t committed_s;     /* as in struct doc_project */
     const char *overlay_path; /* NULL: none */

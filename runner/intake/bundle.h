@@ -1,7 +1,10 @@
 /* bundle: a canonical tar under zstd, written and read as streams.
  *
  * The compressor is fed in pieces of one size and with fixed parameters, so that equal trees give
- * equal bytes. Memory is a few MiB, whatever the size. */
+ * equal bytes. Memory is a few MiB, whatever the size.
+ *
+ * A *listed* bundle goes on with a skippable frame of zstd, which holds its listing (listing.h) and
+ * then the frame's length again, so that the listing is found from the end of the file. */
 #ifndef INTAKE_BUNDLE_H
 #define INTAKE_BUNDLE_H
 
@@ -17,8 +20,10 @@
 
 struct bundle_facts {
     struct hash bundle; /* of the compressed bytes */
-    struct hash tree;   /* of the tar */
+    struct hash tree;   /* of the tar, or of the listing if there is one */
     uint64_t bundle_bytes;
+    bool is_listed;
+    bool is_patch; /* then `tree` is that of the merged listing (patch.h) */
     struct given *given; /* what an instructor's tests hold (given.h); else NULL */
 };
 
@@ -26,7 +31,10 @@ struct bundle_writer {
     ZSTD_CCtx *context;
     int fd; /* the file being written, -1 for none */
     struct hash_state bundle;
-    struct hash_state tree;
+    struct hash_state tree; /* of the tar; with `is_listed`, of the current file */
+    bool is_listed;         /* the caller may set it before the first item */
+    struct buf listing;     /* encoded */
+    size_t hash_at;         /* the place of the current file's hash in it */
     uint64_t bundle_bytes;
     uint64_t content_left; /* bytes due before the next item */
     size_t padding;        /* zeros that follow them */
@@ -72,7 +80,10 @@ void bundle_reader_fini(struct bundle_reader *self);
 int bundle_reader_read(struct bundle_reader *self, void *out, size_t len,
                        struct err *err) ERR_CHECKED;
 
-/* Checks that nothing follows and that the bytes have this hash. Errors: ERR_CORRUPT, ERR_IO. */
+/* Appends the encoded listing of a listed bundle. Errors: ERR_CORRUPT, ERR_IO. */
+int bundle_read_listing(int fd, struct buf *out, struct err *err) ERR_CHECKED;
+
+/* Checks that the tar has ended and that the file has this hash. Errors: ERR_CORRUPT, ERR_IO. */
 int bundle_reader_end(struct bundle_reader *self, const struct hash *want,
                       struct err *err) ERR_CHECKED;
 

@@ -1,7 +1,5 @@
 #include "runner/intake/bundle_walk.h"
 
-#include "proto/base/mem.h"
-
 #include <unistd.h>
 
 static int read_tar(void *arg, void *out, size_t len, struct err *err)
@@ -26,18 +24,26 @@ static int visit(struct bundle_reader *reader, const struct tar_item *item,
     return rc || !visitor->end ? rc : visitor->end(arg, item, err);
 }
 
+int bundle_walk_one(struct bundle_reader *reader, const struct bundle_visitor *visitor, void *arg,
+                    struct err *err)
+{
+    struct tar_item item;
+    int rc = tar_get_head(&item, &(struct tar_source){read_tar, reader}, err);
+    if (rc <= 0)
+        return rc;
+    rc = visit(reader, &item, visitor, arg, err);
+    return rc ? rc : 1;
+}
+
 int bundle_walk(int fd, const struct bundle_visitor *visitor, void *arg, struct err *err)
 {
     if (lseek(fd, 0, SEEK_SET) < 0)
         return err_set(err, ERR_IO, "rewind a bundle: %m");
     struct bundle_reader reader;
     bundle_reader_init(&reader, fd);
-    struct tar_source source = {read_tar, &reader};
-    owned_mem struct tar_item *item = mem_new(sizeof *item);
-    int rc;
-    while ((rc = tar_get_head(item, &source, err)) > 0)
-        if ((rc = visit(&reader, item, visitor, arg, err)))
-            break;
+    int rc = 1;
+    while (rc > 0)
+        rc = bundle_walk_one(&reader, visitor, arg, err);
     bundle_reader_fini(&reader);
     return rc;
 }

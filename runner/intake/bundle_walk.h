@@ -16,4 +16,8 @@ struct bundle_visitor {
 int bundle_walk(int fd, const struct bundle_visitor *visitor, void *arg,
                 struct err *err) ERR_CHECKED;
 
+/* Visits the next item. Returns 1, or 0 at the end, or one of these errors. */
+int bundle_walk_one(struct bundle_reader *reader, const struct bundle_visitor *visitor, void *arg,
+                    struct err *err) ERR_CHECKED;
+
 #endif

@@ -1,0 +1,71 @@
+/* listing: the paths of a tree, with the hash of each file. Pure.
+ *
+ * An encoded row is its kind (1 byte), size (8 bytes, little-endian), hash (32 bytes) and path with
+ * a terminating zero. Rows are in tree order, and a folder has a row before its content. */
+#ifndef INTAKE_LISTING_H
+#define INTAKE_LISTING_H
+
+#include "proto/base/buf.h"
+#include "proto/base/hash.h"
+#include "runner/intake/tar.h"
+
+#define LISTING_AT_HASH 9 /* bytes into an encoded row */
+
+enum listing_kind {
+    LISTING_FILE = 'f',
+    LISTING_EXECUTABLE = 'x',
+    LISTING_LINK = 'l',
+    LISTING_FOLDER = 'd',
+    LISTING_REMOVED = '-', /* in a patch: this path of the base is gone */
+};
+
+struct listing_row {
+    const char *path;    /* borrowed */
+    struct hash hash;    /* of a file's content or a link's target; else zero */
+    uint64_t size_bytes; /* likewise */
+    enum listing_kind kind;
+    unsigned layer; /* the bundle that has the content (patch.h); not encoded */
+};
+
+/* Zero is empty. Each `out` below must be empty, and borrows the paths of the inputs. */
+struct listing {
+    struct listing_row *rows;
+    size_t count, room;
+};
+
+void listing_fini(struct listing *self);
+#define owned_listing __attribute__((cleanup(listing_fini))) struct listing
+
+void listing_add(struct listing *self, const struct listing_row *row);
+
+/* Returns NULL if no row has this path. */
+const struct listing_row *listing_find(const struct listing *self, const char *path);
+
+/* The row of an item, except for the hash of a file. Borrows the path. */
+struct listing_row listing_row_of(const struct tar_item *item);
+
+/* Compares everything but the layers. */
+bool listing_row_equals(const struct listing_row *a, const struct listing_row *b);
+
+void listing_put_row(struct buf *out, const struct listing_row *row);
+
+/* Errors: ERR_CORRUPT. */
+int listing_read(struct listing *out, const char *bytes, size_t len, unsigned layer,
+                 struct err *err) ERR_CHECKED;
+
+/* The hash of the encoded rows, which names the tree. */
+struct hash listing_hash(const struct listing *self);
+
+/* Applies a patch. The result has no LISTING_REMOVED. */
+void listing_merge(struct listing *out, const struct listing *base, const struct listing *patch);
+
+/* Finds the patch that turns `base` into `tree`, with the folders above its changed rows. */
+void listing_diff(struct listing *out, const struct listing *base, const struct listing *tree);
+
+/* Says whether the patch both adds and supersedes at most a tenth of the base. */
+bool listing_is_small(const struct listing *patch, const struct listing *base);
+
+/* Sets `is_used[i]` if row i of the base is part of the patched tree. */
+void listing_mark_used(const struct listing *base, const struct listing *patch, bool *is_used);
+
+#endif
