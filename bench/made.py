@@ -12,7 +12,7 @@ import statistics
 import subprocess
 import sys
 import time
-from typing import Callable, Dict, List, Mapping, Tuple
+from typing import Callable, Dict, List, Mapping, Sequence, Tuple
 
 import plain_venv
 
@@ -93,12 +93,13 @@ def measure(sides: Mapping[str, Side], rounds: int) -> dict[str, float]:
 
 
 def compare(projects: Mapping[str, Files], width: int, rounds: int, options: List[str],
-            tests: Files | None = None) -> float:
+            tests: Files | None = None, packages: Sequence[str] = ()) -> float:
     """The time of a node with `options` over that of plain pytest, `width` projects at a time. `tests` are
     those of an instructor."""
-    pinned = {name: {"requirements.txt": plain_venv.PYTEST + "\n", **files} for name, files in projects.items()}
+    requirements = "\n".join([plain_venv.PYTEST, *packages, ""])
+    pinned = {name: {"requirements.txt": requirements, **files} for name, files in projects.items()}
     data = zips.of_files({f"{name}/{path}": text for name, files in pinned.items() for path, text in files.items()})
-    with plain_venv.made([]) as (folder, python):
+    with plain_venv.made(packages) as (folder, python):
         os.chmod(folder, 0o755)
         write(f"{folder}/plain", {name: {**files, **(tests or {})} for name, files in pinned.items()})
         # The interpreter itself: a version manager's script would cost each start some 30 ms.

@@ -194,6 +194,7 @@ static int open_engine(struct node *self, struct err *err)
                                        self->is_sandboxed ? ENGINE_JAILED : ENGINE_UNSANDBOXED,
                                    .fork_server = self->options.fork_server,
                                    .servers_max = self->slots.servers,
+                                   .preload_bytes = self->slots.preload_bytes,
                                    .cores = self->slots.gauge.cores,
                                    .uid_first = (unsigned)self->options.uid_base,
                                    .helper = self->program};

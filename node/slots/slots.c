@@ -12,6 +12,8 @@
 #define SERVERS_LEAST 8
 #define SERVERS_MOST  32
 
+#define PRELOAD_PARTS 6 /* servers with heavy packages get one such part of the memory */
+
 static unsigned at_most(uint64_t a, uint64_t b) { return (unsigned)(a < b ? a : b); }
 
 /* The least is safe whatever the modules do: a core and a GiB of memory for each. */
@@ -21,6 +23,7 @@ void slots_init(struct slots *self, unsigned fixed, unsigned nodes)
     gauge_open(&self->gauge);
     unsigned servers = at_most(self->gauge.memory_bytes / nodes / SERVER_BYTES, SERVERS_MOST);
     self->servers = servers > SERVERS_LEAST ? servers : SERVERS_LEAST;
+    self->preload_bytes = self->gauge.memory_bytes / nodes / PRELOAD_PARTS;
     if (fixed)
         return;
     unsigned cores = (self->gauge.cores + nodes - 1) / nodes;

@@ -14,6 +14,7 @@ struct slots {
     struct pace pace;
     struct gauge gauge;
     unsigned servers; /* how many environments may keep their warm Python server */
+    uint64_t preload_bytes; /* for the servers that have imported heavy packages */
     struct host *host;
     struct engine *engine;
     struct event *timer; /* NULL: the number is fixed, or nothing is started */

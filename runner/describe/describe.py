@@ -22,6 +22,7 @@
      "run": {"paths": [str],        folders of the upload with packages that others of it import
              "env": {str: str}, "tests": [str], "own": {},   see describe_run.py; null for nothing
              "command": {…},        see describe_tox_run.py
+             "preload": "yes"|"no", the key of testmesh.ini, if it is set
              "home": {…},           see describe_home.py
              "formats": [str]},     of runner/formats, which the project's own files call for
      "services": [{…}]|null,        servers to start beside the tests, see describe_services.py
@@ -177,6 +178,7 @@ def describe_folder(project, asked, packages, ini_files):
     services = find_services(project, testmesh.services, asked, requirements["text"])
     stated = tox.variables(project, services.env) if tox else services.env
     run["env"].update(find_variables(project, stated, testmesh, asked.given, services.stopped, tox and tox.passes))
+    run.update(testmesh.run)
     run["paths"] = keep_own(project, own, better + [requirements]) + source_roots(project) + run.get("paths", [])
     required = testmesh.python or own.python
     own_required, is_class = required, asked.class_python is not None

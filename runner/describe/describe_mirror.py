@@ -59,7 +59,7 @@ def describe_mirror(top: str, asked: Asked, ini_files: List[Dict[str, Any]]) -> 
         "python_bytes": count_python(whole),
         "error_filter": find_error_filter(whole, candidates),
         "requirements": dict(requirements, rows=offer_indexes(project) if "+" in requirements["text"] else []),
-        "run": {"env": {**services.env, **testmesh.env}},
+        "run": {"env": {**services.env, **testmesh.env}, **testmesh.run},
         "services": services.wanted or None,
         "python": asked_python(asked, None) or None,
         "divides": testmesh.divides,

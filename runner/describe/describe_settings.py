@@ -8,6 +8,7 @@
     install = editable
     services = postgresql, redis
     dist = load                               long files run in parts
+    preload = no                              heavy packages are imported in each process
     tox = py311-django                        the environment of tox, or none
     setup = make generated                    runs before the tests
     as_of = 2020-08-07                        the date of the packages
@@ -30,6 +31,7 @@ from packaging.specifiers import InvalidSpecifier, SpecifierSet
 
 NAME = "testmesh.ini"
 RECIPE_KEYS = ("tox", "setup", "as_of", "constraints")
+SWITCHES = {**dict.fromkeys(("yes", "true", "on", "1"), "yes"), **dict.fromkeys(("no", "false", "off", "0"), "no")}
 QUOTES = "\"'`«»‘’‚“”„"
 
 
@@ -49,6 +51,7 @@ class Settings(NamedTuple):
     python: Optional[str]
     is_editable: bool
     divides: bool
+    run: Dict[str, str]  # for run.json: {"preload": "yes" or "no"}, or empty
     services: Optional[str]  # as written; None without the key
     texts: Dict[str, str]  # the valid values of [testmesh], as written
     env: Dict[str, str]
@@ -83,6 +86,7 @@ def read_settings(project: Project) -> Settings:
     parsed = nearest_files(project)
     found, env = read_values(project, parsed[-1]) if parsed else ({}, {})
     files, items = read_requirements(project, found.get("requirements", ""))
+    preload = SWITCHES.get(unquote(found.get("preload", "")).lower())
     return Settings(
         names_requirements="requirements" in found or "dependencies" in found,
         files=files,
@@ -90,6 +94,7 @@ def read_settings(project: Project) -> Settings:
         python=read_python(unquote(found.get("python", ""))) or None,
         is_editable=bool(unquote(found.get("install", ""))),
         divides=unquote(found.get("dist", "")).lower() == "load",
+        run={"preload": preload} if preload else {},
         services=found.get("services"),
         texts=found,
         env={name: unquote(text) for name, text in env.items()},
@@ -130,6 +135,8 @@ def check_value(row: Row) -> Optional[str]:
         return "install = %s is not valid; the only value is editable" % value
     if key == "dist" and value.lower() not in ("load", "loadfile", ""):
         return "dist = %s is not valid; the values are load and loadfile" % value
+    if key == "preload" and value and value.lower() not in SWITCHES:
+        return "preload = %s is not valid; the values are yes and no" % value
     if key == "tox" and not re.fullmatch(r"[\w.-]*", value, re.A):
         return "tox = %s is not valid; name one environment, or none" % value
     if key == "as_of" and value and not read_date(value):

@@ -24,6 +24,8 @@ def begin_anew(job: Dict[str, Any], fds: Tuple[int, ...], root: str, folders: Li
     if "plugin" not in parts or not (any(name.startswith(READ_AT_START) for name in pending) or
                                      has_hidden(root, folders, parts)):
         return
+    if "preloaded" in parts:
+        parts["preload"].move(fds[0])
     data = marshal.dumps((job, fds, root, parts["codes"]))
     file = os.memfd_create("job", 0)
     os.write(file, data)

@@ -19,7 +19,7 @@ def run(job, fds, root, parts):
     global callers_path
     records = parts["records"]
     become_clean(job, fds, root)
-    loaded = frozenset(sys.modules)
+    loaded = frozenset(sys.modules).difference(parts["preloaded"].modules if "preloaded" in parts else ())
     if job["script"]:
         parts["script"].run(job, root)
     stream = records.Stream(fds[0], job.get("sent", 0))
@@ -40,6 +40,10 @@ def run(job, fds, root, parts):
             parts["import_pytest"](lambda: is_isolated(job) or put_on_path(root))
         if is_mirror:
             parts["libraries"]().watch(job, root)
+        if "preload" in parts and may_preload(job, root):
+            parts["preload"].Chooser(job, root, fds[0], parts.get("preloaded")).watch()
+        elif "preloaded" in parts:
+            parts["preload"].move(fds[0])
         status = KINDS[job["kind"]](job, root, stream, parts)
     except BaseException as error:
         message, text = parts["cause"].Causes(root).of(error)
@@ -62,6 +66,11 @@ def modules_of(job):
 def is_isolated(job):
     """Whether its formats keep the project's code out of this process."""
     return "formats" in job and job["formats"]["is_isolated"]
+
+
+def may_preload(job, root):
+    return job["may_move"] and not is_isolated(job) and read_run(root).get(
+        "preload", "no" if job["asked"]["is_strict"] else "yes") == "yes"
 
 
 def begin(job, root, stream, parts):

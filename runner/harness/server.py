@@ -1,6 +1,6 @@
 """The fork server of one environment: imports pytest once, then forks a process for each job.
 
-    python server.py CONTROL_FD [--confine LIBRARY] [--once] [--bare]
+    python server.py CONTROL_FD [--confine LIBRARY] [--once] [--bare] [--preload WORDS]
     python server.py JOB_FD --anew          one job in an interpreter of its own, see fresh.py
 
 No code of a project ever runs here. Jobs come as packets over a SOCK_SEQPACKET with descriptors
@@ -256,7 +256,7 @@ class Confine:
 
 
 class Server:
-    def __init__(self, control, library, once, bare):
+    def __init__(self, control, library, once, bare, words):
         self.control = control
         self.once = once
         self.jobs = {}  # pid of init -> id of the job
@@ -272,6 +272,18 @@ class Server:
             load_plugin(self.parts, will_serve=not once)
         if not confine:
             self.parts["plain"] = load("plain")
+        elif self.pytest and not once:
+            self.preload(words)
+
+    def preload(self, words):
+        """Lets jobs ask for a server with heavy packages; with `words`, becomes one. See preload.py."""
+        preload = load("preload", leading=load("leading"))
+        if preload.is_possible():
+            self.parts["preload"] = preload
+        if words is not None:
+            preloaded = self.parts["preloaded"] = load("preloaded", preload=preload).Preloaded(words)
+            load("caches", skip=self.parts["skip"]).fill()
+            self.say("preloaded", preloaded.bytes, preloaded.problem)
 
     def say(self, *fields, fds=()):
         ancillary = []
@@ -457,13 +469,14 @@ def run_anew():
 
 
 def main():
+    words = sys.argv.pop().split() if sys.argv[-2] == "--preload" else None  # a job's text is no option
     if "--anew" in sys.argv:
         run_anew()
     gc.disable()  # what is loaded stays: looking through it again and again takes a quarter of the start
     control = socket.socket(fileno=int(sys.argv[1]))
     control.set_inheritable(False)
     library = sys.argv[sys.argv.index("--confine") + 1] if "--confine" in sys.argv else None
-    Server(control, library, "--once" in sys.argv, "--bare" in sys.argv).serve()
+    Server(control, library, "--once" in sys.argv, "--bare" in sys.argv, words).serve()
 
 
 if __name__ == "__main__":

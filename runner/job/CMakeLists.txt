@@ -6,7 +6,7 @@ testmesh_room(job_core
     USES base child_core PkgConfig::MSGPACK)
 testmesh_room(job
     SOURCES engine.c load.c job.c job_prepare.c job_result.c job_next.c job_script.c job_together.c session.c server.c environment.c spec.c
-            runtime.c engine_cores.c job_time.c job_early.c
+            runtime.c engine_cores.c job_time.c job_early.c job_preload.c
     USES job_core child jail PkgConfig::EVENT)
 
 # The files that runtime.c writes to disk: the harness, three modules that it shares with describe.py, the byte code of

@@ -17,6 +17,10 @@
 #define SLOTS_MAX   4096
 #define SERVER_UIDS 64
 
+#define PRELOAD_BYTES   (UINT64_C(1) << 30)
+#define PRELOAD_IDLE_MS 300000
+#define SERVER_BYTES    (UINT64_C(40) << 20) /* Python and pytest, before any preloading */
+
 static struct job *job_by_id(const struct engine *self, uint64_t id)
 {
     struct job *job = self->jobs;
@@ -36,6 +40,8 @@ static size_t place_of(const struct engine *self, const struct server *server)
 static void touch(struct engine *self, const struct server *server)
 {
     self->used_ms[place_of(self, server)] = clock_mono_ms();
+    if (*server_preload(server))
+        event_add(self->trim, &(struct timeval){0});
 }
 
 static void send_waiting(struct engine *self, struct server *server)
@@ -47,7 +53,11 @@ static void send_waiting(struct engine *self, struct server *server)
     }
 }
 
-static void on_ready(void *arg, struct server *server) { send_waiting(arg, server); }
+static void on_ready(void *arg, struct server *server)
+{
+    touch(arg, server);
+    send_waiting(arg, server);
+}
 
 static void on_started(void *arg, uint64_t id, int pidfd_owned)
 {
@@ -73,16 +83,21 @@ static void on_failed(void *arg, uint64_t id, const char *text)
 }
 
 static struct server *start_server(struct engine *self, const struct job_environment *environment,
-                                   bool is_seeded, bool once, struct err *err);
+                                   bool is_seeded, const char *preload, bool once, struct err *err);
 
 /* A warm server that never came up may yet serve one job at a time. */
 static void job_without_server(struct job *job, bool was_ready, bool was_once, const char *text)
 {
     struct err err = ERR_INIT;
     job->server = NULL;
+    if (!job->sent && job->preload.words) {
+        if (!job->soon)
+            job_preload_give_up(job);
+        return;
+    }
     if (!job->sent && !was_ready && !was_once) {
-        job->server = 
-            start_server(job->engine, &job->spec.environment, job_is_seeded(&job->spec), true, &err);
+        job->server = start_server(job->engine, &job->spec.environment, job_is_seeded(&job->spec),
+                                   NULL, true, &err);
         if (job->server)
             return;
         text = err.text;
@@ -122,13 +137,14 @@ static uid_t next_uid(struct engine *self)
 }
 
 static struct server *start_server(struct engine *self, const struct job_environment *environment,
-                                   bool is_seeded, bool once, struct err *err)
+                                   bool is_seeded, const char *preload, bool once, struct err *err)
 {
     struct server_spec spec = {
         .config = &self->config,
         .environment = *environment,
         .once = once,
         .is_seeded = is_seeded,
+        .preload = preload,
         .uid = next_uid(self),
     };
     struct server *server = server_start(self->base, &spec, &hooks, self, err);
@@ -158,7 +174,8 @@ static void evict(struct engine *self)
     size_t warm = 0;
     size_t oldest = self->server_count;
     for (size_t i = 0; i < self->server_count; i++) {
-        if (server_is_once(self->servers[i]) || server_is_bare(self->servers[i]))
+        if (server_is_once(self->servers[i]) || server_is_bare(self->servers[i]) ||
+            *server_preload(self->servers[i]))
             continue;
         warm++;
         if (has_jobs(self, self->servers[i]))
@@ -170,18 +187,47 @@ static void evict(struct engine *self)
         server_stop(self->servers[oldest]);
 }
 
+/* Ends the idle server with preloaded imports that waited longest, if that is due, and runs again
+ * while such servers exist. The memory of a busy server counts against the limits of its jobs. */
+static void on_trim(evutil_socket_t fd, short what, void *arg)
+{
+    (void)fd;
+    (void)what;
+    struct engine *self = arg;
+    uint64_t bytes = 0;
+    size_t oldest = self->server_count;
+    for (size_t i = 0; i < self->server_count; i++) {
+        const struct server *server = self->servers[i];
+        if (!*server_preload(server) || server_is_stopping(server))
+            continue;
+        bytes += SERVER_BYTES + server_preloaded_bytes(server);
+        if (!has_jobs(self, server) &&
+            (oldest == self->server_count || self->used_ms[i] < self->used_ms[oldest]))
+            oldest = i;
+    }
+    bool is_due = oldest < self->server_count &&
+                  (bytes > self->config.preload_bytes ||
+                   clock_mono_ms() - self->used_ms[oldest] >= self->config.preload_idle_ms);
+    if (is_due)
+        server_stop(self->servers[oldest]);
+    if (bytes > 0)
+        event_add(self->trim, &(struct timeval){.tv_sec = is_due ? 0 : 1});
+}
+
 static struct server *warm_server(struct engine *self, const struct job_environment *environment,
-                                  bool is_seeded, struct err *err)
+                                  bool is_seeded, const char *preload, struct err *err)
 {
     for (size_t i = 0; i < self->server_count; i++) {
         struct server *server = self->servers[i];
         if (!server_is_once(server) && !server_is_stopping(server) &&
             server_is_seeded(server) == is_seeded &&
+            strcmp(server_preload(server), preload ? preload : "") == 0 &&
             strcmp(server_key(server), environment->key) == 0)
             return server;
     }
-    evict(self);
-    return start_server(self, environment, is_seeded, false, err);
+    if (!preload)
+        evict(self);
+    return start_server(self, environment, is_seeded, preload, false, err);
 }
 
 static void arm(struct engine *self)
@@ -221,12 +267,17 @@ struct engine *engine_new(struct event_base *base, const struct engine_config *c
     self->config.helper = copy_text(config->helper);
     if (self->config.servers_max == 0)
         self->config.servers_max = SERVERS_MAX;
+    if (self->config.preload_bytes == 0)
+        self->config.preload_bytes = PRELOAD_BYTES;
+    if (self->config.preload_idle_ms == 0)
+        self->config.preload_idle_ms = PRELOAD_IDLE_MS;
     snprintf(name, sizeof(name), "testmesh-%d", (int)getpid());
     cgroup_find(&self->cgroups, name);
     if (self->cgroups.kind == CGROUP_NONE)
         log_info("cgroup_unavailable", "%s", self->cgroups.why);
     engine_find_cores(self);
     self->tick = event_new(base, -1, 0, on_tick, self);
+    self->trim = event_new(base, -1, 0, on_trim, self);
     return self;
 }
 
@@ -251,6 +302,7 @@ void engine_free(struct engine *self)
     }
     cgroup_root_remove(&self->cgroups);
     event_free(self->tick);
+    event_free(self->trim);
     free(self->slots);
     free(self->servers);
     free(self->used_ms);
@@ -304,8 +356,9 @@ void engine_place_job(struct engine *self, struct job *job)
     const struct job_environment *environment = &job->spec.environment;
     struct err why = ERR_INIT;
     bool is_seeded = job_is_seeded(&job->spec);
-    job->server = self->config.fork_server ? warm_server(self, environment, is_seeded, &why)
-                                           : start_server(self, environment, is_seeded, true, &why);
+    job->server = self->config.fork_server
+                      ? warm_server(self, environment, is_seeded, job->preload.words, &why)
+                      : start_server(self, environment, is_seeded, NULL, true, &why);
     if (!job->server) {
         job_lose(job, why.text);
         return;
@@ -351,7 +404,7 @@ void job_resume(struct job *self, unsigned slot)
 
 int engine_warm(struct engine *self, const struct job_environment *environment, struct err *err)
 {
-    if (!self->config.fork_server || warm_server(self, environment, false, err))
+    if (!self->config.fork_server || warm_server(self, environment, false, NULL, err))
         return 0;
     return err->code;
 }

@@ -40,6 +40,10 @@ struct engine_config {
     enum engine_isolation isolation;
     bool fork_server;     /* false: a cold start for every job; same results */
     unsigned servers_max; /* warm servers kept, least recently used goes first; 0: 8 */
+    /* Idle servers that have imported heavy packages end when all such imports together take more
+     * memory than this, or after this time. 0: 1 GiB; 5 minutes. */
+    uint64_t preload_bytes;
+    uint64_t preload_idle_ms;
     unsigned cores;       /* that jobs can keep busy; 0: all processors of this process */
     unsigned uid_first;   /* as root: servers run as uids from here; 0: JAIL_UID_BASE */
     const char *helper;   /* jailed, as root: path of the program that has `--helper jail` */

@@ -47,6 +47,9 @@ static void finish(struct job *self)
     if (self->supervise.verdict.kind == SUPERVISE_STUCK && !self->lost)
         snprintf(self->lost_text, sizeof(self->lost_text), "a process of the job cannot be killed");
     struct job_end end = job_end_of(self);
+    if (job_preload_moves(self, &end))
+        return;
+    end.cancelled |= self->is_unwanted && self->preload.is_moving;
     if (end.struck != JOB_LIMIT_NONE)
         self->timed = NULL; /* the limit is the cause, not the time of the test that ran */
     job_end_turn(self, 0);
@@ -129,6 +132,8 @@ static void take_packet(struct job *self, const void *packet, size_t len, pid_t 
         self->foreign_record = true;
         return;
     }
+    if (job_preload_take(self, packet, len))
+        return;
     size_t now = self->together.now;
     if (verdict_take(&self->verdict, packet, len))
         self->progress_due = true;
@@ -150,6 +155,8 @@ static bool drain_records(struct job *self, unsigned packets)
             .msg_controllen = sizeof(space),
         };
         ssize_t got = recvmsg(self->record, &message, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
+        if (got < 0 && errno == ECONNRESET)
+            continue; /* the process left a packet of ours unread; its own packets follow */
         if (got < 0)
             return errno == EAGAIN || errno == EINTR;
         pid_t sender = sender_of(&message);
@@ -229,6 +236,10 @@ static void on_record(evutil_socket_t fd, short what, void *arg)
 void job_send(struct job *self)
 {
     struct err err = ERR_INIT;
+    if (self->preload.words && !job_preload_charge(self)) {
+        job_preload_give_up(self);
+        return;
+    }
     int code = server_send(self->server, &self->descriptor, self->theirs, self->their_count, &err);
     if (code == ERR_BUSY)
         return;
@@ -341,6 +352,7 @@ void job_cancel(struct job *self)
 {
     if (self->finished)
         return;
+    self->is_unwanted = true;
     self->cancelled = self->spec.given || self->spec.kind == JOB_RUN; /* no other process follows */
     if (self->sent) {
         note(self, SUPERVISE_STOP, 0);
@@ -399,6 +411,8 @@ static void check_memory(struct job *self, uint64_t rss_bytes)
         enum pss_state state = pss_poll(self->memory, &bytes);
         if (state == PSS_UNKNOWN)
             bytes = rss_bytes;
+        else
+            bytes += self->preload.bytes; /* PSS divides these pages among the server's jobs */
         if (state != PSS_RUNNING)
             pss_drop(&self->memory);
         if (bytes > self->limits.memory_bytes) {
@@ -406,7 +420,7 @@ static void check_memory(struct job *self, uint64_t rss_bytes)
             return;
         }
     }
-    if (!self->memory && rss_bytes > self->limits.memory_bytes)
+    if (!self->memory && rss_bytes + self->preload.bytes > self->limits.memory_bytes)
         self->memory = pss_start(self->pid);
 }
 
@@ -426,7 +440,7 @@ static void watch_usage(struct job *self, const struct tree_usage *used)
 void job_tick(struct job *self, uint64_t now_ms, const struct tree_usage *used)
 {
     if (!self->sent) {
-        if (self->server && server_is_ready(self->server))
+        if (self->server && !self->soon && server_is_ready(self->server))
             job_send(self);
         return;
     }

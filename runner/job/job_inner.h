@@ -36,6 +36,7 @@ struct engine {
     size_t server_capacity;
     struct job *jobs; /* linked; live */
     struct event *tick;
+    struct event *trim; /* ends idle servers that have preloaded */
     uint64_t next_id;
     unsigned next_uid;
 
@@ -51,6 +52,13 @@ struct engine {
     unsigned quiet_count; /* quiet jobs that run */
     bool has_tried_moving;
     bool cannot_move;
+};
+
+struct job_preload {
+    bool may_move;  /* the process may ask for another server */
+    bool is_moving; /* the process has asked, and is ending */
+    char *words;    /* owned; the imports of the job's server; NULL: the ordinary server */
+    uint64_t bytes; /* the memory of these imports */
 };
 
 struct job {
@@ -72,6 +80,7 @@ struct job {
     bool has_moved;   /* it is quiet, and has chosen its own processors */
 
     struct server *server; /* borrowed; NULL before it has one and after it lost it */
+    struct job_preload preload;
     bool sent;
     bool cold;
     struct buf descriptor;
@@ -138,6 +147,7 @@ struct job {
     bool has_late_import;   /* in the current process */
     bool was_interrupted;   /* a notebook's cell was over its time */
     bool cancelled;
+    bool is_unwanted; /* job_cancel() was called, for any kind of job */
     uint64_t earlier_cpu_us;
 
     /* Of modules that share a process. */
@@ -146,10 +156,15 @@ struct job {
     unsigned stage; /* as `turn` and `turn_mark`, of the module that has the process */
     struct own_span stage_mark;
     size_t turn_of; /* the module that was told last to run, counted from 1 */
+    struct buf left_out; /* the last packet of job_leave_out() */
+    bool makes_way;
 };
 
 /* Copies what is to be run. Errors: ERR_INVALID. */
 int job_take_spec(struct job *self, const struct job_spec *spec, struct err *err) ERR_CHECKED;
+
+/* Forgets all records and output. Not for a job that resumes. */
+void job_reset_records(struct job *self);
 
 /* Makes the sockets, descriptors and bytes of its next process. Errors: ERR_NOT_FOUND, ERR_IO. */
 int job_prepare(struct job *self, struct err *err) ERR_CHECKED;
@@ -174,6 +189,32 @@ void job_tell(struct job *self, struct job_end *end);
  * process. Returns false when there are none, and the job is at its end; `end` is then what is left
  * to say. With `suspends`, that process waits for job_resume(). */
 bool job_goes_on(struct job *self, struct job_end *end, bool suspends);
+
+/* Discards the job's first process, which has ended or was never sent, and places a new one with
+ * the full limits. Errors come through `done`. */
+void job_start_over(struct job *self);
+
+/* Tells a new process which modules its predecessor was to leave out. */
+void job_repeat_left_out(struct job *self);
+
+/* Called once, before the first process: decides whether that process may ask for a move. */
+void job_preload_begin(struct job *self);
+
+/* All later processes of the job use the ordinary server. */
+void job_preload_end(struct job *self);
+
+/* Returns true if a packet of the record socket asks for a move, or follows such a packet. */
+bool job_preload_take(struct job *self, const void *packet, size_t len);
+
+/* Called when a process has ended. Returns true if the job has started over on another server. */
+bool job_preload_moves(struct job *self, const struct job_end *end);
+
+/* Takes the memory of the server's imports out of the job's limit. Returns false if the job cannot
+ * use that server. */
+bool job_preload_charge(struct job *self);
+
+/* Sends a job that waits for a server with imports to the ordinary server. */
+void job_preload_give_up(struct job *self);
 
 /* Called when a process is sent: takes the time since a suspension out of the job's time. */
 void job_skip_suspension(struct job *self);

@@ -69,6 +69,24 @@ static void forget_process(struct job *self)
     self->together.is_sharing = false;
 }
 
+void job_start_over(struct job *self)
+{
+    struct err err = ERR_INIT;
+    forget_process(self);
+    job_reset_records(self);
+    self->server = NULL;
+    self->timed = NULL;
+    self->started_ms = self->earlier_cpu_us = self->late_ms = self->turn_of = self->stage = 0;
+    self->was_interrupted = false;
+    self->supervise.verdict = (struct supervise_verdict){0};
+    if (job_prepare(self, &err) != 0) {
+        job_lose(self, err.text);
+        return;
+    }
+    job_repeat_left_out(self);
+    engine_place_job(self->engine, self);
+}
+
 static bool has_next(struct job *self, struct job_end *end)
 {
     return job_is_whole(self) ? verdict_next_together(&self->verdict, end)
@@ -103,6 +121,7 @@ bool job_goes_on(struct job *self, struct job_end *end, bool suspends)
     if (!self->sent || !has_next(self, end) || !has_time(self, end))
         return false;
     forget_process(self);
+    job_preload_end(self);
     if (suspends) {
         suspend(self);
         return true;

@@ -218,15 +218,9 @@ static void share_process(struct job *self, const struct job_together *modules)
     self->verdict.together = &self->together;
 }
 
-int job_take_spec(struct job *self, const struct job_spec *spec, struct err *err)
+static void init_records(struct job *self)
 {
-    int code = check_spec(spec, err);
-    if (code != 0)
-        return code;
-    if (spec->services && self->engine->config.isolation != ENGINE_JAILED)
-        return err_set(err, ERR_INVALID, "services need a sandbox");
-    spec_copy(&self->spec, spec);
-    self->limits = spec->limits;
+    const struct job_spec *spec = &self->spec;
     size_t half = spec->script ? spec->script->kept_bytes / 2 : CAPTURE_HEAD_BYTES;
     capture_init(&self->capture, half, half);
     capture_init(&self->error_capture, half, half);
@@ -236,6 +230,34 @@ int job_take_spec(struct job *self, const struct job_spec *spec, struct err *err
         share_process(self, spec->together);
     else
         self->verdict.given = self->spec.given;
+}
+
+static void fini_records(struct job *self)
+{
+    verdict_fini(&self->verdict);
+    together_fini(&self->together);
+    outputs_fini(&self->outputs);
+    capture_fini(&self->capture);
+    capture_fini(&self->error_capture);
+}
+
+void job_reset_records(struct job *self)
+{
+    fini_records(self);
+    init_records(self);
+}
+
+int job_take_spec(struct job *self, const struct job_spec *spec, struct err *err)
+{
+    int code = check_spec(spec, err);
+    if (code != 0)
+        return code;
+    if (spec->services && self->engine->config.isolation != ENGINE_JAILED)
+        return err_set(err, ERR_INVALID, "services need a sandbox");
+    spec_copy(&self->spec, spec);
+    self->limits = spec->limits;
+    init_records(self);
+    job_preload_begin(self);
     if (spec->resumes)
         verdict_move(&self->verdict, steal_ptr(&self->spec.before));
     return 0;
@@ -245,11 +267,9 @@ void job_free(struct job *self)
 {
     job_close(self);
     own_time_fini(&self->own_time);
-    verdict_fini(&self->verdict);
-    together_fini(&self->together);
-    outputs_fini(&self->outputs);
-    capture_fini(&self->capture);
-    capture_fini(&self->error_capture);
+    fini_records(self);
+    job_preload_end(self);
+    buf_fini(&self->left_out);
     spec_fini(&self->spec);
     free(self);
 }
@@ -281,6 +301,7 @@ int job_prepare(struct job *self, struct err *err)
         .whole = job_is_whole(self) ? &self->together : NULL,
         .mark = self->outputs.word,
         .temp_dir = in_jail ? NULL : temp,
+        .may_move = self->preload.may_move,
         .has_cgroup = self->has_cgroup,
         .cgroup_count = self->cgroup_count,
     };

@@ -90,7 +90,7 @@ struct job_standing job_standing(const struct job *self)
 void job_tell_modules(struct job *self)
 {
     struct together *together = &self->together;
-    if (together->count == 0)
+    if (together->count == 0 || self->preload.is_moving)
         return;
     time_start(self);
     bool is_running =
@@ -108,15 +108,32 @@ void job_tell_modules(struct job *self)
 
 /* As its reader in together.py has them: four bytes each. What finds no room is said the next time;
  * until then the process may run what it need not. */
-void job_leave_out(struct job *self, const size_t *modules, size_t count)
+static void send_places(const struct job *self, const void *packet, size_t len)
 {
-    owned_mem uint32_t *packet = mem_new_array(count + 1, sizeof *packet);
-    for (size_t i = 0; i < count; i++)
-        packet[i] = htobe32((uint32_t)modules[i]);
-    (void)send(self->record, packet, count * sizeof *packet, MSG_DONTWAIT | MSG_NOSIGNAL);
+    (void)send(self->record, packet, len, MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 
-void job_make_way(struct job *self) { job_leave_out(self, &(size_t){MAKE_WAY}, 1); }
+void job_leave_out(struct job *self, const size_t *modules, size_t count)
+{
+    buf_clear(&self->left_out);
+    for (size_t i = 0; i < count; i++)
+        buf_append(&self->left_out, &(uint32_t){htobe32((uint32_t)modules[i])}, sizeof(uint32_t));
+    send_places(self, self->left_out.data, self->left_out.len);
+}
+
+void job_make_way(struct job *self)
+{
+    self->makes_way = true;
+    send_places(self, &(uint32_t){MAKE_WAY}, sizeof(uint32_t));
+}
+
+void job_repeat_left_out(struct job *self)
+{
+    if (self->left_out.len > 0)
+        send_places(self, self->left_out.data, self->left_out.len);
+    if (self->makes_way)
+        job_make_way(self);
+}
 
 /* Fixtures that outlive the module take none of its time in company, but its limit holds. */
 static uint64_t time_of(const struct job *self)

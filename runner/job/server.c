@@ -29,6 +29,9 @@ struct server {
     int control;
     struct event *readable;
     struct event *hello_due;
+    char *preload; /* owned; "" for none */
+    uint64_t preloaded_bytes;
+    bool is_unfit;
     bool is_seeded;
     bool once;
     bool ready;
@@ -68,6 +71,13 @@ static void take_answer(struct server *self, const struct wire_answer *answer, i
         self->ready = true;
         event_del(self->hello_due);
         self->hooks->ready(self->arg, self);
+        return;
+    case WIRE_PRELOADED:
+        self->preloaded_bytes = answer->max_rss_bytes;
+        self->is_unfit = answer->text.len > 0;
+        log_info("server_preloaded", "key=%s mib=%u %.300s%s%.*s", self->environment.key,
+                 (unsigned)(answer->max_rss_bytes >> 20), self->preload,
+                 self->is_unfit ? "; not used: " : "", (int)answer->text.len, answer->text.data);
         return;
     case WIRE_STARTED:
         if (*fd >= 0)
@@ -143,7 +153,7 @@ static void on_hello_due(evutil_socket_t unused, short what, void *arg)
 }
 
 #define JAIL_RUNTIME  "/opt/harness"
-#define ARGUMENTS_MAX 8
+#define ARGUMENTS_MAX 10
 
 static void fill_arguments(const struct server *self, const char *python, const char *runtime,
                            char *script, const char **argv)
@@ -160,6 +170,10 @@ static void fill_arguments(const struct server *self, const char *python, const 
         *argv++ = "--bare";
     if (self->once)
         *argv++ = "--once";
+    if (*self->preload) {
+        *argv++ = "--preload";
+        *argv++ = self->preload;
+    }
     *argv = NULL;
 }
 
@@ -267,6 +281,7 @@ struct server *server_start(struct event_base *base, const struct server_spec *s
         .arg = arg,
         .control = -1,
         .once = spec->once,
+        .preload = mem_strdup(spec->preload ? spec->preload : ""),
         .is_seeded = spec->is_seeded,
     };
     environment_copy(&self->environment, &spec->environment);
@@ -317,6 +332,12 @@ bool server_is_bare(const struct server *self) { return !self->environment.dir; 
 
 const char *server_key(const struct server *self) { return self->environment.key; }
 
+const char *server_preload(const struct server *self) { return self->preload; }
+
+uint64_t server_preloaded_bytes(const struct server *self) { return self->preloaded_bytes; }
+
+bool server_is_unfit(const struct server *self) { return self->is_unfit; }
+
 void server_stop(struct server *self)
 {
     if (self->stopping || !self->child)
@@ -338,5 +359,6 @@ void server_free(struct server *self)
     if (self->control >= 0)
         close(self->control);
     environment_fini(&self->environment);
+    free(self->preload);
     free(self);
 }

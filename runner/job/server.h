@@ -26,6 +26,7 @@ struct server_spec {
     struct job_environment environment;
     bool once; /* a cold start: it serves one job and ends */
     bool is_seeded; /* it starts with JOB_HASH_SEED */
+    const char *preload; /* the words for runner/harness/preloaded.py; NULL: an ordinary server */
     uid_t uid;
 };
 
@@ -45,6 +46,11 @@ bool server_is_once(const struct server *self);
 bool server_is_seeded(const struct server *self);
 bool server_is_bare(const struct server *self); /* without packages: it never imports pytest */
 const char *server_key(const struct server *self);
+const char *server_preload(const struct server *self); /* "" for an ordinary server */
+
+/* Known when it is ready: the memory of the preloaded imports, and whether no job may use them. */
+uint64_t server_preloaded_bytes(const struct server *self);
+bool server_is_unfit(const struct server *self);
 
 /* Kills it; `gone` follows from the loop. */
 void server_stop(struct server *self);

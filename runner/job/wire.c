@@ -198,7 +198,7 @@ void wire_encode_job(const struct wire_job *job, struct buf *out)
     const struct job_spec *spec = job->spec;
     msgpack_packer packer;
     msgpack_packer_init(&packer, out, append);
-    msgpack_pack_map(&packer, 20);
+    msgpack_pack_map(&packer, 21);
     put_key_count(&packer, "id", job->id);
     put_key_text(&packer, "kind", kind_name(spec->kind));
     put_key_text(&packer, "project", spec->project);
@@ -211,6 +211,7 @@ void wire_encode_job(const struct wire_job *job, struct buf *out)
                                job->confine->len);
     put_key_count(&packer, "layers", spec->layer_count);
     put_key_flag(&packer, "output", spec->output_dir != NULL);
+    put_key_flag(&packer, "may_move", job->may_move);
     put_key_flag(&packer, "is_part", spec->is_part);
     put_text(&packer, "known");
     msgpack_pack_bin_with_body(&packer, job->known ? buf_str(job->known) : "",
@@ -265,6 +266,12 @@ static size_t read_answer(struct cursor *in, struct cursor_text name, struct wir
         cursor_str(in, 2048, &out->text);
         return 2;
     }
+    if (cursor_text_is(name, "preloaded")) {
+        out->kind = WIRE_PRELOADED;
+        cursor_uint(in, UINT64_C(1) << 48, &out->max_rss_bytes);
+        cursor_str(in, 2048, &out->text);
+        return 2;
+    }
     in->spoiled = true;
     return 0;
 }
@@ -279,6 +286,20 @@ bool wire_decode_answer(struct wire_answer *out, const void *packet, size_t len)
     if (!cursor_array(&in, 8, &fields) || !cursor_str(&in, 16, &name))
         return false;
     return fields == 1 + read_answer(&in, name, out) && cursor_done(&in);
+}
+
+bool wire_decode_preload(struct cursor_text *words, const void *packet, size_t len)
+{
+    static const char start[] = "preload ";
+    const size_t skipped = sizeof start - 1;
+    const char *text = packet;
+    if (len < skipped || len - skipped > WIRE_PRELOAD_MAX || memcmp(text, start, skipped) != 0)
+        return false;
+    for (size_t i = skipped; i < len; i++)
+        if (text[i] < ' ' || text[i] > '~')
+            return false;
+    *words = (struct cursor_text){.data = text + skipped, .len = len - skipped};
+    return true;
 }
 
 void wire_decode_status(struct wire_status *out, const void *bytes, size_t len)

@@ -4,7 +4,7 @@
  *
  *     job-run --runtime DIR --python PATH [--env DIR] [--bind PATH]… --tree DIR [--layer DIR]
  *             [--kind run|discover|compile|describe] [--script FILE [--input FILE] [--apart]]
- *             [--output DIR] [--unsandboxed] [--cold]
+ *             [--output DIR] [--unsandboxed] [--cold] [--preload-bytes N] [--preload-idle-ms N]
  *             [--slots N] [--wall-ms N] [--cpu-ms N] [--memory N] [--tmp N] [--output-bytes N]
  *             [--cancel-ms N] [--arg ARG]… [--module PATH]… [--together [--before N] [--known-ms
  * N] [--taken PATH]…]      taken: run elsewhere, as is known when the first one has its turn
@@ -543,6 +543,10 @@ static void take_options(int argc, char **argv, struct engine_config *config)
             run.spec.kind = kind_of(value);
         else if (strcmp(name, "--slots") == 0)
             run.slots = (unsigned)atoi(value);
+        else if (strcmp(name, "--preload-bytes") == 0)
+            config->preload_bytes = (uint64_t)atol(value);
+        else if (strcmp(name, "--preload-idle-ms") == 0)
+            config->preload_idle_ms = (uint64_t)atol(value);
         else if (strcmp(name, "--before") == 0)
             run.before = (size_t)atol(value);
         else if (strcmp(name, "--known-ms") == 0)

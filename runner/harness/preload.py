@@ -1,0 +1,98 @@
+"""Chooses the server for a process of tests: the ordinary one, or one that has imported heavy packages (preloaded.py).
+
+Each job starts on the ordinary server, and pytest runs until it reaches the first line of the project. Its settings,
+plugins, path and variables are then in force, so none of them has to be predicted. If the leading imports of that file
+are heavy, the process asks the node for a new start on their server (runner/job/job_preload.c). There the process
+reaches the same line and decides again. Any doubt sends the job back to the ordinary server for good.
+
+A request is a list of words: "NAME=value" for each variable, then the imports as leading.py lists them.
+"""
+from __future__ import annotations
+
+import os
+import re
+import sys
+from types import FrameType
+from typing import TYPE_CHECKING, Any, NoReturn, Sequence
+
+if TYPE_CHECKING:  # server.py supplies it at run time
+    import leading
+
+HEAVY = ("numpy", "pandas", "scipy", "sklearn", "matplotlib", "sympy")
+# Private modules and the packages' own tests and scripts are not made for importing.
+IMPORT = r"(%s)([.:](?!(tests|conftest|setup|distutils|f2py)\b)[A-Za-z]\w*)*(:\*)?" % "|".join(HEAVY)
+VARIABLE = r"[A-Z]+_NUM_THREADS=\d{1,2}|MPLBACKEND=\w+|TZ=\w[\w/+-]*|(LANG|LC_[A-Z]+)=\w[\w.-]*"
+REQUEST_MAX = 2000  # bytes: WIRE_PRELOAD_MAX in runner/job/wire.h
+# The beginnings of file names of code that is not the project's.
+INSTALLED = (sys.prefix + os.sep, os.path.dirname(os.__file__) + os.sep, os.path.dirname(__file__) + os.sep,
+             "<frozen ", "<string>", "<attrs ")
+
+
+def is_possible() -> bool:
+    """Called in the server: whether the environment has a heavy package, and only wheels from an index."""
+    specs = [spec for spec in map(leading.find, HEAVY) if spec and spec.origin]
+    if not specs:
+        return False
+    site = os.path.dirname(os.path.dirname(str(specs[0].origin)))
+    return all(is_index_wheel(os.path.join(site, name)) for name in os.listdir(site)
+               if name.endswith((".dist-info", ".egg-info")))
+
+
+def is_index_wheel(info: str) -> bool:
+    """An index accepts no wheel with the platform tag of a local build."""
+    try:
+        with open(os.path.join(info, "WHEEL"), "rb") as file:
+            return b"-linux_" not in file.read() and {"direct_url.json", "uv_build.json"}.isdisjoint(os.listdir(info))
+    except OSError:
+        return False
+
+
+def is_valid(words: Sequence[str]) -> bool:
+    return len(" ".join(words)) <= REQUEST_MAX and all(
+        re.fullmatch(VARIABLE if "=" in word else IMPORT, word, re.A) for word in words)
+
+
+def is_measured() -> bool:
+    """Whether a profiler or coverage.py would see the imports. A tool that uses sys.settrace() displaces Chooser."""
+    monitoring = getattr(sys, "monitoring", None)
+    return bool(sys.getprofile() or (monitoring and any(map(monitoring.get_tool, range(6)))))
+
+
+def move(record: int, words: Sequence[str] = ()) -> NoReturn:
+    """Ends the process. The node starts the job again on the server for `words`, or without them on the ordinary one."""
+    os.write(record, b"preload " + " ".join(words).encode())
+    os._exit(0)
+
+
+class Chooser:
+    """`record` is the record socket. `preloaded` is the server's Preloaded, or None in the ordinary server."""
+
+    def __init__(self, job: dict[str, Any], root: str, record: int, preloaded: Any) -> None:
+        self.secrets, self.root, self.record, self.preloaded = job["secrets"], root, record, preloaded
+
+    def watch(self) -> None:
+        """A trace function sees code however it was loaded, and leaves no frame in tracebacks."""
+        sys.settrace(self._see)
+
+    def _see(self, frame: FrameType, event: str, argument: object) -> None:
+        code = frame.f_code
+        if code.co_filename.startswith(INSTALLED) and code.co_name != "pytest_collection_finish":
+            return
+        found = leading.Leading(self.root, HEAVY)
+        is_import = code.co_name == "<module>" and frame.f_globals.get("__file__") == code.co_filename
+        if is_import and found.follow(code.co_filename, frame.f_globals.get("__package__") or "") and not found.words:
+            return  # such as an empty __init__.py
+        sys.settrace(None)
+        words = self._request(found.words)
+        if self.preloaded:
+            if words != self.preloaded.words or not self.preloaded.adopt(found.outside):
+                move(self.record)
+        elif words and sys.modules.keys().isdisjoint(HEAVY):
+            move(self.record, words)
+
+    def _request(self, imports: list[str]) -> list[str]:
+        if not imports or is_measured():
+            return []
+        variables = sorted(f"{name}={value}" for name, value in os.environ.items() if name not in self.secrets)
+        words = [word for word in variables if is_valid([word])] + imports
+        return words if is_valid(words) else []

@@ -1,0 +1,218 @@
+"""Imports heavy packages in a server, and makes a fork look as if it had imported them itself. See preload.py.
+
+The server notes what the imports read (variables, names of modules) and what they changed (variables, warning filters,
+files). A fork compares the former with its own state and repeats the latter. If the imports did something that a fork
+cannot repeat, the server names that problem and gets no jobs.
+"""
+from __future__ import annotations
+
+import contextlib
+import ctypes
+import glob
+import io
+import locale
+import logging
+import os
+import pathlib
+import random
+import resource
+import sys
+import tempfile
+import time
+import types
+import warnings
+from importlib.machinery import PathFinder
+from typing import TYPE_CHECKING, Any, Iterator, Sequence
+from unittest import mock
+
+if TYPE_CHECKING:  # server.py supplies it at run time
+    import preload
+
+HOME = "/tmp/home"  # of a job in a sandbox: put_environment() in runner/job/wire.c
+# The beginnings of variables that compiled code or fc-list reads, which os.environ does not see.
+NATIVE = ("OMP_", "GOMP_", "KMP_", "MKL_", "OPENBLAS", "GOTO", "GFORTRAN_", "NPY_", "NUMPY_", "SCIPY_", "DUCC", "ARROW_",
+          "FREETYPE_", "FONTCONFIG_", "FC_", "XDG_", "TZ", "LANG", "LC_")
+CLONE_VM = 0x100
+FDS_SEEN = 256
+
+
+class Unfit(Exception):
+    """A fork could tell that the server did the imports."""
+
+
+class Preloaded:
+    """`words` come from a job, so they are not trusted. `problem` is "" if forks can use the imports."""
+
+    def __init__(self, words: list[str]) -> None:
+        self.words, self.problem = words, ""
+        self.path = set(sys.path)
+        self.read: set[str] = set()  # names of variables
+        # Names of modules. A leading import of the standard library may load any other part of it.
+        self.sought = {name.partition(".")[0] for name in os.listdir(os.path.dirname(os.__file__))} - {"test"}
+        modules, peak = set(sys.modules), peak_bytes()
+        try:
+            if not preload.is_possible() or not preload.is_valid(words):
+                raise Unfit("these imports are not allowed")
+            self._import()
+        except (Exception, SystemExit) as error:
+            self.problem = (str(error) if isinstance(error, Unfit) else ascii(error))[:300]
+        self.modules = frozenset(sys.modules.keys() - modules)
+        self.bytes = peak_bytes() - peak
+
+    # In the server
+
+    def _import(self) -> None:
+        os.environ.update((word.split("=") for word in self.words if "=" in word), HOME=HOME, TMPDIR="/tmp")
+        os.makedirs(HOME)
+        time.tzset()
+        locale.setlocale(locale.LC_CTYPE, "")
+        self.variables, before = dict(os.environ), describe_process()
+        with self._note_reads(), self._note_filters(), forbid_output():
+            for module, _, name in (word.partition(":") for word in self.words if "=" not in word):
+                __import__(module, fromlist=[name] if name else [])
+        for name, value in describe_process().items():
+            if value != before[name]:
+                raise Unfit("the imports change " + name)
+        if keeps_threads():
+            raise Unfit("the imports start a thread")
+        self.written = dict(os.environ.items() - self.variables.items())
+        self.files = {path: path.read_bytes() if path.is_file() else None
+                      for path in sorted(pathlib.Path("/tmp").rglob("*"))}
+        self.pools = find_pools()
+        vars(tempfile).update(tempdir=None, _name_sequence=None)
+
+    @contextlib.contextmanager
+    def _note_reads(self) -> Iterator[None]:
+        get = type(os.environ).__getitem__
+
+        def note(environ: Any, name: str) -> str:
+            self.read.add(os.fsdecode(name))
+            return get(environ, name)
+
+        finder: Any = types.SimpleNamespace(find_spec=lambda name, path=None, target=None: self.sought.add(name))
+        sys.meta_path.insert(0, finder)
+        with mock.patch.object(type(os.environ), "__getitem__", note):
+            yield
+        sys.meta_path.remove(finder)
+
+    @contextlib.contextmanager
+    def _note_filters(self) -> Iterator[None]:
+        """Imports that never warn do the same under any filters of a job."""
+        with warnings.catch_warnings(record=True) as caught:
+            warnings.resetwarnings()
+            warnings.simplefilter("always")
+            own = warnings.filters[0]
+            yield
+            at = warnings.filters.index(own)
+            self.filters = warnings.filters[:at], warnings.filters[at + 1:]
+        if caught:
+            raise Unfit("the imports warn: " + ascii(caught[0].message))
+
+    # In a fork
+
+    def adopt(self, imports: Sequence[tuple[str, Sequence[str]]]) -> bool:
+        """Called just before the project runs `imports`, which are (module, names). After False the process must end."""
+        try:
+            if self._has_other_variables() or self._is_shadowed() or os.listdir(HOME) or os.path.exists("matplotlibrc"):
+                return False
+            self._repeat_changes()
+            renew_state()
+            for start in self.pools:
+                start()
+            return all_succeed(imports)
+        except Exception:
+            return False
+
+    def _has_other_variables(self) -> bool:
+        names = {name for name, _ in os.environ.items() ^ self.variables.items()} - {"PATH", "PYTHONHASHSEED"}
+        return any(name in self.read or name.startswith(NATIVE) for name in names)
+
+    def _is_shadowed(self) -> bool:
+        """A folder without __init__.py counts only if no module has its name."""
+        folders = [folder or "." for folder in sys.path if folder not in self.path and os.path.exists(folder or ".")]
+        names = {name.partition(".")[0] for folder in folders for name in os.listdir(folder)} - {"__pycache__"}
+        specs = ((PathFinder.find_spec(name), PathFinder.find_spec(name, folders)) for name in names & self.sought)
+        return any(first and own and first.origin == own.origin for first, own in specs)
+
+    def _repeat_changes(self) -> None:
+        os.environ.update(self.written)
+        for path, content in self.files.items():
+            if content is None:
+                path.mkdir(exist_ok=True)
+            else:
+                path.write_bytes(content)
+        first, last = self.filters
+        filters: Any = warnings.filters
+        filters[:] = dict.fromkeys([*first, *filters, *last])
+
+
+def peak_bytes() -> int:
+    return resource.getrusage(resource.RUSAGE_SELF).ru_maxrss * 1024
+
+
+def describe_process() -> dict[str, object]:
+    """The state that a fork loses, sets anew, or would share with other jobs."""
+    maps = pathlib.Path("/proc/self/maps")  # absent in some containers
+    return {"the open files": [fd for fd in range(FDS_SEEN) if os.path.exists(fd)],
+            "the shared memory": maps.exists() and [maps.read_text().count(mode) for mode in (" rw-s ", " rwxs ")],
+            "the random state": random.getstate(), "sys.path": sys.path[:], "the root logger": logging.root.handlers[:]}
+
+
+@contextlib.contextmanager
+def forbid_output() -> Iterator[None]:
+    """During collection, pytest has its own streams and a handler for log records."""
+    stream, handler = io.TextIOWrapper(io.BytesIO(), "utf-8"), logging.NullHandler()
+    logging.root.addHandler(handler)
+    with contextlib.redirect_stdout(stream), contextlib.redirect_stderr(stream):
+        references = sys.getrefcount(stream)
+        yield
+        if stream.tell() or sys.getrefcount(stream) != references:
+            raise Unfit("the imports use sys.stdout or sys.stderr")
+    logging.root.removeHandler(handler)
+
+
+def keeps_threads() -> bool:
+    """OpenBLAS ends its threads before a fork. unshare(CLONE_VM) does nothing, but fails while there are threads."""
+    with warnings.catch_warnings():
+        warnings.simplefilter("ignore")
+        os.waitpid(os.fork() or os._exit(0), 0)
+    for _ in range(200):  # the kernel needs a moment to remove a thread that has ended
+        if ctypes.CDLL(None).unshare(CLONE_VM) == 0:
+            return False
+        time.sleep(0.01)
+    return True
+
+
+def find_pools() -> list[Any]:
+    """For each loaded copy of OpenBLAS, the function that starts its threads. OpenBLAS would do that on demand, but
+    the threads count against the limit of processes, and a late start can deadlock."""
+    pools = []
+    for folder in ("*.libs", "*/.libs"):
+        for path in glob.glob(f"{sys.prefix}/lib/*/site-packages/{folder}/*openblas*"):
+            with contextlib.suppress(OSError):  # not loaded
+                pools.append(ctypes.CDLL(path, os.RTLD_NOLOAD).blas_thread_init)
+    return pools
+
+
+def renew_state() -> None:
+    """Replaces the values that an import takes from its process or from the system's entropy."""
+    modules = sys.modules
+    if "numpy.random" in modules and not hasattr(modules["numpy.random"].seed, "__wrapped__"):  # else seeds.py seeds it
+        modules["numpy.random"].seed()
+    if "sympy.core.random" in modules:
+        modules["sympy.core.random"].seed()
+    if "multiprocessing" in modules:
+        modules["__mp_main__"] = modules["__main__"]
+        vars(modules["multiprocessing.process"])["ORIGINAL_DIR"] = os.getcwd()
+        modules["multiprocessing"].current_process().authkey = os.urandom(32)
+
+
+def all_succeed(imports: Sequence[tuple[str, Sequence[str]]]) -> bool:
+    """After an import that fails, the later ones would not have happened. May raise instead of returning False."""
+    with warnings.catch_warnings(record=True) as caught:
+        warnings.simplefilter("always")
+        for name, names in imports:
+            module = __import__(name, fromlist=names)
+            if not all(each == "*" or hasattr(module, each) for each in names):
+                return False
+    return not caught

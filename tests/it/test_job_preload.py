@@ -1,0 +1,243 @@
+"""Sessions that fork from a server with heavy packages have the outcomes of plain pytest."""
+from __future__ import annotations
+
+import json
+import os
+import pathlib
+import re
+import subprocess
+import time
+from typing import Iterator, NamedTuple
+
+import jobrun
+import pytest
+from processes import Processes
+
+pytestmark = [pytest.mark.soak, pytest.mark.skipif(jobrun.BUILD is None, reason="job-run is not built")]
+
+PACKAGES = ("numpy", "pandas", "scipy", "scikit-learn", "matplotlib", "sympy", "pytest-cov")
+NUMPY = "import numpy as np\n"
+ALL = NUMPY + ("import pandas as pd\nfrom scipy import linalg, stats\nfrom sklearn.cluster import KMeans\n"
+               "import matplotlib.pyplot as plt\nimport sympy\n")
+# A server freezes its objects, so the garbage collector does not list them.
+WITNESS = """
+def test_preloaded():
+    import gc, sys
+    assert "numpy" in sys.modules and not any(each is sys.modules["numpy"] for each in gc.get_objects())
+"""
+THREADS = "import threadpoolctl; assert {pool['num_threads'] for pool in threadpoolctl.threadpool_info()} == {1}"
+
+
+def module(head: str, *bodies: str) -> str:
+    tests = "".join(f"\ndef test_{at}():\n    {body}\n" for at, body in enumerate(bodies))
+    return f"import os, sys, warnings\nimport pytest\n{head}\n{tests}{WITNESS}"
+
+
+class Case(NamedTuple):
+    """The tests of `text` pass under plain pytest, except for `failures` of them."""
+    is_preloaded: bool
+    text: str
+    files: dict[str, str] = {}
+    arguments: tuple[str, ...] = ()
+    variables: dict[str, str] = {}
+    failures: int = 0
+
+
+CASES = {
+    "forbidden package": Case(True, module("import calc", "assert 'pandas' not in sys.modules",
+                                           "assert 'numpy' not in sys.modules"),
+                              {"calc.py": NUMPY + "def later():\n    import pandas\n"}, failures=1),
+    "conditional import": Case(False, module("if False:\n    import numpy", "assert 'numpy' not in sys.modules")),
+    "submodule": Case(True, module("import matplotlib", "matplotlib.pyplot", "matplotlib.colors"), failures=1),
+    "package": Case(True, module("from shop import cart", "assert cart.np"),
+                    {"shop/__init__.py": '"""Shop."""\nfrom . import cart\n', "shop/cart.py": NUMPY, "conftest.py": "",
+                     "code/notes.txt": "", "test.py": ""}),
+    "own numpy": Case(False, module(NUMPY, "assert np.MINE"), {"numpy.py": "MINE = 1\n"}),
+    "own random": Case(False, module(NUMPY, "np.random.rand()"),
+                       {"random.py": "from _random import Random\n"}, failures=1),
+    "own dependency": Case(False, module("import numpy.random", "assert sys.modules['secrets'].MINE"),
+                           {"secrets.py": "MINE = 1\nrandbits = int\n"}),
+    "own optional dependency": Case(False, module(ALL, "assert os.environ['SEEN']"),
+                                    {"lib/gmpy2.py": "import os\nos.environ['SEEN'] = '1'\nraise ImportError\n",
+                                     "pytest.ini": "[pytest]\npythonpath = lib\n"}),
+    "variable in the module": Case(False, module("os.environ['OMP_NUM_THREADS'] = '1'\n" + NUMPY, THREADS)),
+    "variable in a plugin": Case(False, module(NUMPY, THREADS),
+                                 {"mine.py": "import os\nos.environ['OMP_NUM_THREADS'] = '1'\n"}, ("-p", "mine")),
+    "variables for the server": Case(True, module("import matplotlib", THREADS,
+                                                  "assert matplotlib.get_backend() == 'svg'"),
+                                     variables={"OMP_NUM_THREADS": "1", "MPLBACKEND": "svg", "OTHER": "1"}),
+    "variable that is read": Case(False, module(ALL, "import sklearn; assert sklearn.get_config()['assume_finite']"),
+                                  variables={"SKLEARN_ASSUME_FINITE": "1"}),
+    "variable of compiled code": Case(False, module(NUMPY, THREADS), variables={"OPENBLAS_DEFAULT_NUM_THREADS": "1"}),
+    "variable that is written": Case(True, module(ALL, "assert os.environ['KMP_DUPLICATE_LIB_OK']")),
+    "mock": Case(False, module(NUMPY, "assert np.anything"),
+                 {"conftest.py": "import sys, unittest.mock as m\nsys.modules.setdefault('numpy', m.Mock())\n"}),
+    "filter in the module": Case(False, module("warnings.simplefilter('error')\n" + NUMPY +
+                                               "warnings.warn('numpy.dtype size changed')", "pass")),
+    "filters of the import": Case(True, module(NUMPY + "warnings.warn('numpy.dtype size changed')",
+                                               "warnings.warn('numpy.dtype size changed')"),
+                                  arguments=("-Werror",), failures=1),
+    "import that warns": Case(False, module("import numpy.matlib"), arguments=("-Werror",), failures=1),
+    "failed import": Case(False, module("from typing import Lisst\n" + NUMPY), failures=1),
+    "syntax error": Case(False, module("import calc"), {"calc.py": NUMPY + "return\n"}, failures=1),
+    "matplotlibrc": Case(False, module(ALL, "assert plt.rcParams['lines.linewidth'] == 7"),
+                         {"matplotlibrc": "lines.linewidth: 7\n"}),
+    "thread pools": Case(True, module(
+        ALL, "import threadpoolctl; pools = threadpoolctl.ThreadpoolController().select(user_api='blas').info(); "
+             "assert len(os.listdir('/proc/self/task')) == 1 + sum(pool['num_threads'] - 1 for pool in pools)",
+        "linalg.lu_factor(np.random.rand(400, 400) @ np.eye(400))", "KMeans(2).fit(np.random.rand(2000, 2))",
+        "import joblib; assert joblib.Parallel(2)(joblib.delayed(abs)(n) for n in (-1, -2)) == [1, 2]")),
+    "cached paths": Case(True, module(
+        ALL, "plt.title('$x^2$'); plt.savefig('a.png')", "assert os.listdir(plt.matplotlib.get_cachedir())",
+        "assert plt.matplotlib.get_configdir().startswith(os.environ['HOME'])",
+        "import multiprocessing; assert multiprocessing.process.ORIGINAL_DIR == os.getcwd()")),
+    "output": Case(True, module(ALL + "def test_out(capsys):\n    pd.DataFrame().info(); np.info(np.add)\n"
+                                      "    assert 'Empty' in capsys.readouterr().out", "assert not sys.gettrace()")),
+    "coverage": Case(False, module(NUMPY, "import coverage; "
+                                          "assert coverage.Coverage.current().get_data().lines(np.__file__)"),
+                     arguments=("--cov=numpy", "--cov-report=")),
+}
+
+
+def runner_with(folder: pathlib.Path, *packages: str) -> jobrun.Runner:
+    folder.chmod(0o755)
+    return jobrun.Runner(jobrun.environment(jobrun.VERSIONS[0], *packages), folder, jailed=True, cold=False)
+
+
+@pytest.fixture
+def heavy(tmp_path: pathlib.Path) -> jobrun.Runner:
+    return runner_with(tmp_path, *PACKAGES)
+
+
+def outcomes(results: list[dict]) -> dict[str, str]:
+    return {test: outcome for result in results for test, outcome in jobrun.cases(result).items()}
+
+
+def is_preloaded(result: dict) -> bool:
+    return jobrun.cases(result)["test_it.py::test_preloaded"] == "passed"
+
+
+def compare(runner: jobrun.Runner, case: Case, *options: str) -> None:
+    for path, text in {"test_it.py": case.text, "test_later.py": WITNESS, **case.files}.items():
+        runner.write(path, text)
+    words = [word for argument in case.arguments for word in ("--arg", argument)]
+    words += [word for pair in case.variables.items() for word in ("--variable", "=".join(pair))]
+    found = outcomes(runner.run("--together", "--module", "test_it.py", "--module", "test_later.py", *words, *options))
+    plain = subprocess.run([runner.env / "bin/python", "-Bm", "pytest", "-rA", "--continue-on-collection-errors",
+                            *case.arguments], cwd=runner.tree, capture_output=True, text=True,
+                           env={"PATH": os.defpath, "HOME": str(runner.tmp), **case.variables})
+    expected = {test: word.lower() for word, test in re.findall(r"(?m)^(PASSED|FAILED|ERROR) (\S+)", plain.stdout)}
+    witnesses = [test for test in expected if test.endswith("::test_preloaded")]
+    assert witnesses and sum(word != "passed" for word in expected.values()) == case.failures + len(witnesses), plain
+    assert found == {**expected, **dict.fromkeys(witnesses, "passed" if case.is_preloaded else "failed")}
+
+
+@pytest.mark.ci
+def test_a_session_and_its_second_run_fork_after_the_import(tmp_path: pathlib.Path) -> None:
+    runner = runner_with(tmp_path, "numpy", "hypothesis")  # test_job_seeds.py has this environment, too
+    compare(runner, CASES["forbidden package"], "--given", "--seed", "7")
+    assert is_preloaded(runner.run("--module", "test_it.py", "--given", "--seed", "7")[0])
+
+
+@pytest.mark.parametrize("name", CASES)
+def test_outcomes_are_those_of_plain_pytest(heavy: jobrun.Runner, name: str) -> None:
+    compare(heavy, CASES[name])
+
+
+def choose(runner: jobrun.Runner, value: str) -> None:
+    runner.write(".testmesh/run.json", json.dumps({"preload": value}))
+
+
+def test_the_key_and_strict_mode(heavy: jobrun.Runner) -> None:
+    assert not is_preloaded(heavy.module(module(NUMPY), "--strict"))
+    choose(heavy, "yes")
+    assert is_preloaded(heavy.module(module(NUMPY), "--strict"))
+    choose(heavy, "no")
+    assert not is_preloaded(heavy.module(module(NUMPY)))
+
+
+def test_a_warm_server_with_more_packages_is_not_used(heavy: jobrun.Runner) -> None:
+    assert is_preloaded(heavy.module(module(ALL, "np.pi = 3")))
+    for head, check in ((NUMPY, "'pandas' not in sys.modules"), (ALL, "np.pi > 3")):
+        assert heavy.module(module(head, "assert " + check))["outcome"] == "passed"
+
+
+def printed(runner: jobrun.Runner, value: str, text: str, *options: str) -> list[str]:
+    """What the module prints after "> ", with `value` for the key."""
+    choose(runner, value)
+    result = runner.module(text, "--arg", "-s", "--arg", "--tb=no", *options)
+    assert is_preloaded(result) == (value == "yes") and result["output"].count("test session starts") == 1
+    return re.findall(r"> (.*)", result["output"])
+
+
+def test_random_state(heavy: jobrun.Runner) -> None:
+    draw = "[print('>', each.random()) for each in (random, np.random, np.random.default_rng())]"
+    heavy.write("calc.py", ALL + "import random\n" + draw)
+    text = module("from calc import *\n" + draw, draw, "print('>', stats.norm.rvs())",
+                  "print('>', sympy.core.random.random())")
+    assert len({*printed(heavy, "yes", text), *printed(heavy, "yes", text)}) == 22
+    ours, ordinary = (printed(heavy, value, text, "--given", "--seed", "7") for value in ("yes", "no"))
+    assert len(ours) == 11 and ours[:-1] == ordinary[:-1]
+
+
+def test_modules_have_the_values_of_an_ordinary_import(heavy: jobrun.Runner) -> None:
+    """Finds values that a new version of a package takes from the process that imports it."""
+    text = module(ALL + """
+import pathlib, zlib
+for name, each in sorted(sys.modules.items()):
+    values = [(key, value) for key, value in vars(each).items() if isinstance(value, (str, int, float, pathlib.Path))]
+    if name != "logging":  # has the time of its import
+        print(">", name[-14:], "%x" % (zlib.crc32(ascii(sorted(values)).encode()) >> 8))
+print(">", zlib.crc32(ascii((warnings.filters, sorted(os.environ.items()), sorted(os.walk(os.environ["HOME"])))).encode()))
+""")
+    ours, ordinary = (set(printed(heavy, value, text, "--given", "--seed", "7")) for value in ("yes", "no"))
+    assert len(ours) > 1000 and ours == ordinary
+
+
+@pytest.mark.parametrize("limit_mib, used_mib, outcome, preloads", [
+    (600, 100, "passed", True), (600, 530, "oom", False), (600, 440, "passed", False), (220, 0, "passed", False)])
+def test_the_memory_limit(heavy: jobrun.Runner, limit_mib: int, used_mib: int, outcome: str, preloads: bool) -> None:
+    """The imports take about 130 MiB, and a fork is charged more than that."""
+    text = module(ALL, f"import time; data = np.ones({used_mib} << 17); time.sleep(1)")
+    for value in ("no", "yes"):
+        choose(heavy, value)
+        result = heavy.module(text, "--memory", limit_mib << 20)
+        assert (jobrun.cases(result)["test_it.py::test_0"] == "passed") == (outcome == "passed"), result
+    assert is_preloaded(result) == preloads
+
+
+def test_a_package_from_a_url_is_not_preloaded(tmp_path: pathlib.Path) -> None:
+    runner = runner_with(tmp_path, "numpy")
+    (next(runner.env.glob("lib/*/site-packages/numpy-*.dist-info")) / "direct_url.json").write_text("{}")
+    assert not is_preloaded(runner.module(module(NUMPY)))
+
+
+@pytest.mark.parametrize("words", ["calc", "--once", "numpy.f2py.__main__", "LD_PRELOAD=x numpy", "numpy", ""])
+def test_a_forged_request_ends_as_any_forged_record(heavy: jobrun.Runner, words: str) -> None:
+    result = heavy.module(module(f"os.write(1000, b'preload {words}')", "pass"))
+    assert result["outcome"] != "passed" and result["blame"] == "project", result
+
+
+def list_servers(program: jobrun.Served) -> Iterator[bytes]:
+    for pid, _ in Processes().below(program.process.pid):
+        try:
+            words = pathlib.Path(f"/proc/{pid}/cmdline").read_bytes().split(b"\0")
+        except OSError:
+            continue
+        if b"--preload" in words:
+            yield words[-2]
+
+
+@pytest.mark.parametrize("option, value, left", [("--preload-bytes", 1 << 30, {b"numpy", b"numpy.fft"}),
+                                                 ("--preload-bytes", 80 << 20, {b"numpy.fft"}),
+                                                 ("--preload-bytes", 1, set()), ("--preload-idle-ms", 300, set())])
+def test_idle_servers_end(heavy: jobrun.Runner, option: str, value: int, left: set[bytes]) -> None:
+    program = jobrun.Served([*heavy.command(), option, str(value), "--tree", str(heavy.tree)])
+    for head in (NUMPY, "import numpy.fft"):
+        heavy.write("test_it.py", module(head))
+        assert is_preloaded(program.ask(["--module", "test_it.py"])[0])
+    heavy.write("test_it.py", "")
+    deadline = time.monotonic() + jobrun.LIMIT_S
+    while program.ask(["--module", "test_it.py"]) and set(list_servers(program)) != left:  # a job turns the loop
+        assert time.monotonic() < deadline
+    assert program.end() == 0
