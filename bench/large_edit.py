@@ -76,6 +76,8 @@ def run(arguments: list[str]) -> dict[str, tuple[float, float]]:
 
     with plain_venv.made([]) as (folder, python):
         os.chmod(folder, 0o755)
+        # A distribution's patched copies of these would be sent along, and the small tree would not be small.
+        subprocess.run([python, "-m", "pip", "uninstall", "-qy", "pip", "setuptools"], check=True)
         write_tree(pathlib.Path(folder, "small"), modules=20, tables=0, pictures=0)
         write_tree(pathlib.Path(folder, "large"), modules=2000, tables=3000, pictures=40)
         with Mesh(f"{folder}/mesh", options.nodes, ["--slots", "2"]) as mesh:

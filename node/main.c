@@ -8,6 +8,7 @@
 #include "node/store/backup.h"
 #include "node/store/verify.h"
 #include "proto/base/mem.h"
+#include "runner/cache/cache_share.h"
 #include "runner/child/forkserver.h"
 #include "runner/env/describe.h"
 #include "runner/env/env.h"
@@ -45,6 +46,7 @@ static const struct helper helpers[] = {
     {"env", helper_env_main, true},
     {"intake", helper_intake_main, false},
     {"materialise", helper_materialise_main, false},
+    {"share", helper_share_main, false},
     {"fetch", helper_fetch_main, false},
     {"status", helper_status_main, false},
     {"password", helper_password_main, false},

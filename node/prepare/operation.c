@@ -6,7 +6,7 @@
 
 bool operation_is_pending(const struct operation *self)
 {
-    return self->job || self->ticket || self->materialise;
+    return self->job || self->ticket || self->materialise || self->helper;
 }
 
 static void on_job(void *arg, struct job *job, struct job_result *result)
@@ -47,7 +47,7 @@ static void on_tree(void *arg, const struct err *err)
     struct operation *self = arg;
     assert(self->materialise);
     self->materialise = NULL;
-    self->done(self->arg, &(struct operation_end){.unpack_error = err});
+    self->done(self->arg, &(struct operation_end){.helper_error = err});
 }
 
 int operation_unpack(struct operation *self, struct event_base *base,
@@ -56,6 +56,23 @@ int operation_unpack(struct operation *self, struct event_base *base,
     assert(!operation_is_pending(self));
     self->materialise = materialise_start(base, spec, on_tree, self, err);
     return self->materialise ? 0 : (int)err->code;
+}
+
+static void on_helper(void *arg, int rc, const struct buf *out, const struct err *err)
+{
+    (void)out;
+    struct operation *self = arg;
+    assert(self->helper);
+    self->helper = NULL;
+    self->done(self->arg, &(struct operation_end){.helper_error = rc ? err : NULL});
+}
+
+int operation_start_helper(struct operation *self, struct event_base *base,
+                           const struct helper_spec *spec, struct err *err)
+{
+    assert(!operation_is_pending(self));
+    self->helper = helper_start(base, spec, on_helper, self, err);
+    return self->helper ? 0 : (int)err->code;
 }
 
 void operation_cancel(struct operation *self)
@@ -70,6 +87,8 @@ void operation_fini(struct operation *self)
 {
     if (self->materialise)
         materialise_cancel(steal_ptr(&self->materialise));
+    if (self->helper)
+        helper_drop(steal_ptr(&self->helper));
     if (self->ticket)
         env_cancel(steal_ptr(&self->ticket));
 }

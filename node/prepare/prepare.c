@@ -126,6 +126,7 @@ static void close_item(struct prepare_work *work)
         prepare_remove(work->host, output->fresh);
     free(output->path);
     free(output->fresh);
+    free(output->origin);
     *output = (struct prepare_output){0};
 }
 
@@ -358,6 +359,15 @@ static void keep_request(struct prepare_work *work, const struct prepare_spec *s
         (void)variables_take(&work->secrets, spec->secrets->bytes, spec->secrets->len);
 }
 
+static void keep_base(struct prepare_work *work, const struct prepare_spec *spec)
+{
+    assert(!spec->overlay_path);
+    work->base.bundle = spec->base.bundle;
+    work->base.bundle_path = mem_strdup(spec->base_path);
+    work->base.unit = units_hold(work, unit_name(&spec->base.tree, NULL, NULL));
+    work->base.src = mem_printf("%s/src", work->base.unit);
+}
+
 struct prepared *prepare_start(struct prepare_host *host, const struct prepare_spec *spec,
                                prepare_done_fn *done, void *arg)
 {
@@ -382,6 +392,8 @@ struct prepared *prepare_start(struct prepare_host *host, const struct prepare_s
                                             spec->req ? spec->req->grading : NULL));
     work->src = mem_printf("%s/src", work->unit);
     work->settings = mem_printf("%s/settings", work->unit);
+    if (spec->base_path)
+        keep_base(work, spec);
     work->done = done;
     work->arg = arg;
     work->state = PREPARE_DUE;
@@ -471,8 +483,12 @@ void prepare_free(struct prepared *self_owned)
     free(work->unit);
     free(work->src);
     free(work->settings);
+    free(work->base.bundle_path);
+    free(work->base.unit);
+    free(work->base.src);
     free(work->output.path);
     free(work->output.fresh);
+    free(work->output.origin);
     free(work->failure.message);
     free(work->failure.log);
     answers_fini(&work->answers);

@@ -49,6 +49,7 @@ enum prepare_state {
 struct prepare_output {
     char *path;   /* NULL: the item has none */
     char *fresh;  /* the temporary folder that is being filled; or NULL */
+    char *origin; /* the output with which it shares files; or NULL */
     bool is_kept; /* `path` was found, or `fresh` was renamed to it */
 };
 
@@ -57,6 +58,15 @@ struct prepare_failure {
     char *message;
     char *log; /* the installer's; or NULL */
     bool lists_modules;
+};
+
+/* The base of a patched tree has a unit of its own. Owns its texts; all are NULL without a patch.
+ */
+struct prepare_base {
+    struct hash bundle;
+    char *bundle_path;
+    char *unit;
+    char *src;
 };
 
 struct prepare_work {
@@ -75,13 +85,14 @@ struct prepare_work {
     char *overlay_path;
     struct hash bundle;
     struct hash overlay;
+    struct prepare_base base;
     char **given; /* test modules that came with the overlay */
     size_t given_count;
     struct doc_words given_files; /* its other Python files; only with a set-up command */
     bool has_formats;
     bool compares;         /* the overlay with the project */
     bool keeps_own;        /* the project's folder of tests */
-    bool has_given_tests; /* the request has, though this tree may not */
+    bool has_given_tests;  /* the request has, though this tree may not */
     bool has_real_runners; /* doc_has_real_runners() */
     bool is_search;
     const char *placement; /* the rules of placement.h; or NULL */

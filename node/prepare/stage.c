@@ -127,14 +127,25 @@ void stage_hash_words(struct hash_state *state, const char *const *words, size_t
         hash_update(state, words[i], strlen(words[i]) + 1);
 }
 
-char *stage_layer_key(const struct prepare_work *work, const char *kind)
+static char *layer_key(const struct prepare_work *work, const char *unit, const char *tree,
+                       const char *kind)
 {
     assert(work->self.env);
-    owned_mem char *names = mem_printf("%s%s", work->project, work->tree ? work->tree : "");
+    owned_mem char *names = mem_printf("%s%s", work->project, tree);
     struct hash hash = hash_of(names, strlen(names));
     char name[HASH_HEX];
-    return mem_printf("%s/%s-%.32s-%.16s", work->unit, kind, work->self.env->key,
-                      hash_hex(&hash, name));
+    return mem_printf("%s/%s-%.32s-%.16s", unit, kind, work->self.env->key, hash_hex(&hash, name));
+}
+
+char *stage_layer_key(const struct prepare_work *work, const char *kind)
+{
+    return layer_key(work, work->unit, work->tree ? work->tree : "", kind);
+}
+
+char *stage_base_layer_key(const struct prepare_work *work, const char *kind)
+{
+    assert(work->base.unit);
+    return layer_key(work, work->base.unit, "", kind);
 }
 
 void stage_name_output(struct prepare_work *work)
@@ -159,7 +170,7 @@ int stage_keep_output(struct prepare_work *work, struct err *err)
     assert(output->fresh && !output->is_kept);
     if (rename(output->fresh, output->path) == 0) {
         mem_free_at(&output->fresh);
-        units_record(work->host, output->path);
+        units_record(work->host, output->path, output->origin);
     } else if (errno != EEXIST && errno != ENOTEMPTY) {
         return err_set(err, ERR_IO, "keep %s: %m", output->path);
     }
@@ -171,7 +182,7 @@ int stage_keep_file(const struct prepare_work *work, const struct buf *content, 
 {
     int rc = cache_write_file(work->output.path, buf_str(content), content->len, 0644, err);
     if (rc == 0)
-        units_record(work->host, work->output.path);
+        units_record(work->host, work->output.path, NULL);
     return rc;
 }
 
@@ -238,6 +249,13 @@ enum stage_result stage_start_job(struct prepare_work *work, const struct job_sp
     if (operation_start_job(&work->operation, work->host->config.engine, spec, &err))
         return stage_fail(work, BLAME_CLUSTER, "%s", err.text);
     return STAGE_PENDING;
+}
+
+int stage_start_helper(struct prepare_work *work, const char *const *argv, struct err *err)
+{
+    const struct helper_spec spec = {
+        .program = work->host->program, .argv = argv, .answer_max = REPORT_MAX};
+    return operation_start_helper(&work->operation, work->host->config.base, &spec, err);
 }
 
 json_t *stage_read_report(const struct job_result *result)

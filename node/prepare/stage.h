@@ -87,6 +87,9 @@ void stage_hash_words(struct hash_state *state, const char *const *words, size_t
  * output may contain the paths of both. Returns owned. */
 char *stage_layer_key(const struct prepare_work *work, const char *kind);
 
+/* The key that this layer has in a preparation of the base alone, without set-up commands. */
+char *stage_base_layer_key(const struct prepare_work *work, const char *kind);
+
 /* Chooses `work->output.fresh`. The driver removes that folder unless the stage keeps it. */
 void stage_name_output(struct prepare_work *work);
 
@@ -110,6 +113,10 @@ struct job_spec stage_job(struct prepare_work *work, enum job_kind kind, const s
 
 /* Returns STAGE_PENDING, or fails with STAGE_BROKEN. */
 enum stage_result stage_start_job(struct prepare_work *work, const struct job_spec *spec);
+
+/* Starts a helper whose response is not needed. `argv` and the errors are as in helper.h. */
+int stage_start_helper(struct prepare_work *work, const char *const *argv,
+                       struct err *err) ERR_CHECKED;
 
 /* The JSON that a job returned, owned; NULL if it is invalid or larger than 64 KiB. */
 json_t *stage_read_report(const struct job_result *result);

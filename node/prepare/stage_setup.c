@@ -2,7 +2,10 @@
  * (runner/harness/commands.py). A layer could not remove files, so the whole tree that they leave
  * is stored, and replaces the unpacked one:
  *
- *   DIR/<unit>/set-up-<hash of all that the commands see>/ */
+ *   DIR/<unit>/set-up-<hash of all that the commands see>/
+ *
+ * In a patched tree, the files that the commands left alone then become links to the unpacked ones.
+ */
 #include "node/prepare/stage.h"
 
 #include "proto/base/mem.h"
@@ -112,10 +115,27 @@ static enum stage_result fail(struct prepare_work *work, const char *why, struct
     return STAGE_DONE;
 }
 
+static enum stage_result keep(struct prepare_work *work)
+{
+    struct err err = ERR_INIT;
+    return stage_keep_output(work, &err) ? stage_fail_modules(work, BLAME_CLUSTER, err.text)
+                                         : STAGE_DONE;
+}
+
+/* Links only save room, so the tree is also kept if the helper fails. */
+static enum stage_result share(struct prepare_work *work)
+{
+    struct err err = ERR_INIT;
+    const char *const argv[] = {"share", "equal", work->output.fresh, work->src, NULL};
+    work->output.origin = mem_strdup(work->src);
+    return stage_start_helper(work, argv, &err) ? keep(work) : STAGE_PENDING;
+}
+
 static enum stage_result finish(struct prepare_work *work, const struct operation_end *end)
 {
     struct job_result *job = end->job;
-    struct err err = ERR_INIT;
+    if (!job)
+        return keep(work);
     if (job->verdict.outcome != OUTCOME_PASSED) {
         owned_mem char *why = mem_printf("the set-up command: %s", job->verdict.message);
         return job->verdict.blame == BLAME_CLUSTER ? stage_fail_modules(work, BLAME_CLUSTER, why)
@@ -126,9 +146,9 @@ static enum stage_result finish(struct prepare_work *work, const struct operatio
     const char *fault = json_in_str(report, "fault", report ? NULL : "the set-up gave no response");
     if (error)
         return fail(work, error, &job->output.kept);
-    if (fault || stage_keep_output(work, &err))
-        return stage_fail_modules(work, BLAME_CLUSTER, fault ? fault : err.text);
-    return STAGE_DONE;
+    if (fault)
+        return stage_fail_modules(work, BLAME_CLUSTER, fault);
+    return work->base.src ? share(work) : keep(work);
 }
 
 const struct stage stage_setup = {

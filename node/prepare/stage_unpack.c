@@ -1,4 +1,5 @@
-/* stage_unpack: unpacks the bundle to DIR/<unit>/src, with the instructor's tests laid over it. */
+/* stage_unpack: unpacks the bundle to DIR/<unit>/src, with the instructor's tests laid over it.
+ * A patched tree has two items: first the base in its own unit, then links to it with the patch. */
 #include "node/prepare/stage.h"
 
 #include "node/prepare/units.h"
@@ -44,17 +45,32 @@ static void read_clashes(struct prepare_work *work)
     work->self.lost_tests = lost && !work->keeps_own ? mem_strdup(lost) : NULL;
 }
 
-static size_t always(const struct prepare_work *work)
+static size_t count(const struct prepare_work *work) { return work->base.src ? 2 : 1; }
+
+static bool is_base(const struct prepare_work *work)
 {
-    (void)work;
-    return 1;
+    return work->base.src && work->order.item == 0;
 }
 
-static char *key(struct prepare_work *work) { return mem_strdup(work->src); }
+static const char *unit_of(const struct prepare_work *work)
+{
+    return is_base(work) ? work->base.unit : work->unit;
+}
+
+static char *key(struct prepare_work *work)
+{
+    return mem_strdup(is_base(work) ? work->base.src : work->src);
+}
+
+static char *settings_path(const struct prepare_work *work)
+{
+    return mem_printf("%s/settings", unit_of(work));
+}
 
 static bool load(struct prepare_work *work)
 {
-    (void)utimensat(AT_FDCWD, work->unit, NULL, 0); /* the least recently used is evicted first */
+    (void)utimensat(AT_FDCWD, unit_of(work), NULL,
+                    0); /* the least recently used is evicted first */
     read_clashes(work);
     return true;
 }
@@ -63,6 +79,7 @@ static enum stage_result start(struct prepare_work *work)
 {
     struct err err = ERR_INIT;
     owned_mem char *clashes = clashes_path(work);
+    owned_mem char *settings = settings_path(work);
     stage_name_output(work);
     struct materialise_spec spec = {.bundle_path = work->bundle_path,
                                     .bundle = work->bundle,
@@ -72,10 +89,17 @@ static enum stage_result start(struct prepare_work *work)
                                     .reserves = work->given_count > 0 && work->has_real_runners,
                                     .placement = work->placement,
                                     .clashes_path = clashes,
-                                    .settings_dir = work->settings,
+                                    .settings_dir = settings,
                                     .out_dir = work->output.fresh,
                                     .program = work->host->program};
-    if (file_make_dirs(work->unit, 0755, &err) ||
+    if (is_base(work)) {
+        spec.bundle_path = work->base.bundle_path;
+        spec.bundle = work->base.bundle;
+    } else if (work->base.src) {
+        spec.base_path = work->base.bundle_path;
+        spec.base_dir = work->output.origin = mem_strdup(work->base.src);
+    }
+    if (file_make_dirs(unit_of(work), 0755, &err) ||
         operation_unpack(&work->operation, work->host->config.base, &spec, &err))
         return stage_fail(work, BLAME_CLUSTER, "%s", err.text);
     return STAGE_PENDING;
@@ -84,18 +108,19 @@ static enum stage_result start(struct prepare_work *work)
 static enum stage_result finish(struct prepare_work *work, const struct operation_end *end)
 {
     struct err err = ERR_INIT;
-    if (end->unpack_error)
-        return stage_fail(work, BLAME_CLUSTER, "%s", end->unpack_error->text);
+    if (end->helper_error)
+        return stage_fail(work, BLAME_CLUSTER, "%s", end->helper_error->text);
     if (stage_keep_output(work, &err))
         return stage_fail(work, BLAME_CLUSTER, "the tree of %s: %s", work->project, err.text);
     owned_mem char *clashes = clashes_path(work);
     if (clashes && file_exists(clashes))
-        units_record(work->host, clashes);
-    if (file_exists(work->settings))
-        units_record(work->host, work->settings);
+        units_record(work->host, clashes, NULL);
+    owned_mem char *settings = settings_path(work);
+    if (file_exists(settings))
+        units_record(work->host, settings, NULL);
     read_clashes(work);
     return STAGE_DONE;
 }
 
 const struct stage stage_unpack = {
-    .count = always, .key = key, .load = load, .start = start, .finish = finish};
+    .count = count, .key = key, .load = load, .start = start, .finish = finish};

@@ -38,6 +38,7 @@ struct task {
     struct unit *unit;
     char *dir;
     char *output; /* gets a manifest; NULL in a check of `dir` */
+    char *origin; /* or NULL */
     cache_checked_fn *done;
     void *arg;
     uint64_t bytes;
@@ -170,8 +171,9 @@ void prepare_host_forget(struct prepare_host *self, const struct hash *tree)
 static bool run_task(struct pool_job *job)
 {
     struct task *task = (struct task *)job;
-    task->rc = task->output ? cache_manifest_write(task->output, OUTPUT_MAX_BYTES, &task->err)
-                            : cache_verify_tree(task->dir, &task->bytes, &task->err);
+    task->rc = task->output
+                   ? cache_manifest_derive(task->output, task->origin, OUTPUT_MAX_BYTES, &task->err)
+                   : cache_verify_tree(task->dir, &task->bytes, &task->err);
     return false;
 }
 
@@ -215,6 +217,7 @@ static void on_task(struct pool_job *job)
         task->done(task->arg, task->bytes);
     free(task->dir);
     free(task->output);
+    free(task->origin);
 }
 
 static void submit(struct prepare_host *self, const char *dir, const struct task *spec)
@@ -244,14 +247,17 @@ bool units_admit(struct prepare_work *work, const char *output)
     return unit->state != UNIT_CHECKING;
 }
 
-void units_record(struct prepare_host *self, const char *output)
+void units_record(struct prepare_host *self, const char *output, const char *origin)
 {
     owned_mem char *dir = dir_around(self, output);
     if (!dir)
         return;
     struct unit *unit = find(self, dir);
     assert(unit && unit->state != UNIT_CHECKING);
-    submit(self, dir, &(struct task){.unit = unit, .output = mem_strdup(output)});
+    submit(self, dir,
+           &(struct task){.unit = unit,
+                          .output = mem_strdup(output),
+                          .origin = origin ? mem_strdup(origin) : NULL});
 }
 
 bool prepare_host_check(struct prepare_host *self, const struct hash *tree, cache_checked_fn *done,

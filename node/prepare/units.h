@@ -15,8 +15,9 @@ void units_release(struct prepare_work *work);
  * checked; at the end, a work in PREPARE_CHECKING becomes PREPARE_DUE and is woken. */
 bool units_admit(struct prepare_work *work, const char *output);
 
-/* Writes the manifest of a new output in an admitted folder, in the background. */
-void units_record(struct prepare_host *self, const char *output);
+/* Writes the manifest of a new output in an admitted folder, in the background. `origin` is the
+ * earlier output with which it shares files; or NULL. */
+void units_record(struct prepare_host *self, const char *output, const char *origin);
 
 /* Says whether damage was found in a held folder after it had been admitted. */
 bool units_are_damaged(const struct prepare_work *work);

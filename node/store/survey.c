@@ -13,6 +13,7 @@
 #include <time.h>
 
 #define BLOB_FOLDERS 256
+#define SHARERS_MAX  16 /* limits the number of trees, each of which the sweep reads in full */
 
 struct survey {
     struct disk_job job;
@@ -76,7 +77,13 @@ static void look_through(struct survey *self, const char *path, enum keep_group 
         closedir(folder);
 }
 
-/* What several trees have in common by links counts with each: it is gone when all of them are. */
+/* A file's blocks are divided among its links. */
+static uint64_t share_of(const struct stat *file)
+{
+    uint64_t links = S_ISDIR(file->st_mode) || file->st_nlink == 0 ? 1 : file->st_nlink;
+    return (uint64_t)file->st_blocks * 512 / (links < SHARERS_MAX ? links : SHARERS_MAX);
+}
+
 static uint64_t measure(const char *tree)
 {
     owned_mem char *path = mem_strdup(tree);
@@ -84,7 +91,7 @@ static uint64_t measure(const char *tree)
     uint64_t bytes = 0;
     for (const FTSENT *entry; walk && (entry = fts_read(walk)) != NULL;)
         if (entry->fts_info != FTS_DP && entry->fts_info != FTS_NS && entry->fts_info != FTS_ERR)
-            bytes += (uint64_t)entry->fts_statp->st_blocks * 512;
+            bytes += share_of(entry->fts_statp);
     if (walk)
         fts_close(walk);
     return bytes;

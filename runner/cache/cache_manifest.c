@@ -25,6 +25,8 @@ struct walk {
     size_t matched; /* bytes of the manifest, in a check */
     uint64_t bytes; /* of all content so far */
     uint64_t max_bytes;
+    int origin_fd;
+    const char *origin_lines; /* the rest of the origin's manifest; NULL without an origin */
 };
 
 struct sum {
@@ -73,6 +75,27 @@ static char kind_of(mode_t mode)
     return S_ISDIR(mode) ? 'd' : 'o';
 }
 
+/* Both manifests are in the same order, so the origin's is read once. */
+static bool copy_line(struct walk *self, const FTSENT *entry, struct buf *out)
+{
+    const char *path = entry->fts_path + strlen(self->root) + 1;
+    size_t len = strlen(path);
+    struct stat info;
+    if (fstatat(self->origin_fd, path, &info, AT_SYMLINK_NOFOLLOW) ||
+        info.st_ino != entry->fts_statp->st_ino || info.st_dev != entry->fts_statp->st_dev)
+        return false;
+    for (const char *end; (end = strchr(self->origin_lines, '\n')) != NULL;) {
+        const char *line = self->origin_lines;
+        size_t line_len = (size_t)(end - line);
+        self->origin_lines = end + 1;
+        if (line_len == PATH_COLUMN + strlen("./") + len && memcmp(end - len, path, len) == 0) {
+            buf_append(out, line, line_len + 1);
+            return true;
+        }
+    }
+    return false;
+}
+
 static int visit(struct walk *self, const FTSENT *entry, struct err *err)
 {
     int info = entry->fts_info;
@@ -81,13 +104,16 @@ static int visit(struct walk *self, const FTSENT *entry, struct err *err)
         return 0;
     if (info == FTS_DNR || info == FTS_ERR || info == FTS_NS)
         return fail_to_read(entry->fts_path, entry->fts_errno, err);
+    owned_buf line = BUF_INIT;
+    if (info == FTS_F && entry->fts_level > 0 && self->origin_lines &&
+        copy_line(self, entry, &line))
+        return self->take(self, &line, err);
     if (info == FTS_F && self->bytes + (uint64_t)entry->fts_statp->st_size > self->max_bytes)
         return err_set(err, ERR_TOO_LARGE, "%s is too large for a manifest", self->root);
     int code = info == FTS_F || info == FTS_SL ? sum_content(entry, &sum) : 0;
     if (code)
         return fail_to_read(entry->fts_path, code, err);
     self->bytes += sum.bytes;
-    owned_buf line = BUF_INIT;
     buf_printf(&line, "%c %08" PRIx32 " %012" PRIu64 " .%s\n", kind_of(entry->fts_statp->st_mode),
                sum.crc, sum.bytes, entry->fts_path + strlen(self->root));
     return self->take(self, &line, err);
@@ -141,10 +167,24 @@ static int append_line(struct walk *self, const struct buf *line, struct err *er
 
 int cache_manifest_write(const char *path, uint64_t max_bytes, struct err *err)
 {
+    return cache_manifest_derive(path, NULL, max_bytes, err);
+}
+
+int cache_manifest_derive(const char *path, const char *origin, uint64_t max_bytes, struct err *err)
+{
+    owned_mem char *origin_name = origin ? cache_manifest_path(origin) : NULL;
+    owned_buf known = BUF_INIT;
+    owned_fd int fd = origin ? open(origin, O_PATH | O_DIRECTORY | O_CLOEXEC) : -1;
+    if (origin && (fd < 0 || file_read(origin_name, MANIFEST_MAX, &known, NULL)))
+        return err_set(err, ERR_UNAVAILABLE, "%s has no manifest", origin);
     owned_mem char *name = cache_manifest_path(path);
     owned_buf text = BUF_INIT;
-    struct walk walk = {
-        .root = path, .take = append_line, .manifest = &text, .max_bytes = max_bytes};
+    struct walk walk = {.root = path,
+                        .take = append_line,
+                        .manifest = &text,
+                        .max_bytes = max_bytes,
+                        .origin_fd = fd,
+                        .origin_lines = known.data};
     int rc = walk_all(&walk, err);
     buf_puts(&text, LAST_LINE);
     return rc ? rc : cache_write_file(name, text.data, text.len, 0644, err);

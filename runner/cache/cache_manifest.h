@@ -7,7 +7,7 @@
  *
  * The columns are the kind (d folder, f file, x program, l link, o other), the CRC-32C and size of
  * the content, and the path. Owners and times are left out, so a copy of a data folder is sound. A
- * check generates the lines again and compares bytes; nothing parses a manifest.
+ * check generates the lines again and compares bytes.
  *
  * Nothing is synced: a power cut leaves a difference like any other damage. The functions block,
  * follow no link, and may run in any thread. */
@@ -27,6 +27,12 @@ char *cache_manifest_path(const char *path);
 /* Writes or replaces the manifest of `path`. Errors: ERR_TOO_LARGE the files have more than
  * `max_bytes`; ERR_CORRUPT one cannot be read; ERR_UNAVAILABLE; ERR_IO. */
 int cache_manifest_write(const char *path, uint64_t max_bytes, struct err *err) ERR_CHECKED;
+
+/* The same for a folder that has hard links to the same paths in the folder `origin`, which may be
+ * NULL. Their lines are copied from the origin's manifest, so that earlier damage is still found.
+ */
+int cache_manifest_derive(const char *path, const char *origin, uint64_t max_bytes,
+                          struct err *err) ERR_CHECKED;
 
 /* Compares `path` with its manifest, and adds the bytes that it read to `*bytes`. Added entries are
  * damage, except in __pycache__, where Python writes if no sandbox prevents it.

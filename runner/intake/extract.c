@@ -5,6 +5,7 @@
 #include "runner/intake/intake.h"
 #include "runner/intake/layout_internal.h"
 #include "runner/intake/name.h"
+#include "runner/intake/patch.h"
 #include "runner/intake/reserved.h"
 
 #include <dirent.h>
@@ -276,6 +277,45 @@ int extract_bundle(struct extract *self, int fd, const struct hash *want, struct
     if (!rc)
         rc = bundle_reader_end(&reader, want, err);
     bundle_reader_fini(&reader);
+    return rc;
+}
+
+/* Removes a path of the base, or records an entry as if it had been written. */
+static int follow_row(struct extract *self, const struct listing_row *row, struct err *err)
+{
+    const char *base = basename(row->path);
+    bool is_removed = row->kind == LISTING_REMOVED;
+    if (!is_removed && row->kind != LISTING_FOLDER) {
+        if (strcmp(base, "testmesh.ini") == 0)
+            opt_list_add(&self->settings, row->path);
+        return 0;
+    }
+    struct tar_item item = {.kind = ARCHIVE_FILE};
+    snprintf(item.path, sizeof item.path, "%s", row->path);
+    int rc = check_item(self, &item, err);
+    if (!rc)
+        rc = enter_folder(self, item.path, &base, err);
+    if (rc)
+        return rc;
+    return is_removed ? make_way(self, &item, base, err) : make_folder(self, item.path, base, err);
+}
+
+int extract_patch(struct extract *self, int base_fd, int fd, const struct hash *want,
+                  struct err *err)
+{
+    owned_patched tree;
+    int rc = patched_open(&tree, base_fd, fd, err);
+    const struct listing *patch = &tree.own[PATCHED_PATCH];
+    self->replace = true;
+    for (size_t i = patch->count; !rc && i-- > 0;) /* a folder's content first */
+        if (patch->rows[i].kind == LISTING_REMOVED &&
+            listing_find(&tree.own[PATCHED_BASE], patch->rows[i].path))
+            rc = follow_row(self, &patch->rows[i], err);
+    if (!rc)
+        rc = extract_bundle(self, fd, want, err);
+    opt_list_fini(&self->settings);
+    for (size_t i = 0; !rc && i < tree.merged.count; i++)
+        rc = follow_row(self, &tree.merged.rows[i], err);
     return rc;
 }
 

@@ -36,6 +36,11 @@ void extract_close(struct extract *self);
 int extract_bundle(struct extract *self, int fd, const struct hash *want,
                    struct err *err) ERR_CHECKED;
 
+/* The same for a patch (patch.h), in a folder that has the tree of the bundle in `base_fd`. Files
+ * are replaced, never written to. `settings` then covers the whole tree. */
+int extract_patch(struct extract *self, int base_fd, int fd, const struct hash *want,
+                  struct err *err) ERR_CHECKED;
+
 /* Gives every folder the fixed time; last, since each new file changes its folder's. */
 int extract_finish(struct extract *self, struct err *err) ERR_CHECKED;
 

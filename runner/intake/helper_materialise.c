@@ -1,6 +1,7 @@
 /* The helper that turns a bundle, and perhaps one laid over it, into a tree on disk. */
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
+#include "runner/cache/cache_share.h"
 #include "runner/intake/bundle_walk.h"
 #include "runner/intake/clashes.h"
 #include "runner/intake/extract.h"
@@ -38,6 +39,9 @@ struct task {
     struct opt_list notes;
     struct placement *placement; /* or NULL */
     const char *settings_dir;    /* or NULL */
+    const char *base_path;       /* or NULL */
+    const char *base_dir;
+    int base_fd;
     struct json_out answer;
 };
 
@@ -63,6 +67,16 @@ static int make_temporary(struct task *self, struct err *err)
         return err_set(err, ERR_IO, "make %s: %m", self->temporary);
     self->made = true;
     return 0;
+}
+
+/* Comes before lockin(), which hides the base. No byte of a bundle is read yet. */
+static int link_base(struct task *self, struct err *err)
+{
+    self->base_fd = open(self->base_path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
+    if (self->base_fd < 0)
+        return err_set(err, errno == ENOENT ? ERR_NOT_FOUND : ERR_IO, "open %s: %m",
+                       self->base_path);
+    return cache_share_all(self->base_dir, self->temporary, err);
 }
 
 static int enter_parent(const struct task *self, struct err *err)
@@ -129,7 +143,9 @@ static int write_tree(struct task *self, struct err *err)
         extract.replace = i > 0;
         extract.replaces_tests = i > 0 && self->replaces_tests;
         extract.size_bytes = extract.item_count = 0;
-        rc = extract_bundle(&extract, self->layers[i].fd, &self->layers[i].hash, err);
+        const struct layer *layer = &self->layers[i];
+        rc = self->base_path ? extract_patch(&extract, self->base_fd, layer->fd, &layer->hash, err)
+                             : extract_bundle(&extract, layer->fd, &layer->hash, err);
         if (rc)
             err_wrap(err, "%s", self->layers[i].path);
         else if (self->settings_dir)
@@ -165,9 +181,11 @@ static int run(struct task *self, struct err *err)
         return 0;
     int rc = open_layers(self, err);
     if (!rc)
-        rc = enter_parent(self, err);
-    if (!rc)
         rc = make_temporary(self, err);
+    if (!rc && self->base_path)
+        rc = link_base(self, err);
+    if (!rc)
+        rc = enter_parent(self, err);
     if (!rc && self->placement)
         rc = place(self, err);
     if (!rc)
@@ -197,6 +215,11 @@ static bool parse_arguments(struct task *self, int argc, char **argv)
         self->settings_dir = argv[at + 1][0] ? argv[at + 1] : NULL;
         at += 2;
     }
+    if (argc > at + 2 && strcmp(argv[at], "--base") == 0) {
+        self->base_path = argv[at + 1][0] ? argv[at + 1] : NULL;
+        self->base_dir = argv[at + 2];
+        at += 3;
+    }
     self->compares = argc > at && strcmp(argv[at], "--compare") == 0;
     at += self->compares || (argc > at && strcmp(argv[at], "--no-compare") == 0);
     self->reserves = argc > at && strcmp(argv[at], "--reserve") == 0;
@@ -217,9 +240,9 @@ static bool parse_arguments(struct task *self, int argc, char **argv)
 
 int helper_materialise_main(int argc, char **argv)
 {
-    struct task task = {.limits = ARCHIVE_LIMITS_DEFAULT};
+    struct task task = {.limits = ARCHIVE_LIMITS_DEFAULT, .base_fd = -1};
     if (!parse_arguments(&task, argc, argv)) {
-        fputs("usage: materialise [--limits N,...] [--placement RULES] [--settings DIR] [--compare] [--reserve] [--replace-tests] OUT_DIR BUNDLE HASH [OVERLAY HASH]\n", stderr);
+        fputs("usage: materialise [--limits N,...] [--placement RULES] [--settings DIR] [--base BUNDLE DIR] [--compare] [--reserve] [--replace-tests] OUT_DIR BUNDLE HASH [OVERLAY HASH]\n", stderr);
         return 2;
     }
     umask(022);
@@ -235,6 +258,7 @@ int helper_materialise_main(int argc, char **argv)
         fprintf(stderr, "%s is left behind\n", task.temporary);
     for (size_t i = 0; i < task.layer_count; i++)
         mem_close_at(&task.layers[i].fd);
+    mem_close_at(&task.base_fd);
     free(task.temporary);
     opt_list_fini(&task.notes);
     placement_free(task.placement);

@@ -7,7 +7,11 @@
 
 struct materialise_spec {
     const char *bundle_path;
-    struct hash bundle;       /* checked while reading */
+    struct hash bundle; /* checked while reading */
+    /* If not NULL, the bundle is a patch (patch.h) to this one, which is unpacked in `base_dir`.
+     * The new tree shares the unchanged files with that folder, and has no overlay. */
+    const char *base_path;
+    const char *base_dir;
     const char *overlay_path; /* laid over it, files replace; NULL for none */
     struct hash overlay;
     bool replaces_tests; /* a folder of tests at the overlay's top takes the place of the one there,

@@ -99,7 +99,7 @@ struct job_script {
     bool is_stderr_apart;  /* else both streams are one, in the order in which they were written */
 };
 
-#define JOB_LAYERS_MAX 5
+#define JOB_LAYERS_MAX 6
 #define JOB_ARGS_MAX   512
 
 /* One row of the instructor's points: a test function (a pattern as after "::", "test_add" or

@@ -17,7 +17,7 @@
 #include <sys/types.h>
 
 #define ENGINE_TICK_MS   100
-#define JOB_FDS_MAX      14
+#define JOB_FDS_MAX      15
 #define JOB_STATUS_BYTES 600
 
 struct slot {

@@ -8,6 +8,7 @@
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
 #include "runner/env/env_uv.h"
+#include "runner/intake/helper.h"
 #include "runner/intake/materialise.h"
 #include "runner/languages/languages.h"
 #include "runner/services/installed.h"
@@ -20,6 +21,7 @@ static struct fake {
     void (*job_done)(void *arg, struct job *job, struct job_result *result);
     env_done_fn *env_done;
     materialise_done_fn *tree_done;
+    helper_done_fn *helper_done; /* is called through `tree_done` */
     void *arg;
     enum job_kind kind;
     unsigned slot;
@@ -154,6 +156,23 @@ void materialise_cancel(struct materialise *self)
     assert(self && fake.tree_done);
     fake.tree_done = NULL;
 }
+
+static void fake_end_helper(void *arg, const struct err *err)
+{
+    fake.helper_done(arg, err ? (int)err->code : 0, NULL, err);
+}
+
+struct helper *helper_start(struct event_base *base, const struct helper_spec *spec,
+                            helper_done_fn *done, void *arg, struct err *err)
+{
+    (void)base, (void)spec, (void)err;
+    fake.tree_done = fake_end_helper;
+    fake.helper_done = done;
+    fake.arg = arg;
+    return (struct helper *)&fake;
+}
+
+void helper_drop(struct helper *self) { materialise_cancel((struct materialise *)self); }
 
 static inline void fake_end_tree(enum blame blame)
 {

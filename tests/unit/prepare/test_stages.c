@@ -56,6 +56,9 @@ static const struct {
     [ORDER_ROW_service_data] = {{1, BLAME_CLUSTER, 0}, {1, BLAME_CLUSTER, 0}, false},
     [ORDER_ROW_install] = {{1, BLAME_NONE, 1}, {1, BLAME_CLUSTER, 1}, false},
     [ORDER_ROW_setup] = {{1, BLAME_PROJECT, 1}, {2, BLAME_CLUSTER, 1}, false},
+    [ORDER_ROW_base_code] = {{1, BLAME_NONE, 1}, {1, BLAME_NONE, 1}, false},
+    [ORDER_ROW_kept_code] = {{1, BLAME_NONE, 1}, {1, BLAME_NONE, 1}, false},
+    [ORDER_ROW_changed] = {{1, BLAME_NONE, 1}, {1, BLAME_NONE, 1}, false},
     [ORDER_ROW_compile] = {{1, BLAME_NONE, 1}, {1, BLAME_NONE, 1}, false},
     [ORDER_ROW_static] = {{1, BLAME_NONE, 1}, {2, BLAME_NONE, 1}, false},
     [ORDER_ROW_collect] = {{1, BLAME_NONE, 1}, {2, BLAME_CLUSTER, 1}, false},
@@ -72,6 +75,7 @@ static struct world {
     const char *description;
     const char *asking; /* the description without answers; NULL: the same */
     bool is_search;
+    uint8_t patch; /* its number; 0: the base alone */
     struct prepared *prepared;
     bool is_second_half;
     bool has_ended;
@@ -99,6 +103,8 @@ static void start(void)
     static const struct doc_search search = {.rounds = 1};
     struct prepare_spec spec = {.project = "p",
                                 .bundle_path = "bundle",
+                                .base_path = world.patch ? "base" : NULL,
+                                .tree = {{world.patch}},
                                 .committed_s = 1,
                                 .req = &world.req,
                                 .plan = world.plan,
@@ -229,10 +235,24 @@ static const char *project_for(enum order_row row)
     return row == ORDER_ROW_setup ? SET_UP("false") : PROJECT("");
 }
 
+static void start_next_patch(void)
+{
+    prepare_free(world.prepared);
+    world.patch++;
+    start();
+}
+
+static void open_for(enum order_row row)
+{
+    open_world(project_for(row), cases[row].is_search);
+    if (row >= ORDER_ROW_base_code && row < ORDER_ROW_compile)
+        start_next_patch();
+}
+
 static void fail_stage(enum order_row row, enum blame blame, struct failing expected)
 {
     unsigned operations = 0;
-    open_world(project_for(row), cases[row].is_search);
+    open_for(row);
     for (; operations <= expected.operations && run_to(row); operations++)
         end_operation(blame);
     if (operations == 0 || operations != expected.operations)
@@ -282,7 +302,7 @@ static void test_every_job_fails_to_start(void **state)
     for (enum order_row row = 0; row < ORDER_ROW_collect; row++) {
         if (!stages[row]->finish)
             continue;
-        open_world(project_for(row), false);
+        open_for(row);
         assert_true(run_to(row));
         fake.refuses_jobs = true;
         expect_end(BLAME_CLUSTER, "injected");
@@ -297,7 +317,7 @@ static void test_every_stage_is_cancelled(void **state)
     static const enum blame before[] = {BLAME_NONE, BLAME_PROJECT, BLAME_CLUSTER};
     for (enum order_row row = 0; row < ORDER_ROWS; row++) {
         for (size_t i = 0; stages[row]->finish && i < countof(before); i++) {
-            open_world(project_for(row), cases[row].is_search);
+            open_for(row);
             assert_true(run_to(row));
             if (before[i])
                 end_operation(before[i]);
@@ -360,6 +380,33 @@ static void test_no_job_runs_twice(void **state)
     prepare_free(world.prepared);
     start();
     expect_all_layers();
+    close_world();
+}
+
+static void expect_top_layer(size_t count, const char *name)
+{
+    struct job_spec spec = {.kind = JOB_RUN};
+    expect_end(BLAME_NONE, "");
+    prepare_fill(world.prepared, &spec);
+    assert_int_equal(spec.layer_count, count);
+    assert_non_null(strstr(spec.layers[count - 1], name));
+}
+
+static void test_a_patch_reuses_the_work_on_its_base(void **state)
+{
+    (void)state;
+    open_world(PROJECT(""), false);
+    expect_all_layers();
+    start_next_patch();
+    assert_true(run_to(ORDER_ROW_unpack));
+    assert_int_equal(world.prepared->work->order.item, 1);
+    assert_false(run_to(ORDER_ROW_base_code));
+    expect_top_layer(JOB_LAYERS_MAX, "/new-pyc-");
+
+    start_next_patch();
+    assert_true(run_to(ORDER_ROW_kept_code));
+    end_operation(BLAME_CLUSTER);
+    expect_top_layer(JOB_LAYERS_MAX - 1, "/pyc-");
     close_world();
 }
 
@@ -687,6 +734,7 @@ int main(void)
         cmocka_unit_test(test_every_stage_is_cancelled),
         cmocka_unit_test(test_cancelled_in_the_queue),
         cmocka_unit_test(test_a_slot_arrives_after_the_cancellation),
+        cmocka_unit_test(test_a_patch_reuses_the_work_on_its_base),
         cmocka_unit_test(test_no_job_runs_twice),
         cmocka_unit_test(test_tools_are_asked_again_for_another_python),
         cmocka_unit_test(test_a_plan_binds_nodes_with_and_without_uv),

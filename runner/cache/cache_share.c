@@ -1,0 +1,259 @@
+#include "runner/cache/cache_share.h"
+
+#include "proto/base/file.h"
+#include "proto/base/mem.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <fts.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/sendfile.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define PYCACHE      "__pycache__"
+#define PIECE_BYTES  ((size_t)64 << 10)
+#define SETTINGS_MAX ((size_t)1 << 20)
+#define READING      (O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)
+
+/* `from` is the folder that is walked. Descriptors that a visitor does not need are -1. */
+struct folders {
+    int from, tree, base, out;
+    const char *spare; /* an unused path outside of all these */
+};
+
+enum visit { VISIT_NEXT, VISIT_SKIP_FOLDER, VISIT_FAILED /* with errno */ };
+
+/* `path` is relative. A folder comes before its content. */
+typedef enum visit visit_fn(const struct folders *at, const char *path, bool is_folder);
+
+static int open_folder(const char *path) { return open(path, O_PATH | O_DIRECTORY | O_CLOEXEC); }
+
+static int by_name(const FTSENT **a, const FTSENT **b)
+{
+    return strcmp((*a)->fts_name, (*b)->fts_name);
+}
+
+static int walk(const char *from, struct folders at, visit_fn *visit, struct err *err)
+{
+    owned_mem char *root = mem_strdup(from);
+    owned_fd int fd = at.from = open_folder(from);
+    int flags = FTS_PHYSICAL | FTS_NOCHDIR | FTS_NOSTAT;
+    FTS *entries = fd < 0 ? NULL : fts_open((char *[]){root, NULL}, flags, by_name);
+    if (!entries)
+        return err_set(err, ERR_IO, "open %s: %m", from);
+    int rc = 0;
+    for (FTSENT *entry; rc == 0 && (entry = fts_read(entries)) != NULL;) {
+        errno = entry->fts_errno;
+        enum visit next = errno ? VISIT_FAILED : VISIT_NEXT;
+        if (next == VISIT_NEXT && entry->fts_level > 0 && entry->fts_info != FTS_DP)
+            next = visit(&at, entry->fts_path + strlen(root) + 1, entry->fts_info == FTS_D);
+        if (next == VISIT_SKIP_FOLDER)
+            fts_set(entries, entry, FTS_SKIP);
+        else if (next == VISIT_FAILED)
+            rc = err_set(err, ERR_IO, "share %s: %m", entry->fts_path);
+    }
+    if (rc == 0 && errno != 0) /* fts_read() clears it at the end */
+        rc = err_set(err, ERR_IO, "read %s: %m", from);
+    fts_close(entries);
+    return rc;
+}
+
+static bool look(int folder, const char *path, struct stat *out)
+{
+    return fstatat(folder, path, out, AT_SYMLINK_NOFOLLOW) == 0;
+}
+
+/* Keeps later paths from leading through a symbolic link of `folder`. */
+static enum visit enter_if_in(int folder, const char *path)
+{
+    struct stat info;
+    return look(folder, path, &info) && S_ISDIR(info.st_mode) ? VISIT_NEXT : VISIT_SKIP_FOLDER;
+}
+
+/* ---- links ----------------------------------------------------------------------------------- */
+
+static bool copy(const struct folders *at, const char *path)
+{
+    char target[PATH_MAX] = "";
+    struct stat info;
+    if (readlinkat(at->from, path, target, sizeof target - 1) >= 0)
+        return symlinkat(target, at->out, path) == 0;
+    owned_fd int in = openat(at->from, path, READING);
+    if (in < 0 || fstat(in, &info))
+        return false;
+    owned_fd int out =
+        openat(at->out, path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, info.st_mode & 0755);
+    ssize_t sent = out < 0 ? -1 : 1;
+    while (sent > 0)
+        sent = sendfile(out, in, NULL, PIECE_BYTES);
+    return sent == 0 && futimens(out, (struct timespec[]){info.st_mtim, info.st_mtim}) == 0;
+}
+
+/* Makes the missing folders above the file, too. */
+static enum visit add(const struct folders *at, const char *path)
+{
+    if (linkat(at->from, path, at->out, path, 0) == 0)
+        return VISIT_NEXT;
+    for (const char *end = strchr(path, '/'); end; end = strchr(end + 1, '/')) {
+        owned_mem char *folder = mem_strndup(path, (size_t)(end - path));
+        if (mkdirat(at->out, folder, 0755) && errno != EEXIST)
+            return VISIT_FAILED;
+    }
+    bool is_added = linkat(at->from, path, at->out, path, 0) == 0 || copy(at, path);
+    return is_added ? VISIT_NEXT : VISIT_FAILED;
+}
+
+static enum visit add_any(const struct folders *at, const char *path, bool is_folder)
+{
+    if (!is_folder)
+        return add(at, path);
+    return mkdirat(at->out, path, 0755) ? VISIT_FAILED : VISIT_NEXT;
+}
+
+int cache_share_all(const char *tree, const char *out, struct err *err)
+{
+    owned_fd int fd = open_folder(out);
+    return walk(tree, (struct folders){.tree = -1, .base = -1, .out = fd}, add_any, err);
+}
+
+/* ---- byte code ------------------------------------------------------------------------------- */
+
+/* With this option pytest rewrites asserts in another way, so the base's byte code may be wrong for
+ * an unchanged source. The names are those of _find_rewrite() in runner/harness/compiler.py. */
+static bool may_have_pass_hook(const char *tree)
+{
+    static const char option[] = "enable_assertion_pass_hook";
+    static const char *const names[] = {"pytest.ini",   ".pytest.ini",    "pytest.toml",
+                                        ".pytest.toml", "pyproject.toml", "tox.ini",
+                                        "setup.cfg"};
+    for (size_t i = 0; i < countof(names); i++) {
+        owned_mem char *path = mem_printf("%s/%s", tree, names[i]);
+        owned_buf text = BUF_INIT;
+        struct stat info;
+        if (lstat(path, &info) == 0 &&
+            (!S_ISREG(info.st_mode) || file_read(path, SETTINGS_MAX, &text, NULL) ||
+             memmem(buf_str(&text), text.len, option, strlen(option))))
+            return true;
+    }
+    return false;
+}
+
+static bool has_inode(int folder, const char *path, const struct stat *file)
+{
+    struct stat info;
+    return look(folder, path, &info) && info.st_ino == file->st_ino && info.st_dev == file->st_dev;
+}
+
+/* FOLDER/__pycache__/STEM.TAG.pyc is made from FOLDER/STEM.py. Stem and tag may both have dots, so
+ * every source of the base that fits must be unchanged. */
+static enum visit add_code(const struct folders *at, const char *path, bool is_folder)
+{
+    const char *name = basename(path);
+    if (is_folder)
+        return strcmp(name, PYCACHE) == 0 ? VISIT_NEXT : enter_if_in(at->tree, path);
+    int folder_len = (int)(name - path) - (int)strlen(PYCACHE "/");
+    bool has_source = false;
+    if (folder_len < 0 || strncmp(path + folder_len, PYCACHE, strlen(PYCACHE)) != 0)
+        return VISIT_NEXT;
+    for (const char *dot = strchr(name, '.'); dot != strrchr(name, '.');
+         dot = strchr(dot + 1, '.')) {
+        owned_mem char *source =
+            mem_printf("%.*s%.*s.py", folder_len, path, (int)(dot - name), name);
+        struct stat old;
+        if (!look(at->base, source, &old))
+            continue;
+        if (!has_inode(at->tree, source, &old))
+            return VISIT_NEXT;
+        has_source = true;
+    }
+    return has_source ? add(at, path) : VISIT_NEXT;
+}
+
+static enum visit add_changed(const struct folders *at, const char *path, bool is_folder)
+{
+    const char *dot = strrchr(path, '.');
+    struct stat info;
+    if (is_folder || !dot || strcmp(dot, ".py") != 0 ||
+        (look(at->tree, path, &info) && has_inode(at->base, path, &info)))
+        return VISIT_NEXT;
+    return add(at, path);
+}
+
+static int add_some(const char *tree, const char *base, const char *from, const char *out,
+                    visit_fn *visit, struct err *err)
+{
+    owned_fd int tree_fd = open_folder(tree);
+    owned_fd int base_fd = open_folder(base);
+    owned_fd int out_fd = open_folder(out);
+    return walk(from, (struct folders){.tree = tree_fd, .base = base_fd, .out = out_fd}, visit,
+                err);
+}
+
+int cache_share_code(const char *tree, const char *base, const char *code, const char *out,
+                     struct err *err)
+{
+    return may_have_pass_hook(tree) ? 0 : add_some(tree, base, code, out, add_code, err);
+}
+
+int cache_share_changed(const char *tree, const char *base, const char *out, struct err *err)
+{
+    return add_some(tree, base, tree, out, may_have_pass_hook(tree) ? add_any : add_changed, err);
+}
+
+/* ---- equal files ----------------------------------------------------------------------------- */
+
+static bool is_equal(const struct folders *at, const char *path)
+{
+    struct stat ours, theirs;
+    if (!look(at->from, path, &ours) || !look(at->base, path, &theirs) || !S_ISREG(ours.st_mode) ||
+        ours.st_mode != theirs.st_mode || ours.st_size != theirs.st_size ||
+        ours.st_mtime != theirs.st_mtime || ours.st_mtim.tv_nsec != theirs.st_mtim.tv_nsec)
+        return false;
+    owned_fd int a = openat(at->from, path, READING);
+    owned_fd int b = openat(at->base, path, READING);
+    for (char left[PIECE_BYTES], right[PIECE_BYTES]; a >= 0 && b >= 0;) {
+        ssize_t got = read(a, left, sizeof left);
+        if (got <= 0 || read(b, right, sizeof right) != got ||
+            memcmp(left, right, (size_t)got) != 0)
+            return got == 0;
+    }
+    return false;
+}
+
+static enum visit replace_equal(const struct folders *at, const char *path, bool is_folder)
+{
+    if (is_folder)
+        return enter_if_in(at->base, path);
+    if (!is_equal(at, path) || linkat(at->base, path, AT_FDCWD, at->spare, 0))
+        return VISIT_NEXT;
+    return renameat(AT_FDCWD, at->spare, at->from, path) ? VISIT_FAILED : VISIT_NEXT;
+}
+
+int cache_share_equal(const char *tree, const char *base, struct err *err)
+{
+    owned_mem char *spare = mem_printf("%s.tmp", tree);
+    owned_fd int fd = open_folder(base);
+    int rc = walk(tree, (struct folders){.tree = -1, .base = fd, .out = -1, .spare = spare},
+                  replace_equal, err);
+    (void)unlink(spare);
+    return rc;
+}
+
+int helper_share_main(int argc, char **argv)
+{
+    struct err err = ERR_INIT;
+    int rc;
+    umask(022);
+    if (argc == 6 && strcmp(argv[1], "code") == 0)
+        rc = cache_share_code(argv[2], argv[3], argv[4], argv[5], &err);
+    else if (argc == 5 && strcmp(argv[1], "changed") == 0)
+        rc = cache_share_changed(argv[2], argv[3], argv[4], &err);
+    else if (argc == 4 && strcmp(argv[1], "equal") == 0)
+        rc = cache_share_equal(argv[2], argv[3], &err);
+    else
+        rc = err_set(&err, ERR_INVALID, "usage: share code|changed|equal TREE BASE [[CODE] OUT]");
+    fprintf(rc ? stderr : stdout, "%s\n", rc ? err.text : "done");
+    return rc ? 2 : 0;
+}
