@@ -160,10 +160,15 @@ static unsigned busy_of_group(const struct prepare_host *self, uint64_t group)
     return count;
 }
 
+static bool unpacks_to(const struct prepare_work *work, const char *unit)
+{
+    return strcmp(work->unit, unit) == 0 || (work->base.unit && strcmp(work->base.unit, unit) == 0);
+}
+
 static bool is_unit_busy(const struct prepare_host *self, const char *unit)
 {
     for (unsigned i = 0; i < self->config.at_once; i++)
-        if (self->busy[i] && strcmp(self->busy[i]->unit, unit) == 0)
+        if (self->busy[i] && unpacks_to(self->busy[i], unit))
             return true;
     return false;
 }
@@ -176,7 +181,8 @@ static struct prepare_work *choose(const struct prepare_host *self)
     unsigned fewest = UINT_MAX;
     for (struct prepare_work *work = self->waiting; work && fewest > 0; work = work->next_waiting) {
         unsigned count = busy_of_group(self, work->group);
-        if (count >= fewest || is_unit_busy(self, work->unit))
+        if (count >= fewest || is_unit_busy(self, work->unit) ||
+            (work->base.unit && is_unit_busy(self, work->base.unit)))
             continue;
         best = work;
         fewest = count;

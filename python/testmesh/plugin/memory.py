@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import hashlib
+import json
 import os
 import stat
 import time
@@ -24,7 +25,7 @@ class Change(NamedTuple):
 
 
 def digest(path: str, mode: int) -> str:
-    state = hashlib.blake2b(digest_size=16)
+    state = hashlib.blake2b(digest_size=32)
     if stat.S_ISLNK(mode):
         state.update(os.fsencode(os.readlink(path)))
         return state.hexdigest()
@@ -37,7 +38,8 @@ def digest(path: str, mode: int) -> str:
 class Memory:
     def __init__(self, config: pytest.Config) -> None:
         self.cache = getattr(config, "cache", None)
-        self.before: dict[str, Any] = (self.cache.get(KEY, None) if self.cache else None) or {}
+        kept = (self.cache.get(KEY, None) if self.cache else None) or {}
+        self.before: dict[str, Any] = {**kept, "files": json.loads(kept["rows"])} if "rows" in kept else {}
         self.files: dict[str, Row] = {}
 
     def look(self, files: dict[str, str]) -> None:
@@ -62,5 +64,5 @@ class Memory:
 
     def keep(self, evaluation: str | None) -> None:
         """`None`: the mesh has not all of the files, and the next run sends them again."""
-        if self.cache:
-            self.cache.set(KEY, {"evaluation": evaluation, "files": self.files} if evaluation else None)
+        if self.cache:  # The rows are one text, because the cache indents lists, which is slow.
+            self.cache.set(KEY, {"evaluation": evaluation, "rows": json.dumps(self.files)} if evaluation else None)

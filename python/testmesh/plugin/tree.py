@@ -28,8 +28,9 @@ def walk(root: str, folder: str = "") -> Iterator[str]:
     entries = sorted(os.scandir(os.path.join(root, folder)), key=lambda entry: entry.name)
     if folder and any(entry.name == "pyvenv.cfg" for entry in entries):
         return
+    prefix = os.path.join(folder, "")
     for entry in entries:
-        path = os.path.join(folder, entry.name)
+        path = prefix + entry.name
         if entry.is_dir(follow_symlinks=False):
             if entry.name not in FOLDERS:
                 yield from walk(root, path)
@@ -55,36 +56,32 @@ def ask_git(root: str) -> list[str] | None:
     return None if names is None else sorted({os.fsdecode(name) for name in names.split(b"\0") if name})
 
 
-def list_files(root: str) -> list[str]:
-    """Paths relative to `root`. A nested repository, which git lists only as a folder, is walked through."""
-    found = ask_git(root)
-    if not found:  # no checkout, or a folder that git ignores
-        return [path for path in walk(root) if is_sent(root, path)]
-    paths: list[str] = []
-    for path in found:
-        whole = os.path.join(root, path)
-        if os.path.isdir(whole) and not os.path.islink(whole):
+def list_files(root: str) -> dict[str, bool]:
+    """Says for each path, relative to `root`, whether it is a link. A nested repository, which git lists only as a
+    folder, is walked through."""
+    prefix = os.path.join(root, "")
+    paths: dict[str, bool] = {}
+    for path in ask_git(root) or walk(root):  # no checkout, or a folder that git ignores
+        try:
+            kind = stat.S_IFMT(os.lstat(prefix + path).st_mode)
+        except OSError:
+            continue  # deleted since git heard of it
+        if kind == stat.S_IFDIR:
             inner = path.rstrip("/")
-            paths += [os.path.join(inner, below) for below in list_files(whole)]
-        elif is_sent(root, path) and "__pycache__" not in path.split("/"):  # it may have an ignored module's secrets
-            paths.append(path)
+            paths.update({os.path.join(inner, below): is_link for below, is_link in list_files(prefix + path).items()})
+        # Byte code may have the secrets of an ignored module.
+        elif kind in (stat.S_IFREG, stat.S_IFLNK) and "__pycache__" not in path.split("/"):
+            paths[path] = kind == stat.S_IFLNK
     return paths
-
-
-def is_sent(root: str, path: str) -> bool:
-    try:
-        mode = os.lstat(os.path.join(root, path)).st_mode
-    except OSError:
-        return False  # deleted since git heard of it
-    return stat.S_ISREG(mode) or stat.S_ISLNK(mode)
 
 
 def gather(root: str, notes: list[str]) -> dict[str, str]:
     """The paths of the files to send, by their names. A link that would be broken on the mesh is followed."""
     files = {}
-    for name in list_files(root):
-        path = os.path.join(root, name)
-        if os.path.islink(path) and leaves(PurePath(name), os.readlink(path)):
+    prefix = os.path.join(root, "")
+    for name, is_link in list_files(root).items():
+        path = prefix + name
+        if is_link and leaves(PurePath(name), os.readlink(path)):
             if os.path.isdir(path) and not os.path.exists(os.path.join(path, "pyvenv.cfg")):
                 raise pytest.UsageError(f"--mesh: the link {path} leads to a folder outside of {root} or by an "
                                         "absolute path; replace it, or have git ignore it")

@@ -28,7 +28,7 @@ def is_fit_target(path: str) -> bool:
 
 def is_safe(folder: Path, name: str, path: str) -> bool:
     """`path` has the content for `name`: it is that file of the folder, or the target of that link."""
-    is_followed = path != os.path.join(folder, name) and Path(path) != folder / name
+    is_followed = path != f"{folder}{os.sep}{name}" and Path(path) != folder / name
     if is_followed and not is_fit_target(path):
         return False
     return not (sensitive.is_store(name) or LITTER.fullmatch(name.rpartition("/")[2])) or is_tracked(path)
@@ -83,9 +83,9 @@ def gather(folder: Path) -> dict[str, str]:
         return {}
     prefix = "" if project == folder else folder.name + "/"
     files = {}
-    for name in tree.list_files(str(folder)):
+    for name, is_link in tree.list_files(str(folder)).items():
         path = os.path.join(folder, name)
-        if os.path.islink(path) and leaves(PurePath(name), os.readlink(path)):
+        if is_link and leaves(PurePath(name), os.readlink(path)):
             path = os.path.realpath(path)
             if not os.path.isfile(path):
                 continue

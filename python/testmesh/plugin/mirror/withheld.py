@@ -54,7 +54,8 @@ def has_only(path: str, outputs: set[str]) -> bool:
 
 def list_unsent(folder: Folder, sent: set[str], outputs: set[Path]) -> Iterator[str]:
     """A folder from which nothing is sent is one name with a final slash, and is never read."""
-    entered = {""}.union(*map(parents, sent))
+    nearest = {name.rpartition("/")[0] for name in sent}
+    entered = nearest.union([""], *map(parents, nearest))
     written = set(map(str, outputs))
     for parent in entered:
         for entry in list_entries(folder.locate(parent)):
