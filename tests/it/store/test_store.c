@@ -480,6 +480,12 @@ static void a_survey_measures_trees(void **unused)
     assert_int_equal(survey.trees, 1); /* and not what has a name of somebody else's */
     assert_int_equal(survey.use, KEEP_REMADE);
     assert_in_range(survey.bytes, 100000, 200000);
+    owned_mem char *shared = mem_printf("%s/a.py", strange);
+    assert_int_equal(link(file, shared), 0);
+    survey = (struct survey){.hash = hash};
+    store_survey(store, trees, on_found, &survey);
+    store_flush(store);
+    assert_in_range(survey.bytes, 50000, 99999);
 }
 
 static void durations_are_averaged_and_outlive_the_process(void **unused)
