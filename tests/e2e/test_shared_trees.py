@@ -5,8 +5,10 @@ from __future__ import annotations
 import json
 import os
 import shutil
+import tempfile
 from pathlib import Path
 
+import no_namespaces
 import pytest
 from node import Node
 from plugin_runs import run, write
@@ -78,7 +80,7 @@ def check_edits(node: Node, project: Path, settings: str) -> None:
     assert before == {path.stat().st_ino for path in cache.rglob("*") if path.name.startswith(("large.", "kept."))}
     assert len(list(cache.glob("*/src/data/large.txt"))) == 3 and has_secret(cache)
 
-    assert node.request("DELETE", f"/evaluation/{first}").status < 300
+    assert node.request("DELETE", f"/evaluation/{first}?purge=1").status < 300
     node.wait_until(lambda: not has_secret(cache), "the secret has left the cache")
     node.stop()
     node.start()
@@ -91,3 +93,13 @@ def check_edits(node: Node, project: Path, settings: str) -> None:
 def test_edits_share_files_but_no_writes_and_no_secrets(tmp_path: Path, settings: str) -> None:
     with Node(tmp_path / "node", is_warm=True) as node:
         check_edits(node, tmp_path / "project", settings)
+
+
+@pytest.mark.soak
+def test_the_same_without_a_sandbox(tmp_path: Path) -> None:
+    with tempfile.TemporaryDirectory(prefix="testmesh-test-") as folder:
+        os.chmod(folder, 0o755)
+        with Node(folder, "--allow-unsandboxed", "--python", "/usr/bin/python3", start=False) as node:
+            node.prefix = no_namespaces.prefix()
+            node.start()
+            check_edits(node, tmp_path / "project", SETUP)
