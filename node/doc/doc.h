@@ -149,7 +149,7 @@ struct doc_project {
     /* The rest is stored only with doc_has_recipes(). */
     uint32_t committed_s; /* the time of a repository's commit, since 1970; 0: not known */
     uint32_t kept;        /* its row of `doc_req.kept`, from 1; 0: none */
-    /* These need DOC_VERSION_PATCHES, and a request without an overlay. */
+    /* These need doc_has_recipes(), which hides them from older nodes, and no overlay. */
     bool is_listed;       /* `bundle` has a listing, and `tree` is the hash of the merged listing */
     struct doc_base base; /* if set, `bundle` is a patch to it */
 };
@@ -564,7 +564,6 @@ void delta_each_blob(const struct delta *self, doc_blob_fn *fn, void *arg);
 #define DOC_VERSION_RECIPES 5 /* the first that knows recipes */
 #define DOC_VERSION_RUNNERS 5 /* and DOC_MARKING_REAL_RUNNERS */
 #define DOC_VERSION_ATTEMPTS 5 /* and attempt rules 2, `closes` and discarded attempts */
-#define DOC_VERSION_PATCHES 5 /* and listed bundles */
 
 /* The values of `doc_req.rules`. Each includes the one before. */
 #define DOC_RULES         1

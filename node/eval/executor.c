@@ -131,6 +131,7 @@ static void project_free(struct project *project)
         event_free(project->postponed);
     blob_check_cancel(project->check);
     free(project->bundle_path);
+    free(project->base_path);
     free(project->overlay_path);
     prepare_free(project->own);
     prepare_free(project->prepared);

@@ -19,8 +19,10 @@ struct project {
     struct variables secrets;  /* owned */
     struct buf early;          /* early_lines(); owned */
     struct event *postponed;   /* see project_postpone(); or NULL */
-    struct blob_check *check;  /* of its bundle, then of the overlay; or NULL */
+    struct blob_check *check;  /* of its bundle, then of the overlay or the base; or NULL */
     bool had_bundles;          /* when their checks began */
+    struct doc_base base;      /* when the checks began */
+    char *base_path;           /* owned; NULL until verified, or without a base */
     char *bundle_path;         /* owned; NULL until verified */
     char *overlay_path;        /* likewise */
     struct prepared *prepared; /* NULL: not begun */

@@ -401,6 +401,8 @@ static void start(struct project *project, const struct doc *doc, bool is_own)
                                .project = source.name,
                                .bundle_path = project->bundle_path,
                                .bundle = source.bundle,
+                               .base_path = project->base_path,
+                               .base = project->base,
                                .tree = source.tree,
                                .committed_s = source.committed_s,
                                .overlay_path = has_overlay ? project->overlay_path : NULL,
@@ -421,10 +423,10 @@ static void start(struct project *project, const struct doc *doc, bool is_own)
 
 static blob_check_fn on_checked;
 
-static void check(struct project *project, const struct hash *bundle)
+static void check(struct project *project, const struct hash *bundle, enum blob_access access)
 {
     project->check = blob_check_start(project->owner->config.store, bundle, STORE_EXT_BUNDLE,
-                                      BLOB_INSPECT, on_checked, project);
+                                      access, on_checked, project);
 }
 
 /* The project may have been deleted, or cloned at another commit, during a check. */
@@ -454,10 +456,15 @@ static void on_checked(void *arg, struct blob_checked *result)
         tell_end(project, WORK_UNPREPARED, BLAME_CLUSTER, NULL);
         return;
     }
-    char **path = project->bundle_path ? &project->overlay_path : &project->bundle_path;
+    bool has_base = doc_hash_is_set(&project->base.bundle);
+    char **path = !project->bundle_path             ? &project->bundle_path
+                  : has_base && !project->base_path ? &project->base_path
+                                                    : &project->overlay_path;
     *path = mem_strdup(result->path);
-    if (!project->overlay_path && doc_hash_is_set(&doc->req->overlay))
-        check(project, &doc->req->overlay);
+    if (has_base && !project->base_path)
+        check(project, &project->base.bundle, BLOB_BASE);
+    else if (!project->overlay_path && doc_hash_is_set(&doc->req->overlay))
+        check(project, &doc->req->overlay, BLOB_INSPECT);
     else
         start(project, doc, false);
 }
@@ -469,10 +476,13 @@ static void check_bundles(struct project *project, const struct doc *doc)
     struct doc_project source;
     assert(!project->check && !project->bundle_path);
     doc_project(doc, project->p, &source);
+    project->base = source.base;
+    const struct hash *base = &source.base.bundle;
     project->had_bundles =
         store_has_blob(store, &source.bundle, STORE_EXT_BUNDLE) &&
+        (!doc_hash_is_set(base) || store_has_blob(store, base, STORE_EXT_BUNDLE)) &&
         (!doc_hash_is_set(overlay) || store_has_blob(store, overlay, STORE_EXT_BUNDLE));
-    check(project, &source.bundle);
+    check(project, &source.bundle, BLOB_INSPECT);
 }
 
 void project_prepare(struct project *project, const struct doc *doc)

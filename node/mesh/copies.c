@@ -718,7 +718,8 @@ void copies_changed(struct mesh *self, uint64_t eval, unsigned changed)
         holding = new_holding(eval, false);
         copies->holdings = byid_add(copies->holdings, &copies->count, &copies->room, holding);
     }
-    if (!info.is_final || !(changed & (DOC_CHANGED_SEAL | DOC_CHANGED_COM | DOC_CHANGED_PAST)))
+    if (!info.is_final ||
+        !(changed & (DOC_CHANGED_SEAL | DOC_CHANGED_COM | DOC_CHANGED_PAST | DOC_CHANGED_BASE)))
         return;
     holding->is_final = true;
     copies_got_files(self, eval);

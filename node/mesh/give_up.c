@@ -40,8 +40,9 @@ static const char *why_absent(struct mesh *self, const struct doc *doc, uint32_t
     struct doc_project project;
     char hex[HASH_HEX];
     doc_project(doc, p, &project);
-    const struct hash *needed[] = {&project.bundle, &doc->req->overlay, &doc->req->secret};
-    size_t count = doc->req->env.count > 0 ? 3 : 2; /* a token is forgotten after the clones */
+    const struct hash *needed[] = {&project.bundle, &project.base.bundle, &doc->req->overlay,
+                                   &doc->req->secret};
+    size_t count = doc->req->env.count > 0 ? 4 : 3; /* a token is forgotten after the clones */
     for (size_t i = 0; i < count; i++) {
         if (mesh_has_blob(self, needed[i]))
             continue;

@@ -76,7 +76,7 @@ static bool needs_secret(const struct mesh *self, const struct submission *submi
 static bool fetch(struct mesh *self, struct submission *submission)
 {
     const struct doc_req *req = submission->delta.req;
-    struct hash *missing = step_scratch(self, (req->project_count + 2) * sizeof *missing);
+    struct hash *missing = step_scratch(self, (doc_bundles_max(req) + 1) * sizeof *missing);
     size_t bundles = missing_blobs(self, &submission->delta, missing);
     size_t count = bundles;
     if (needs_secret(self, submission) && !mesh_has_blob(self, &req->secret))

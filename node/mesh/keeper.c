@@ -34,6 +34,7 @@ static void add_project(struct files *files, const struct doc *doc, uint32_t p)
     const struct doc_plan *plan = doc_plan(doc, p);
     doc_project(doc, p, &project);
     add(files, WIRE_FILE_BUNDLE, &project.bundle);
+    add(files, WIRE_FILE_BUNDLE, &project.base.bundle);
     if (!plan)
         return;
     add(files, WIRE_FILE_SET_UP, &plan->setup.log);

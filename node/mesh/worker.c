@@ -38,10 +38,10 @@ static void prepare(struct mesh *self, const struct work *work)
     }
     struct doc_project project;
     doc_project(doc, work->p, &project);
-    const struct hash wanted[] = {project.bundle, doc->req->overlay};
-    struct hash missing[2];
+    const struct hash wanted[] = {project.bundle, project.base.bundle, doc->req->overlay};
+    struct hash missing[countof(wanted)];
     size_t count = 0;
-    for (size_t i = 0; i < 2; i++)
+    for (size_t i = 0; i < countof(wanted); i++)
         if (!mesh_has_blob(self, &wanted[i]))
             missing[count++] = wanted[i];
     if (count == 0) {

@@ -147,7 +147,7 @@ static bool fetch_bundles(struct own *self, const struct append *put, struct del
 {
     const struct doc_req *req = delta->req;
     struct hash *missing =
-        hold_memory(&self->out->hold, mem_new_array(req->project_count + 2, sizeof(struct hash)));
+        hold_memory(&self->out->hold, mem_new_array(doc_bundles_max(req) + 1, sizeof *missing));
     size_t wanted = delta_bundles(delta, missing);
     size_t count = 0;
     for (size_t i = 0; i < wanted; i++)

@@ -1,12 +1,12 @@
 /* code: GET /evaluation/<id>/code/<project>[/<path>]: a project's own files, for people to read.
  * The instructor's tests are in another bundle, so they never appear here. */
 #include "node/marks/names.h"
+#include "node/report/project_files.h"
 #include "node/report/report.h"
-#include "node/request/pending.h"
 #include "proto/base/mem.h"
 #include "proto/base/saved.h"
 #include "proto/base/utf8.h"
-#include "runner/intake/bundle_walk.h"
+#include "runner/intake/patch.h"
 
 #include <string.h>
 
@@ -14,10 +14,16 @@
 #define TEXT_MAX_BYTES ((size_t)1 << 20) /* of a file */
 
 struct code {
-    struct pending pending;
-    struct pending_blob bundle;
+    struct project_files files;
     bool is_list;
 };
+
+static int walk(const struct project_files *files, const struct bundle_visitor *visitor, void *arg,
+                struct err *err)
+{
+    int fd = files->pending.blob_fd;
+    return fd < 0 ? 0 : patched_walk_project(files->base_fd, fd, visitor, arg, err);
+}
 
 /* ---- the list -------------------------------------------------------------------------------- */
 
@@ -46,8 +52,7 @@ static int list_item(void *arg, const struct tar_item *item, struct err *err)
     return 0;
 }
 
-/* `fd` is negative for a project without files. */
-static int put_list(int fd, struct buf *to, struct err *err)
+static int put_list(const struct project_files *files, struct buf *to, struct err *err)
 {
     static const struct bundle_visitor visitor = {.begin = list_item};
     struct list list = {0};
@@ -55,7 +60,7 @@ static int put_list(int fd, struct buf *to, struct err *err)
     json_out_open_object(&list.out);
     json_out_key(&list.out, "files");
     json_out_open_array(&list.out);
-    if (fd >= 0 && bundle_walk(fd, &visitor, &list, err))
+    if (walk(files, &visitor, &list, err))
         return err->code;
     json_out_close_array(&list.out);
     json_out_key_uint(&list.out, "more", list.count > FILES_MAX ? list.count - FILES_MAX : 0);
@@ -131,11 +136,11 @@ static void put_text(const struct file *self, struct buf *to)
     json_out_close_object(&out);
 }
 
-static int put_file(int fd, const char *path, struct buf *to, struct err *err)
+static int put_file(const struct project_files *files, const char *path, struct buf *to, struct err *err)
 {
     static const struct bundle_visitor visitor = {.begin = begin_file, .content = take_content};
     struct file file = {.path = path};
-    int rc = fd >= 0 ? bundle_walk(fd, &visitor, &file, err) : 0;
+    int rc = walk(files, &visitor, &file, err);
     rc = rc == ERR_CANCELLED ? 0 : rc;
     if (!rc && !file.is_found)
         rc = err_refuse(err, ERR_NOT_FOUND, "file-not-found", "the project has no file %.200s",
@@ -151,13 +156,9 @@ static int put_file(int fd, const char *path, struct buf *to, struct err *err)
 
 static int put_response(const struct code *self, struct buf *to, struct err *err)
 {
-    const struct request *request = &self->pending.request;
-    int fd = self->pending.blob_fd;
-    if (fd < 0 && doc_hash_is_set(&self->bundle.hash))
-        return pending_blob_error(&self->bundle, fd, "sources-gone",
-                                  "no reachable node has the files", err);
-    return self->is_list ? put_list(fd, to, err)
-                         : put_file(fd, http_param(request->x, "path"), to, err);
+    const struct request *request = &self->files.pending.request;
+    return self->is_list ? put_list(&self->files, to, err)
+                         : put_file(&self->files, http_param(request->x, "path"), to, err);
 }
 
 static bool respond_in_pool(struct pending *pending)
@@ -178,7 +179,7 @@ static void respond(struct pending *pending)
 
 static void start(const struct request *request, const struct doc *doc, bool is_list)
 {
-    static const struct pending_kind kind = {0};
+    static const struct pending_kind kind = {.fini = project_files_fini};
     struct err err = ERR_INIT;
     struct doc_project project;
     if (names_stored_project(doc, http_param(request->x, "project"), &project, &err)) {
@@ -186,12 +187,8 @@ static void start(const struct request *request, const struct doc *doc, bool is_
         return;
     }
     struct code *self = pending_new(request, &kind, sizeof *self);
-    self->bundle = (struct pending_blob){project.bundle, STORE_EXT_BUNDLE, 0};
     self->is_list = is_list;
-    if (doc_hash_is_set(&project.bundle))
-        pending_open_blob(&self->pending, doc->id, &self->bundle, respond);
-    else
-        respond(&self->pending);
+    project_files_open(&self->files, doc->id, &project, respond);
 }
 
 void code_list(const struct request *request, const struct doc *doc) { start(request, doc, true); }

@@ -7,7 +7,7 @@
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
 #include "proto/base/rand.h"
-#include "runner/intake/bundle_walk.h"
+#include "runner/intake/patch.h"
 
 #include <fcntl.h>
 #include <inttypes.h>
@@ -21,7 +21,7 @@ struct sources_zip {
     struct pending pending;
     uint64_t eval;
     char **names;
-    struct hash *bundles; /* unset for a project without files */
+    struct hash *bundles; /* of each project, then the base of each; unset for none */
     size_t count, next;
     size_t missing;                   /* bundles that the last fetch asked for */
     char *folder, *spool_path, *path; /* temporary */
@@ -105,11 +105,18 @@ static int add_project(struct sources_zip *self, struct err *err)
     static const struct bundle_visitor visitor = {begin_item, spool_content, end_item};
     struct pending_blob bundle = {self->bundles[self->next], STORE_EXT_BUNDLE, 0};
     struct err why = ERR_INIT;
-    owned_fd int fd = store_open_blob(self->pending.request.backend->config.store, &bundle.hash,
-                                      bundle.ext, NULL);
-    if (fd >= 0)
-        return bundle_walk(fd, &visitor, self, err);
-    if (pending_blob_error(&bundle, fd, NULL, "no reachable node has the files", &why) !=
+    const struct store *store = self->pending.request.backend->config.store;
+    const struct hash *base = &self->bundles[self->count + self->next];
+    owned_fd int fd = store_open_blob(store, &bundle.hash, bundle.ext, NULL);
+    owned_fd int base_fd = -1;
+    int rc = fd;
+    if (rc >= 0 && doc_hash_is_set(base)) {
+        bundle.hash = *base;
+        rc = base_fd = store_open_blob(store, base, bundle.ext, NULL);
+    }
+    if (rc >= 0)
+        return patched_walk_project(base_fd, fd, &visitor, self, err);
+    if (pending_blob_error(&bundle, rc, NULL, "no reachable node has the files", &why) !=
         ERR_NOT_FOUND)
         return err_set(err, why.code, "%s", why.text);
     buf_printf(&self->left_out, "%s: %s\n", self->names[self->next],
@@ -176,7 +183,7 @@ static size_t list_bundles(const struct sources_zip *self, bool are_here, struct
 {
     const struct store *store = self->pending.request.backend->config.store;
     size_t count = 0;
-    for (const struct hash *at = self->bundles; at < self->bundles + self->count; at++)
+    for (const struct hash *at = self->bundles; at < self->bundles + 2 * self->count; at++)
         if (doc_hash_is_set(at) && store_has_blob(store, at, STORE_EXT_BUNDLE) == are_here)
             out[count++] = (struct pending_blob){*at, STORE_EXT_BUNDLE, 0};
     return count;
@@ -186,7 +193,7 @@ static size_t list_bundles(const struct sources_zip *self, bool are_here, struct
 static void fetch(struct pending *pending)
 {
     struct sources_zip *self = (struct sources_zip *)pending;
-    owned_mem struct pending_blob *blobs = mem_new_array(self->count + 1, sizeof *blobs);
+    owned_mem struct pending_blob *blobs = mem_new_array(2 * self->count + 1, sizeof *blobs);
     size_t before = self->missing;
     self->missing = list_bundles(self, false, blobs);
     if (self->missing > 0 && self->missing < before)
@@ -198,7 +205,7 @@ static void fetch(struct pending *pending)
 /* The first round verifies the bundles that are here, so that damaged ones count as missing. */
 static void verify(struct sources_zip *self)
 {
-    owned_mem struct pending_blob *blobs = mem_new_array(self->count + 1, sizeof *blobs);
+    owned_mem struct pending_blob *blobs = mem_new_array(2 * self->count + 1, sizeof *blobs);
     size_t count = list_bundles(self, true, blobs);
     if (count > 0)
         pending_get_blobs(&self->pending, self->eval, blobs, count, fetch);
@@ -221,12 +228,13 @@ void sources_zip(const struct request *request, const struct doc *doc)
     self->spool_path = mem_printf("%s/spool", self->folder);
     self->path = mem_printf("%s/zip", self->folder);
     self->names = mem_new_array(self->count + 1, sizeof *self->names);
-    self->bundles = mem_new_array(self->count + 1, sizeof *self->bundles);
+    self->bundles = mem_new_array(2 * self->count + 1, sizeof *self->bundles);
     for (size_t p = 0; p < self->count; p++) {
         struct doc_project project;
         doc_project(doc, (uint32_t)p, &project);
         self->names[p] = mem_strdup(project.name);
         self->bundles[p] = project.bundle;
+        self->bundles[self->count + p] = project.base.bundle;
         bytes += project.bytes;
     }
     if (space_has(request->backend->config.space, bytes * DISK_COPIES)) {

@@ -157,7 +157,8 @@ void pending_get_blobs(struct pending *self, uint64_t eval, const struct pending
 void pending_open_blob(struct pending *self, uint64_t eval, const struct pending_blob *blob,
                        pending_fn *then)
 {
-    assert(self->blob_fd == ERR_NOT_FOUND);
+    assert(self->blob_fd < 0);
+    self->blob_fd = ERR_NOT_FOUND;
     self->fetch.access = BLOB_USE;
     start_fetch(self, eval, blob, 1, then);
 }

@@ -81,7 +81,7 @@ void pending_work(struct pending *self, enum backend_queue queue, bool (*step)(s
 void pending_get_blobs(struct pending *self, uint64_t eval, const struct pending_blob *blobs,
                        size_t count, pending_fn *then);
 
-/* The same for one blob, which it also opens as `blob_fd`. Once for a request. */
+/* The same for one blob, which it also opens as `blob_fd`. That must not be open yet. */
 void pending_open_blob(struct pending *self, uint64_t eval, const struct pending_blob *blob,
                        pending_fn *then);
 

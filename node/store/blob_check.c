@@ -71,12 +71,14 @@ static bool read_small(struct pool_job *job)
     return false;
 }
 
-static bool is_recent(const struct blob_checks *checks, const struct hash *hash,
+static bool is_recent(const struct blob_checks *checks, const struct blob_check *check,
                       const struct timespec *changed)
 {
+    const struct hash *hash = &check->hash;
+    uint64_t now_ms = check->access == BLOB_BASE ? 0 : clock_mono_ms();
     for (const struct recent *at = checks->recent; at < checks->recent + RECENT_COUNT; at++)
         if (memcmp(&at->hash, hash, sizeof *hash) == 0 && at->changed.tv_sec == changed->tv_sec &&
-            at->changed.tv_nsec == changed->tv_nsec && clock_mono_ms() < at->until_ms)
+            at->changed.tv_nsec == changed->tv_nsec && now_ms < at->until_ms)
             return true;
     return false;
 }
@@ -87,7 +89,7 @@ static bool read_large(struct pool_job *job)
     struct blob_checks *checks = self->store->checks;
     struct stat st = {0};
     owned_fd int fd = open(self->path, O_RDONLY | O_CLOEXEC);
-    if (fd >= 0 && fstat(fd, &st) == 0 && is_recent(checks, &self->hash, &st.st_ctim)) {
+    if (fd >= 0 && fstat(fd, &st) == 0 && is_recent(checks, self, &st.st_ctim)) {
         self->result.bytes = (uint64_t)st.st_size;
         self->result.fd = self->access == BLOB_USE ? steal_fd(&fd) : -1;
         return false;

@@ -21,7 +21,8 @@ typedef void blob_check_fn(void *arg, struct blob_checked *result);
 
 /* Calls `done` (may be NULL) from the loop, at the latest in store_close(). The handle is valid
  * until then. A large file that was sound within the last minute is not hashed again, unless it has
- * been written to. */
+ * been written to. BLOB_BASE has no such time limit: an edit reads little of its base, and verifies
+ * the files that it reads. */
 struct blob_check *blob_check_start(struct store *store, const struct hash *hash, const char *ext,
                                     enum blob_access access, blob_check_fn *done, void *arg);
 

@@ -14,7 +14,7 @@
 static int open_for(const char *path, enum blob_access access)
 {
     const int flags = O_RDONLY | O_CLOEXEC | O_NONBLOCK;
-    int fd = open(path, access == BLOB_INSPECT ? flags | O_NOATIME : flags);
+    int fd = open(path, access != BLOB_USE ? flags | O_NOATIME : flags);
     return fd < 0 && errno == EPERM ? open(path, flags) : fd;
 }
 

@@ -76,7 +76,7 @@ static void find_sources(struct entry *self)
 {
     const struct doc_req *req = self->doc->req;
     size_t count = req ? req->project_count : 0;
-    self->sources = mem_resize(self->sources, count + 1, sizeof *self->sources);
+    self->sources = mem_resize(self->sources, 2 * count + 1, sizeof *self->sources);
     self->source_count = 0;
     if (entry_is_kept(self)) {
         doc_each_blob(self->doc, add_source, self);
@@ -89,6 +89,10 @@ static void find_sources(struct entry *self)
         doc_project(self->doc, p, &project);
         if (doc_hash_is_set(&project.bundle))
             self->sources[self->source_count++] = hash_short(&project.bundle);
+        if (doc_hash_is_set(&project.base.bundle)) {
+            self->patch = hash_short(&project.bundle);
+            self->sources[self->source_count++] = self->base = hash_short(&project.base.bundle);
+        }
     }
 }
 
@@ -186,6 +190,10 @@ static uint64_t *tally_at(struct summary_tally *tally, size_t i)
 static void put_sources(struct json_out *json, const struct entry *self)
 {
     char hex[17];
+    if (self->base) {
+        put_hex(json, "patch", self->patch);
+        put_hex(json, "base", self->base);
+    }
     json_out_key(json, "sources");
     json_out_open_array(json);
     for (size_t i = 0; i < self->source_count; i++) {
@@ -200,6 +208,8 @@ static bool take_sources(struct entry *self, const json_t *json)
 {
     const json_t *array = json_object_get(json, "sources");
     size_t count = json_array_size(array);
+    self->patch = strtoull(json_in_str(json, "patch", ""), NULL, 16);
+    self->base = strtoull(json_in_str(json, "base", ""), NULL, 16);
     self->sources = mem_new_array(count + 1, sizeof *self->sources);
     for (size_t i = 0; i < count; i++) {
         const char *hex = json_string_value(json_array_get(array, i));

@@ -10,6 +10,7 @@ struct entry {
     struct share share;       /* derived */
     uint64_t *sources;        /* hash_short() of the blobs that a run of it needs; derived, owned */
     size_t source_count;
+    uint64_t patch, base; /* two of the sources, if a project is a patch; else 0 */
     bool derived; /* `shown`, `share` and `sources` belong to shown.digest */
     char *name;               /* owned */
     char *by;                 /* owned, as shown.by */

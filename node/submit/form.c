@@ -125,7 +125,7 @@ static int read_options_of_json(struct submit_form *self, const char *options, s
 static int finish_archive(struct submit_form *self, struct err *err)
 {
     struct submit_input *input = self->input;
-    const struct buf *options = &self->texts[FORM_OPTIONS];
+    struct buf *options = &self->texts[FORM_OPTIONS];
     if (!has(self, SUBMIT_PROJECTS) && input->kind != SUBMIT_CHECK)
         return err_refuse(
             err, ERR_INVALID, "field-missing",
@@ -133,6 +133,9 @@ static int finish_archive(struct submit_form *self, struct err *err)
     hash_final(&self->hashing, &input->digest);
     input->name = copy_text(buf_str(&self->texts[FORM_NAME]));
     input->by = copy_text(buf_str(&self->texts[FORM_BY]));
+    if (input->kind == SUBMIT_ARCHIVE &&
+        rerun_request_take_changes(&input->rerun, options, &input->rerun_of, err))
+        return err->code;
     return read_options(self, buf_str(options), options->len, err);
 }
 

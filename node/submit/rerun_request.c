@@ -96,6 +96,28 @@ int rerun_request_read(struct rerun_request *self, const char *text, size_t len,
     return rc;
 }
 
+int rerun_request_take_changes(struct rerun_request *self, struct buf *options, uint64_t *of,
+                               struct err *err)
+{
+    struct err later = ERR_INIT; /* the reader of the options reports it */
+    owned_json *root = json_in_saved(buf_str(options), options->len, &later);
+    json_t *changes = json_object_get(root, "changes");
+    if (!changes)
+        return 0;
+    if (!id_eval_parse(json_in_str(changes, "of", ""), of))
+        return bad(err, "changes: of must be the id of an evaluation, as a string");
+    json_object_del(changes, "of");
+    if (read_changes(self, changes, err))
+        return (int)err->code;
+    json_object_del(root, "changes");
+    owned_mem char *rest = json_dumps(root, JSON_COMPACT);
+    if (!rest)
+        return bad(err, "options cannot be read");
+    buf_clear(options);
+    buf_puts(options, rest);
+    return 0;
+}
+
 void rerun_request_fini(struct rerun_request *self)
 {
     for (size_t i = 0; i < self->project_count; i++)

@@ -47,7 +47,7 @@ extern const struct submit_stage stage_inherit;
 extern const struct submit_stage stage_compare_previous;
 
 /* stages_rerun.c */
-extern const struct submit_stage stage_read_earlier;
+extern const struct submit_stage stage_read_changed, stage_read_earlier;
 extern const struct submit_stage stage_read_logs;
 extern const struct submit_stage stage_fetch_base;
 extern const struct submit_stage stage_find_earlier;

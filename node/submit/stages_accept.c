@@ -87,7 +87,7 @@ static size_t add_bundles(struct submit_bundle *to, const struct intake_result *
         while (at < count && memcmp(&to[at].hash, &project->bundle, sizeof(struct hash)) != 0)
             at++;
         if (project->path && at == count)
-            to[count++] = (struct submit_bundle){project->bundle, project->path};
+            to[count++] = (struct submit_bundle){.hash = project->bundle, .path = project->path};
     }
     return count;
 }

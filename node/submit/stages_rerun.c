@@ -27,11 +27,12 @@ static int check_earlier(const struct submit *self, const struct submit_event *e
     char id[ID_EVAL_TEXT];
     const struct doc *doc = event->doc;
     struct access_subject subject = doc ? access_subject_of(doc) : (struct access_subject){0};
+    enum access_action action = self->input.kind == SUBMIT_RERUN ? ACCESS_CHANGE : ACCESS_READ;
     int rc = ERR_NOT_FOUND;
     if (!doc)
         rc = (*err = *event->err).code;
     else if (doc->fact_count == 0 && !(doc->req && doc->req->search))
-        rc = access_decide(&self->input.viewer, ACCESS_CHANGE, &subject, err);
+        rc = access_decide(&self->input.viewer, action, &subject, err);
     if (rc == ERR_NOT_FOUND)
         return err_refuse(err, ERR_NOT_FOUND, "evaluation-not-found",
                           "evaluation %s does not exist", id_eval_format(self->input.rerun_of, id));
@@ -55,11 +56,50 @@ static int ask_earlier(struct submit *self, const struct submit_facts *facts,
 
 /* ---- before the unpacking -------------------------------------------------------------------- */
 
+static int find_changed(struct submit *self, const struct doc *doc, struct err *err)
+{
+    struct doc_project project = {0};
+    size_t count = doc_student_count(doc->req);
+    if (count == 1)
+        doc_project(doc, 0, &project);
+    self->changed.is_listed = project.is_listed;
+    self->changed.has_overlay = doc_hash_is_set(&doc->req->overlay);
+    self->changed.base = (struct doc_base){.bundle = project.bundle, .tree = project.tree};
+    if (doc_hash_is_set(&project.base.bundle)) {
+        self->changed.base = project.base;
+        self->changed.patch = project.bundle;
+    }
+    if (!self->input.rerun.has_changes)
+        return 0;
+    if (count != 1)
+        return err_refuse(
+            err, ERR_UNPROCESSABLE, "unprocessable",
+            "changes: the earlier evaluation has %zu projects; changes can only be sent "
+            "for an evaluation with one project",
+            count);
+    return doc_hash_is_set(&project.bundle) ? 0 : refuse_gone(err, "files that were changed");
+}
+
+static int ask_changed(struct submit *self, const struct submit_facts *facts,
+                       struct submit_effect *out, struct err *err)
+{
+    return self->input.rerun.has_changes ? ask_earlier(self, facts, out, err) : 0;
+}
+
+static int read_changed(struct submit *self, const struct submit_event *event,
+                        const struct submit_facts *facts, struct err *err)
+{
+    (void)facts;
+    return check_earlier(self, event, err) ? err->code : find_changed(self, event->doc, err);
+}
+
+/* A new evaluation takes only files from the earlier one. */
+const struct submit_stage stage_read_changed = {ask_changed, read_changed};
+
 static int read_earlier(struct submit *self, const struct submit_event *event,
                         const struct submit_facts *facts, struct err *err)
 {
     struct submit_input *input = &self->input;
-    struct doc_project project;
     (void)facts;
     if (check_earlier(self, event, err))
         return err->code;
@@ -69,17 +109,7 @@ static int read_earlier(struct submit *self, const struct submit_event *event,
         input->options.layout = INTAKE_LAYOUT_CLASS;
     if (!input->rerun.options)
         rerun_logs_init(&input->rerun.logs, event->doc);
-    if (!input->rerun.has_changes)
-        return 0;
-    if (count != 1)
-        return err_refuse(
-            err, ERR_UNPROCESSABLE, "unprocessable",
-            "changes: the earlier evaluation has %zu projects; changes can only be sent "
-            "for an evaluation with one project",
-            count);
-    doc_project(event->doc, 0, &project);
-    self->base = project.bundle;
-    return doc_hash_is_set(&self->base) ? 0 : refuse_gone(err, "files that were changed");
+    return find_changed(self, event->doc, err);
 }
 
 const struct submit_stage stage_read_earlier = {ask_earlier, read_earlier};
@@ -108,11 +138,11 @@ static int on_log(struct submit *self, const struct submit_event *event,
 
 const struct submit_stage stage_read_logs = {read_log, on_log};
 
-static struct submit_effect fetch(struct submit *self, const struct hash *hashes, size_t count)
+static struct submit_effect fetch(struct submit *self, const struct hash *hashes, size_t count, const struct hash *base)
 {
     self->bundles = mem_resize(self->bundles, count + 1, sizeof *self->bundles);
     for (size_t i = 0; i < count; i++)
-        self->bundles[i] = (struct submit_bundle){.hash = hashes[i]};
+        self->bundles[i] = (struct submit_bundle){.hash = hashes[i], .is_base = base && memcmp(&hashes[i], base, sizeof *base) == 0};
     return (struct submit_effect){.kind = SUBMIT_FETCH,
                                   .id = self->input.rerun_of,
                                   .bundles = self->bundles,
@@ -124,8 +154,9 @@ static int fetch_base(struct submit *self, const struct submit_facts *facts,
 {
     (void)facts;
     (void)err;
+    const struct hash parts[] = {self->changed.base.bundle, self->changed.patch};
     if (self->input.rerun.has_changes)
-        *out = fetch(self, &self->base, 1);
+        *out = fetch(self, parts, doc_hash_is_set(&parts[1]) ? 2 : 1, self->changed.is_listed ? parts : NULL);
     return 0;
 }
 
@@ -199,15 +230,19 @@ static bool was_sent(const struct submit *self, const struct hash *bundle)
 static int fetch_kept(struct submit *self, const struct submit_facts *facts,
                       struct submit_effect *out, struct err *err)
 {
-    owned_mem struct hash *hashes =
-        mem_new_array(self->delta.req->project_count + 1, sizeof *hashes);
+    const struct doc_req *req = self->delta.req;
+    const struct hash *base = NULL;
+    owned_mem struct hash *hashes = mem_new_array(doc_bundles_max(req), sizeof *hashes);
     size_t count = delta_bundles(&self->delta, hashes), kept = 0;
     (void)facts;
     (void)err;
     for (size_t i = 0; i < count; i++)
         if (!was_sent(self, &hashes[i]))
             hashes[kept++] = hashes[i];
-    *out = fetch(self, hashes, kept);
+    for (size_t p = 0; p < req->project_count; p++)
+        if (doc_hash_is_set(&req->projects[p].base.bundle))
+            base = &req->projects[p].base.bundle;
+    *out = fetch(self, hashes, kept, base);
     return 0;
 }
 
@@ -222,7 +257,8 @@ static int on_kept(struct submit *self, const struct submit_event *event,
     if (!event->missing)
         return 0;
     for (size_t p = 0; p < req->project_count; p++)
-        if (memcmp(&req->projects[p].bundle, event->missing, sizeof(struct hash)) == 0)
+        if (memcmp(&req->projects[p].bundle, event->missing, sizeof(struct hash)) == 0 ||
+ memcmp(&req->projects[p].base.bundle, event->missing, sizeof(struct hash)) == 0)
             whose = p < doc_student_count(req) ? req->projects[p].name : "the solution";
     owned_mem char *what = mem_printf("files of %.200s", whose);
     return refuse_missing(err, what, event->missing);

@@ -25,6 +25,18 @@ static enum submit_archive archive_of(const struct submit *self)
     return *self->stage == &stage_unpack_tests ? SUBMIT_TESTS : SUBMIT_SOLUTION;
 }
 
+/* Listed bundles are for `pytest --mesh`. They have other tree hashes, so a rerun begins to list
+ * only where it keeps no results, and takes the new rules (rerun_delta.c). */
+static bool lists(const struct submit *self, const struct submit_facts *facts)
+{
+    const struct submit_input *input = &self->input;
+    bool may_begin = input->options.layout == INTAKE_LAYOUT_WHOLE && facts->version >= DOC_VERSION_RECIPES;
+    if (input->kind != SUBMIT_RERUN)
+        return may_begin && input->kind == SUBMIT_ARCHIVE && !input->has_archive[SUBMIT_TESTS];
+    return self->changed.is_listed || (may_begin && input->rerun.has_changes &&
+                                       input->rerun.options && !self->changed.has_overlay);
+}
+
 static int unpack(struct submit *self, const struct submit_facts *facts, struct submit_effect *out,
                   struct err *err)
 {
@@ -34,7 +46,7 @@ static int unpack(struct submit *self, const struct submit_facts *facts, struct 
         char **in;
         const char *const *out;
     } removed = {.in = input->rerun.removed};
-    (void)facts;
+    bool has_changes = archive == SUBMIT_PROJECTS && input->rerun.has_changes;
     (void)err;
     if (!input->has_archive[archive])
         return 0;
@@ -43,7 +55,8 @@ static int unpack(struct submit *self, const struct submit_facts *facts, struct 
     *out = (struct submit_effect){
         .kind = SUBMIT_UNPACK,
         .archive = archive,
-        .base = input->rerun.has_changes ? &self->base : NULL,
+        .base = has_changes ? &self->changed.base.bundle : NULL,
+        .patch = has_changes && doc_hash_is_set(&self->changed.patch) ? &self->changed.patch : NULL,
         .intake = {.name = self->top_name,
                    .overlay = archive == SUBMIT_TESTS,
                    .has_tests = input->has_archive[SUBMIT_TESTS] || input->kind == SUBMIT_RERUN ||
@@ -51,6 +64,8 @@ static int unpack(struct submit *self, const struct submit_facts *facts, struct 
                    .layout = archive == SUBMIT_SOLUTION ? INTAKE_LAYOUT_ONE : input->options.layout,
                    .paths = input->options.doc.paths,
                    .path_count = input->options.doc.path_count,
+                   .lists = archive == SUBMIT_PROJECTS && lists(self, facts),
+ .is_base_listed = has_changes && self->changed.is_listed,
                    .removed = removed.out,
                    .removed_count = input->rerun.removed_count}};
     return 0;

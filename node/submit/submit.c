@@ -16,7 +16,7 @@
 
 /* The last stage of each row decides the outcome. A stage skips an archive that was not sent. */
 static const struct submit_stage *const kinds[SUBMIT_KINDS][STAGES_MAX] = {
-    [SUBMIT_ARCHIVE] = {BEGIN, UNPACK, CHECK, ACCEPT},
+    [SUBMIT_ARCHIVE] = {BEGIN, &stage_read_changed, &stage_fetch_base, UNPACK, CHECK, ACCEPT},
     [SUBMIT_CHECK] = {BEGIN, UNPACK, CHECK, ACCEPT},
     [SUBMIT_REPOSITORIES] = {BEGIN, UNPACK, &stage_name_repositories, CHECK, ACCEPT},
     [SUBMIT_SEARCH] = {BEGIN, &stage_pack_programs, ACCEPT},

@@ -42,7 +42,8 @@ struct submit_job {
     unsigned slot;      /* of the survey, from 0 */
     size_t callbacks;   /* that SUBMIT_FETCH or SUBMIT_STORE waits for */
     struct err failure; /* of SUBMIT_FETCH or SUBMIT_STORE */
-    char *fetched_path; /* of the last bundle that SUBMIT_FETCH verified; or NULL */
+    struct opt_list fetched; /* the paths of the bundles that SUBMIT_FETCH verified */
+    struct hash pinned; /* a base; or none */
     struct hash secret; /* the blob that SUBMIT_STORE wrote; or none */
 };
 
@@ -84,6 +85,17 @@ struct submit_job *submit_job_new(struct backend *backend, struct err *err)
     return self;
 }
 
+/* Replaces the pin. `base` may be none. */
+static void pin(struct submit_job *self, const struct hash *base)
+{
+    struct store *store = self->backend->config.store;
+    if (doc_hash_is_set(&self->pinned))
+        store_unpin_blob(store, &self->pinned);
+    self->pinned = *base;
+    if (doc_hash_is_set(base))
+        store_pin_blob(store, base);
+}
+
 void submit_job_free(struct submit_job *self)
 {
     const struct backend_config *config = &self->backend->config;
@@ -94,7 +106,8 @@ void submit_job_free(struct submit_job *self)
     store_remove_tmp(config->store, self->folder);
     self->backend->submit_jobs->count--;
     submit_fini(&self->submit);
-    free(self->fetched_path);
+    pin(self, &(struct hash){0});
+    opt_list_fini(&self->fetched);
     free(self->folder);
     free(self);
 }
@@ -142,6 +155,16 @@ static void on_unpacked(void *arg, struct intake_result *result, const struct er
                    .kind = SUBMIT_RETURN, .unpacked = result, .err = result ? NULL : err});
 }
 
+static const char *fetched_path(const struct submit_job *self, const struct hash *bundle)
+{
+    char hex[HASH_HEX];
+    for (size_t i = 0; bundle && i < self->fetched.count; i++)
+        if (strstr(self->fetched.items[i], hash_hex(bundle, hex)))
+            return self->fetched.items[i];
+    assert(!bundle);
+    return NULL;
+}
+
 static void unpack(struct submit_job *self)
 {
     const struct backend_config *config = &self->backend->config;
@@ -153,11 +176,11 @@ static void unpack(struct submit_job *self)
                    effect->base ? "-with-base" : "");
     owned_mem char *archive = effect->is_of_survey ? mem_printf("%s.tar", out)
                                                    : submit_job_archive_path(self, effect->archive);
-    assert(!effect->base || self->fetched_path);
     struct intake_spec spec = effect->intake;
     spec.zip_path = archive;
     spec.out_dir = out;
-    spec.base_path = effect->base ? self->fetched_path : NULL;
+    spec.base_path = fetched_path(self, effect->base);
+    spec.patch_path = fetched_path(self, effect->patch);
     spec.limits_set = true;
     spec.limits = config->archive_limits;
     spec.program = config->program;
@@ -279,9 +302,8 @@ static void end_fetch(struct submit_job *self)
 static void on_fetched(void *arg, struct blob_checked *result)
 {
     struct submit_job *self = arg;
-    mem_free_at(&self->fetched_path);
     if (result->path)
-        self->fetched_path = mem_strdup(result->path);
+        opt_list_add(&self->fetched, result->path);
     else
         err_set(&self->failure, ERR_UNAVAILABLE, "this node cannot read the earlier files now");
     if (--self->callbacks == 0)
@@ -291,13 +313,17 @@ static void on_fetched(void *arg, struct blob_checked *result)
 static void fetch(struct submit_job *self)
 {
     self->callbacks = self->effect.bundle_count;
-    for (size_t i = 0; i < self->effect.bundle_count; i++)
+    for (size_t i = 0; i < self->effect.bundle_count; i++) {
+        const struct submit_bundle *bundle = &self->effect.bundles[i];
+        if (bundle->is_base)
+            pin(self, &bundle->hash);
         host_blob(self->backend->config.host,
                   &(struct host_wanted){.eval = self->effect.id,
-                                        .hash = &self->effect.bundles[i].hash,
+                                        .hash = &bundle->hash,
                                         .ext = STORE_EXT_BUNDLE,
-                                        .access = BLOB_INSPECT},
+                                        .access = bundle->is_base ? BLOB_BASE : BLOB_INSPECT},
                   on_fetched, self);
+    }
     if (self->callbacks == 0)
         end_fetch(self);
 }

@@ -37,7 +37,10 @@ static struct doc_project *projects_of(const struct submit *self)
                                            .files = from->file_count,
                                            .failure = from->failure,
                                            .is_clusters = from->is_clusters,
-                                           .student = from->student};
+                                           .student = from->student,
+                                           .is_listed = from->is_listed};
+        if (from->is_patch)
+            projects[i].base = self->changed.base;
     }
     return projects;
 }
@@ -91,9 +94,11 @@ static void choose_rules(struct draft *self, const struct submit *submit,
                          const struct submit_facts *facts)
 {
     struct doc_user user = access_user_of(&submit->input.viewer);
-    if (facts->version >= DOC_VERSION_RULES || submit_run_needs_rules(&self->req) ||
+    /* An older node may have joined since the unpacking. */
+    bool has_recipes = facts->version >= DOC_VERSION_RECIPES || self->projects[0].is_listed;
+    if (has_recipes || facts->version >= DOC_VERSION_RULES || submit_run_needs_rules(&self->req) ||
         submit->input.kind == SUBMIT_CHECK || needs_seed(&self->grading) || user.is_limited) {
-        self->req.rules = facts->version >= DOC_VERSION_RECIPES ? DOC_RULES_RECIPES : DOC_RULES;
+        self->req.rules = has_recipes ? DOC_RULES_RECIPES : DOC_RULES;
         /* Every release of `pytest --mesh` sends this layout, but not always `pytest_args`. */
         self->req.options.has_own_command =
             doc_has_recipes(&self->req) && submit->input.options.layout == INTAKE_LAYOUT_WHOLE;

@@ -74,6 +74,7 @@ struct archive_entry {
     bool executable;
     bool skipped;     /* set by layout_find(): in no project */
     bool is_unpacked; /* its content lies as it is beside the archive (unpack.h) */
+    bool is_stored;   /* its content is in an earlier bundle, and is not read (edit.h) */
 };
 
 /* A word on a file that is in no project, or not what it seems. */

@@ -17,6 +17,7 @@
 #define BUNDLE_WINDOW_LOG 21 /* 2 MiB when writing */
 #define BUNDLE_WINDOW_MAX 23 /* 8 MiB is the most that a reader grants */
 #define BUNDLE_PIECE      ((size_t)128 << 10)
+#define BUNDLE_LISTING_FRAME 12 /* bytes around a listing */
 
 struct bundle_facts {
     struct hash bundle; /* of the compressed bytes */

@@ -4,6 +4,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/utf8.h"
 #include "runner/intake/changes.h"
+#include "runner/intake/edit.h"
 #include "runner/intake/foreign.h"
 #include "runner/intake/given.h"
 #include "runner/intake/inherit.h"
@@ -29,10 +30,14 @@ struct task {
     const char *out_dir;
     struct layout_spec spec;
     const char *base_path; /* of what did not change; NULL: the upload has everything */
+    const char *patch_path;
+    bool is_base_listed;
+    bool lists;
     const char **removed;
     size_t removed_count;
     int zip_fd;
     int base_fd;
+    int patch_fd;
     int out_fd;
     bool out_made;
     struct archive_source source;
@@ -40,6 +45,7 @@ struct task {
     struct spool spool; /* what came out of archives that are no zips, or lie in the upload */
     struct archive archive;
     struct archive base; /* has the paths of what did not change */
+    struct patched earlier; /* with a listed base */
     struct layout_download download;
     struct layout layout;
     struct bundle_facts *facts; /* one a project */
@@ -109,6 +115,8 @@ static int write_bundle(struct task *self, size_t number, struct err *err)
                                : err_set(err, ERR_IO, "create a bundle: %m");
     self->written = number + 1;
     bundle_writer_begin(&self->writer, fd);
+    self->writer.is_listed = self->lists && self->layout.project_count == 1 &&
+                             !project->student.platform;
     int rc = project_write(project, &self->archive, sources(self), &self->writer, err);
     if (!rc && project->failure) {
         unlinkat(self->out_fd, name, 0);
@@ -116,6 +124,9 @@ static int write_bundle(struct task *self, size_t number, struct err *err)
     }
     if (!rc)
         rc = bundle_writer_end(&self->writer, &self->facts[number], err);
+    if (!rc && self->writer.is_listed && self->is_base_listed)
+        rc = edit_finish(&self->earlier, &self->archive, self->out_fd, name, &self->facts[number],
+                         err);
     if (!rc && (self->spec.overlay || project->is_tests))
         rc = look_into_tests(self, name, &self->facts[number], err);
     return rc;
@@ -158,6 +169,7 @@ static int open_files(struct task *self, struct err *err)
     self->source = (struct archive_source){read_at, &self->zip_fd, 0};
     self->base_source = (struct archive_source){read_at, &self->base_fd, 0};
     if (open_file(self->zip_path, &self->zip_fd, &self->source.size, err) ||
+        (self->patch_path && open_file(self->patch_path, &self->patch_fd, &(uint64_t){0}, err)) ||
         (self->base_path &&
          open_file(self->base_path, &self->base_fd, &self->base_source.size, err)))
         return err->code;
@@ -217,13 +229,30 @@ static int read_upload(struct task *self, struct err *err)
     return archive_walk(&self->archive, &self->source, &self->spec.limits, err);
 }
 
+/* Other layouts look into the files, and a plain bundle needs all of them. */
+static int read_listed_base(struct task *self, const struct unpack_spec *unpacking, struct err *err)
+{
+    if (patched_open(&self->earlier, self->base_fd, self->patch_fd, err))
+        return err->code;
+    if (self->lists && self->spec.layout == INTAKE_LAYOUT_WHOLE &&
+        !edit_needs_content(&self->earlier, &self->archive, self->removed, self->removed_count)) {
+        edit_list_stored(&self->earlier, &self->base);
+        return 0;
+    }
+    uint64_t bytes;
+    owned_fd int fd = patched_flatten(&self->earlier, self->out_fd, &bytes, err);
+    const struct archive_source source = {read_at, &fd, bytes};
+    return fd < 0 ? fd : unpack(&self->base, &source, unpacking, err);
+}
+
 /* Adds what did not change: from here on the whole project might have been sent. */
 static int add_base(struct task *self, struct err *err)
 {
     const struct unpack_spec unpacking = unpacking_of(self);
     if (!self->base_path || self->spec.overlay)
         return 0;
-    int rc = unpack(&self->base, &self->base_source, &unpacking, err);
+    int rc = self->is_base_listed ? read_listed_base(self, &unpacking, err)
+                                  : unpack(&self->base, &self->base_source, &unpacking, err);
     if (rc)
         return err_wrap(err, "the earlier files");
     changes_apply(&self->archive, &self->base, self->removed, self->removed_count);
@@ -314,6 +343,7 @@ static int task_run(struct task *self, struct buf *out)
     layout_download_fini(&self->download);
     archive_fini(&self->archive);
     archive_fini(&self->base);
+    patched_fini(&self->earlier);
     free(self->removed);
     for (size_t i = 0; self->facts && i < project_count; i++)
         given_free(self->facts[i].given);
@@ -321,6 +351,7 @@ static int task_run(struct task *self, struct buf *out)
     spool_close(&self->spool);
     mem_close_at(&self->zip_fd);
     mem_close_at(&self->base_fd);
+    mem_close_at(&self->patch_fd);
     mem_close_at(&self->out_fd);
     return rc;
 }
@@ -361,6 +392,13 @@ static bool parse_arguments(struct task *self, int argc, char **argv)
             self->spec.paths[self->spec.path_count++] = argv[++at];
         else if (strcmp(argv[at], "--base") == 0 && at + 1 < argc)
             self->base_path = argv[++at];
+        else if (strcmp(argv[at], "--listed-base") == 0 && at + 1 < argc) {
+            self->base_path = argv[++at];
+            self->is_base_listed = true;
+        } else if (strcmp(argv[at], "--patch") == 0 && at + 1 < argc)
+            self->patch_path = argv[++at];
+        else if (strcmp(argv[at], "--list") == 0)
+            self->lists = true;
         else if (strcmp(argv[at], "--removed") == 0 && at + 1 < argc)
             self->removed[self->removed_count++] = argv[++at];
         else if (strcmp(argv[at], "--layout") == 0 && at + 1 < argc) {
@@ -382,10 +420,12 @@ static bool parse_arguments(struct task *self, int argc, char **argv)
 int helper_intake_main(int argc, char **argv)
 {
     struct task task = {
-        .zip_fd = -1, .base_fd = -1, .out_fd = -1, .spool.fd = -1, .spec.limits = ARCHIVE_LIMITS_DEFAULT};
+        .zip_fd = -1, .base_fd = -1, .patch_fd = -1, .out_fd = -1, .spool.fd = -1,
+        .spec.limits = ARCHIVE_LIMITS_DEFAULT};
     if (!parse_arguments(&task, argc, argv)) {
         fputs("usage: intake [--overlay] [--layout one|class] [--has-tests] [--name NAME] "
-              "[--limits N,...] [--path PATH]... [--base BUNDLE [--removed PATH]...] ZIP OUT_DIR\n",
+              "[--limits N,...] [--path PATH]... [--list] [--base BUNDLE | --listed-base BUNDLE "
+              "[--patch BUNDLE]] [--removed PATH]... ZIP OUT_DIR\n",
               stderr);
         return 2;
     }

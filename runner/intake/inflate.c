@@ -78,7 +78,8 @@ static void put_central(struct buf *to, const struct archive_entry *entry, unsig
 
 static bool has_content(const struct archive_entry *entry)
 {
-    return !entry->skipped && (entry->kind == ARCHIVE_FILE || entry->kind == ARCHIVE_LINK);
+    return !entry->skipped && !entry->is_stored &&
+           (entry->kind == ARCHIVE_FILE || entry->kind == ARCHIVE_LINK);
 }
 
 static bool is_packed(const struct archive_entry *entry)

@@ -118,9 +118,15 @@ struct intake *intake_start(struct event_base *base, const struct intake_spec *s
         argv[count++] = spec->paths[i];
     }
     if (spec->base_path) {
-        argv[count++] = "--base";
+        argv[count++] = spec->is_base_listed ? "--listed-base" : "--base";
         argv[count++] = spec->base_path;
     }
+    if (spec->patch_path) {
+        argv[count++] = "--patch";
+        argv[count++] = spec->patch_path;
+    }
+    if (spec->lists)
+        argv[count++] = "--list";
     for (size_t i = 0; i < spec->removed_count; i++) {
         argv[count++] = "--removed";
         argv[count++] = spec->removed[i];

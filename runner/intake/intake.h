@@ -36,6 +36,7 @@ struct intake_project {
     char *path;         /* the bundle's file in out_dir, NULL when it failed */
     struct hash bundle; /* zero when it failed */
     struct hash tree;
+    bool is_listed, is_patch; /* as in struct bundle_facts */
     uint64_t bundle_bytes;
     uint64_t source_bytes;
     uint32_t file_count;
@@ -95,6 +96,9 @@ struct intake_spec {
      * result is that of a zip with the whole project at its top. For an overlay, it is the tests
      * whose settings are inherited (inherit.h). */
     const char *base_path;
+    bool is_base_listed;    /* bundle.h */
+    const char *patch_path; /* the earlier patch to a listed base; or NULL */
+    bool lists; /* a single project gets a listed bundle: a patch, if the base is listed and near */
     const char *const *removed; /* files and folders of the bundle that are gone */
     size_t removed_count;
     bool limits_set; /* use `limits` and not the default ones */
@@ -122,7 +126,8 @@ void intake_cancel(struct intake *self);
 /* The helpers' own ends, for the composition root's `--helper NAME` table:
  *
  *     intake [--overlay] [--has-tests] [--layout one|class] [--name NAME] [--limits n,…]
- *            [--path PATH]… [--base BUNDLE [--removed PATH]…] ZIP OUT
+ *            [--path PATH]… [--list] [--base BUNDLE | --listed-base BUNDLE [--patch BUNDLE]]
+ *            [--removed PATH]… ZIP OUT
  *     materialise [--limits n,…] OUT BUNDLE HASH [OVERLAY HASH]
  *
  * argv[0] is the helper's name. Both write one JSON document to standard output and return 0, or 1

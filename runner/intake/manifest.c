@@ -105,6 +105,10 @@ static void write_project(struct json_out *json, const struct layout_project *pr
         json_out_key_str(json, "bundle", hash_hex(&facts->bundle, hex));
         json_out_key_str(json, "tree", hash_hex(&facts->tree, hex));
         json_out_key_uint(json, "bundle_bytes", facts->bundle_bytes);
+        if (facts->is_listed) {
+            json_out_key_bool(json, "listed", true);
+            json_out_key_bool(json, "patch", facts->is_patch);
+        }
         if (facts->given)
             given_write(json, facts->given);
     }
@@ -242,6 +246,8 @@ static int read_project(struct intake_project *out, const json_t *object, const 
         return nonsense(err, "a bundle");
     char hex[HASH_HEX];
     out->path = mem_printf("%s/%s.zst", out_dir, hash_hex(&out->bundle, hex));
+    out->is_listed = json_in_bool(object, "listed", false);
+    out->is_patch = json_in_bool(object, "patch", false);
     out->given = given_from_json(object);
     return !out->given == !json_object_get(object, "given") ? 0 : nonsense(err, "its tests");
 }

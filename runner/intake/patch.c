@@ -1,6 +1,7 @@
 #include "runner/intake/patch.h"
 
 #include "proto/base/mem.h"
+#include "runner/intake/spool.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -125,6 +126,16 @@ int patched_walk(const struct patched *self, const struct listing *rows,
     return rc;
 }
 
+int patched_walk_project(int base_fd, int fd, const struct bundle_visitor *visitor, void *arg,
+                         struct err *err)
+{
+    if (base_fd < 0)
+        return bundle_walk(fd, visitor, arg, err);
+    owned_patched tree = {0};
+    int rc = patched_open(&tree, base_fd, fd, err);
+    return rc ? rc : patched_walk(&tree, &tree.merged, visitor, arg, err);
+}
+
 /* ---- writing --------------------------------------------------------------------------------- */
 
 static int write_item(void *writer, const struct tar_item *item, struct err *err)
@@ -156,4 +167,15 @@ int patched_write(const struct patched *self, const struct listing *rows, bool i
         rc = bundle_writer_end(&writer, out, err);
     bundle_writer_fini(&writer);
     return rc;
+}
+
+int patched_flatten(const struct patched *self, int dir_fd, uint64_t *bytes, struct err *err)
+{
+    __attribute__((cleanup(spool_close))) struct spool file = {.fd = -1};
+    struct bundle_facts facts = {0};
+    int rc = spool_open(&file, dir_fd, err);
+    if (!rc)
+        rc = patched_write(self, &self->merged, false, file.fd, &facts, err);
+    *bytes = facts.bundle_bytes;
+    return rc ? rc : steal_fd(&file.fd);
 }

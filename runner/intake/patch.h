@@ -18,10 +18,8 @@ enum patched_layer {
 struct patched {
     struct listing own[PATCHED_LAYERS]; /* empty for an absent layer */
     struct listing merged;              /* of the base and the patch */
-
-    /* private */
+    struct buf bytes[PATCHED_LAYERS]; /* `own`, encoded */
     int fds[PATCHED_LAYERS];
-    struct buf bytes[PATCHED_LAYERS];
 };
 
 /* Reads only the listings. Borrows the descriptors; either may be -1. Call patched_fini() after a
@@ -44,5 +42,14 @@ int patched_walk(const struct patched *self, const struct listing *rows,
  * and of bundle_writer_end(). */
 int patched_write(const struct patched *self, const struct listing *rows, bool is_listed, int fd,
                   struct bundle_facts *out, struct err *err) ERR_CHECKED;
+
+/* Writes the tree as a plain bundle to a file without a name in `dir_fd`. Returns its owned
+ * descriptor, or the same errors. */
+int patched_flatten(const struct patched *self, int dir_fd, uint64_t *bytes,
+                    struct err *err) ERR_CHECKED;
+
+/* Like bundle_walk(). `fd` is a patch to `base_fd`, unless that is negative. */
+int patched_walk_project(int base_fd, int fd, const struct bundle_visitor *visitor, void *arg,
+                         struct err *err) ERR_CHECKED;
 
 #endif

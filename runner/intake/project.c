@@ -102,7 +102,7 @@ static int add_entry(struct writing *self, const struct archive_entry *entry, co
                      struct err *err)
 {
     int rc = add_folders(self, path, err);
-    if (rc)
+    if (rc || entry->is_stored)
         return rc;
     self->item =
         (struct tar_item){.kind = (enum archive_kind)entry->kind,

@@ -87,7 +87,8 @@ static int read_sources(struct spelling_list *self, const struct layout_project 
     uint64_t work = 0;
     for (size_t i = project->first; i < project->end; i++) {
         const struct archive_entry *entry = &archive->entries[i];
-        if (entry->skipped || (entry->kind != ARCHIVE_FILE && entry->kind != ARCHIVE_LINK))
+        if (entry->skipped || entry->is_stored ||
+            (entry->kind != ARCHIVE_FILE && entry->kind != ARCHIVE_LINK))
             continue;
         ssize_t got = inflate_next(inflate, entry, err);
         size_t len = 0;
