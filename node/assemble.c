@@ -132,6 +132,7 @@ static int open_store(struct node *self, struct err *err)
                                                      .cluster = self->options.cluster,
                                                      .progress = on_reading,
                                                      .progress_arg = self,
+                                                     .keeps_bases = self->options.worker,
                                                      .ops = ops},
                              err);
     return self->store ? 0 : err->code;

@@ -16,6 +16,15 @@ static int compare(const void *left, const void *right)
     return order ? order : memcmp(&a->tree, &b->tree, sizeof a->tree);
 }
 
+void doc_each_base(const struct doc *doc, doc_blob_fn *fn, void *arg)
+{
+    for (size_t p = 0; doc->req && p < doc->req->project_count; p++)
+        if (doc_hash_is_set(&doc->req->projects[p].base.bundle))
+            fn(arg, &doc->req->projects[p].base.bundle);
+    for (size_t i = 0; i < doc->base_count; i++)
+        fn(arg, &doc->bases[i].bundle);
+}
+
 bool doc_has_base(const struct doc *doc, const struct doc_base *base)
 {
     return doc->base_count > 0 && bsearch(base, doc->bases, doc->base_count, sizeof *base, compare);

@@ -25,6 +25,10 @@ struct doc_base {
     uint32_t gen;       /* larger than that of the base that it replaces */
 };
 
+/* Calls `fn` with the bundle of every base that the document has had. */
+void doc_each_base(const struct doc *doc, void (*fn)(void *arg, const struct hash *bundle),
+                   void *arg);
+
 /* For the files that join, write and read documents. */
 bool doc_has_base(const struct doc *doc, const struct doc_base *base);
 void doc_join_bases(struct doc *doc, const struct delta *delta, unsigned *changed);

@@ -103,7 +103,7 @@ void host_cancel(struct host *self, uint64_t id, host_cancel_fn *done, void *arg
 typedef void host_ask_fn(void *arg, uint64_t id, bool is_known, uint64_t stale_ms);
 void host_ask(struct host *self, uint64_t id, host_ask_fn *done, void *arg);
 
-/* Keeps facts (node/doc/doc_facts.h) and tells them to all nodes. `delta` has nothing else.
+/* Keeps facts (node/doc/doc_facts.h), bases or a deletion, and tells them to all nodes.
  * Copies. `done` comes when they are durable here, or cannot be. */
 typedef void host_note_fn(void *arg, bool is_kept);
 void host_note(struct host *self, const struct delta *delta, host_note_fn *done, void *arg);

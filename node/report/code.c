@@ -136,7 +136,8 @@ static void put_text(const struct file *self, struct buf *to)
     json_out_close_object(&out);
 }
 
-static int put_file(const struct project_files *files, const char *path, struct buf *to, struct err *err)
+static int put_file(const struct project_files *files, const char *path, struct buf *to,
+                    struct err *err)
 {
     static const struct bundle_visitor visitor = {.begin = begin_file, .content = take_content};
     struct file file = {.path = path};

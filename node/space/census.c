@@ -13,6 +13,8 @@ struct census_row {
     uint64_t id; /* first: see byid.h */
     uint64_t digest;
     struct id_set names;
+    struct id_set bases;      /* the current one and its predecessors; not in `names` */
+    struct census_user *user; /* owned; NULL without a patch */
 };
 
 /* A project has one tree for its own tests, and one for the instructor's. */
@@ -33,11 +35,35 @@ static void each_name(const struct doc *doc, doc_blob_fn *fn, void *arg)
 
 /* ---- rows ------------------------------------------------------------------------------------ */
 
+/* An evaluation that has expired on another node takes no new base, so it cannot keep one. */
+static void find_patch(struct census_row *row, const struct doc *doc)
+{
+    doc_each_base(doc, id_set_add_hash, &row->bases);
+    id_set_sort(&row->bases);
+    for (uint32_t p = 0; !doc->past && !row->user && doc->req && p < doc->req->project_count; p++) {
+        struct doc_project project;
+        doc_project(doc, p, &project);
+        if (doc_hash_is_set(&project.base.bundle))
+            row->user = mem_dup(&(struct census_user){doc->id, project.bundle, project.base},
+                                sizeof *row->user);
+    }
+}
+
+static void add_name(void *arg, const struct hash *hash)
+{
+    struct census_row *row = arg;
+    if (!id_set_has(&row->bases, hash_short(hash)))
+        id_set_add_hash(&row->names, hash);
+}
+
 struct census_row *census_row_new(const struct doc *doc)
 {
     struct census_row *row = mem_new(sizeof *row);
     *row = (struct census_row){.id = doc->id, .digest = doc->digest};
-    each_name(doc, id_set_add_hash, &row->names);
+    find_patch(row, doc);
+    each_name(doc, add_name, row);
+    for (size_t p = 0; row->user && p < doc->req->project_count; p++)
+        id_set_add_hash(&row->names, &doc->req->projects[p].bundle); /* may equal the base */
     id_set_sort(&row->names);
     return row;
 }
@@ -45,6 +71,8 @@ struct census_row *census_row_new(const struct doc *doc)
 static void free_row(struct census_row *row_owned)
 {
     id_set_fini(&row_owned->names);
+    id_set_fini(&row_owned->bases);
+    free(row_owned->user);
     free(row_owned);
 }
 
@@ -89,6 +117,23 @@ void census_list_unread(const struct census *self, const struct docs *docs, stru
     docs->each(docs->arg, list_if_unread, &(struct listing){.census = self, .unread = out});
 }
 
+struct census_users census_users_of(const struct census *self, const struct docs *docs,
+                                    const struct hash *base)
+{
+    struct census_users users = {0};
+    for (size_t i = 0; i < self->count; i++) {
+        const struct census_row *row = self->rows[i];
+        struct docs_info info;
+        if (!row->user || !id_set_has(&row->bases, hash_short(base)) ||
+            !docs->info(docs->arg, row->id, &info) || info.is_gone || info.digest != row->digest)
+            continue;
+        users.items = mem_grow(users.items, &users.room, users.count + 1, sizeof *users.items);
+        users.items[users.count++] = *row->user;
+        users.digest ^= hash_u64(&row->id, sizeof row->id);
+    }
+    return users;
+}
+
 /* ---- verdicts -------------------------------------------------------------------------------- */
 
 struct search {
@@ -96,6 +141,7 @@ struct search {
     const struct docs *docs;
     bool is_sought[FILTER_SIZE]; /* by the low bits of a name; this keeps `named` small */
     struct id_set named;
+    struct id_set bases, open_bases; /* of final documents, and of others */
     bool is_complete;
 };
 
@@ -107,6 +153,19 @@ static void meet_name(struct search *self, uint64_t name)
 
 static void meet_hash(void *self, const struct hash *hash) { meet_name(self, hash_short(hash)); }
 
+/* The unpacked base serves later edits. It may have deleted files, so it leaves with its bundle. */
+static void meet_patch(struct search *self, const struct census_row *row)
+{
+    const struct doc_base *base = &row->user->base;
+    struct hash tree = unit_name(&base->tree, NULL, NULL);
+    if (self->is_sought[hash_short(&tree) % FILTER_SIZE] &&
+        self->docs->has_blob(self->docs->arg, &base->bundle))
+        meet_hash(self, &tree);
+    for (size_t i = 0; i < row->bases.count; i++)
+        if (self->is_sought[row->bases.ids[i] % FILTER_SIZE])
+            id_set_add(&self->bases, row->bases.ids[i]);
+}
+
 static void search_document(void *arg, const struct docs_info *info)
 {
     struct search *self = arg;
@@ -116,8 +175,12 @@ static void search_document(void *arg, const struct docs_info *info)
     const struct doc *open = info->is_final ? NULL : self->docs->find(self->docs->arg, info->id);
     for (size_t i = 0; row && i < row->names.count; i++)
         meet_name(self, row->names.ids[i]);
-    if (open)
+    if (row && row->user)
+        meet_patch(self, row);
+    if (open) {
         each_name(open, meet_hash, self);
+        doc_each_base(open, id_set_add_hash, &self->open_bases);
+    }
     self->is_complete = row || open;
 }
 
@@ -129,12 +192,28 @@ static bool is_orphan(const struct census_node *node, const struct census_file *
            !unnamed_has(node->unnamed, &blob->hash);
 }
 
-static enum census_verdict judge_unnamed(const struct census_node *node,
-                                         const struct census_file *file)
+/* A user that has come since the repack needs another one. */
+static enum census_verdict judge_base(const struct search *self, const struct census_file *file)
 {
-    if (id_set_has(node->in_use, hash_short(&file->hash)) ||
-        unnamed_has_original(node->unnamed, &file->hash))
+    if (!self->docs->has_blob(self->docs->arg, &file->hash))
+        return CENSUS_REMOVE; /* from the quarantine */
+    struct census_users users = census_users_of(self->census, self->docs, &file->hash);
+    free(users.items);
+    return users.digest == file->released_by ? CENSUS_REMOVE : CENSUS_REPACK;
+}
+
+static enum census_verdict judge(const struct search *self, const struct census_node *node,
+                                 const struct census_file *file)
+{
+    uint64_t name = hash_short(&file->hash);
+    if (id_set_has(&self->open_bases, name))
         return CENSUS_LATER;
+    if (id_set_has(&self->named, name))
+        return CENSUS_KEEP;
+    if (id_set_has(node->in_use, name) || unnamed_has_original(node->unnamed, &file->hash))
+        return CENSUS_LATER;
+    if (file->kind != CENSUS_TREE && id_set_has(&self->bases, name))
+        return judge_base(self, file);
     return file->kind != CENSUS_BLOB || is_orphan(node, file) ? CENSUS_REMOVE : CENSUS_KEEP;
 }
 
@@ -147,10 +226,12 @@ bool census_judge(const struct census *self, const struct census_node *node,
         search.is_sought[hash_short(&files[i].hash) % FILTER_SIZE] = true;
     node->docs->each(node->docs->arg, search_document, &search);
     id_set_sort(&search.named);
-    for (size_t i = 0; i < count; i++) {
-        bool stays = !search.is_complete || id_set_has(&search.named, hash_short(&files[i].hash));
-        files[i].verdict = stays ? CENSUS_KEEP : judge_unnamed(node, &files[i]);
-    }
+    id_set_sort(&search.bases);
+    id_set_sort(&search.open_bases);
+    for (size_t i = 0; i < count; i++)
+        files[i].verdict = search.is_complete ? judge(&search, node, &files[i]) : CENSUS_KEEP;
+    id_set_fini(&search.bases);
+    id_set_fini(&search.open_bases);
     id_set_fini(&search.named);
     return search.is_complete;
 }

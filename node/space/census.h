@@ -39,16 +39,18 @@ enum census_kind {
 
 enum census_verdict {
     CENSUS_KEEP,
-    CENSUS_LATER, /* no document names it, but it is in use */
+    CENSUS_LATER, /* it is in use, or the base of an open document */
     CENSUS_REMOVE,
+    CENSUS_REPACK, /* it is or was the base of final documents, and nothing else */
 };
 
 struct census_file {
     enum census_kind kind;
     struct hash hash;
-    const char *ext;   /* of a CENSUS_BLOB; static */
-    int64_t written_s; /* of a CENSUS_BLOB, by the wall clock */
-    void *arg;         /* the caller's */
+    const char *ext;      /* of a CENSUS_BLOB; static */
+    int64_t written_s;    /* of a CENSUS_BLOB, by the wall clock */
+    void *arg;            /* the caller's */
+    uint64_t released_by; /* `census_users.digest` of users that no longer need this base; or 0 */
     enum census_verdict verdict;
 };
 
@@ -65,5 +67,22 @@ struct census_node {
  * document are known. One call costs a look at each of these names, so pass hundreds of files. */
 bool census_judge(const struct census *self, const struct census_node *node,
                   struct census_file *files, size_t count);
+
+/* An evaluation that has a patch. */
+struct census_user {
+    uint64_t id;
+    struct hash patch;
+    struct doc_base base; /* the current one */
+};
+
+struct census_users {
+    struct census_user *items; /* owned */
+    size_t count, room;
+    uint64_t digest; /* of their ids */
+};
+
+/* Returns the users of a blob that has just got CENSUS_REPACK. */
+struct census_users census_users_of(const struct census *self, const struct docs *docs,
+                                    const struct hash *base);
 
 #endif

@@ -2,11 +2,12 @@
  *
  *   1. begin a round of deletions: queue their blobs, and all trees
  *   2. read a document that the census lacks
- *   3. judge a batch of the queue, and remove a part of its garbage
+ *   3. judge a batch of the queue, remove a part of its garbage, and repack one base
  *   4. with an empty queue, end the deletions that have no file in use; retry the others later */
 #include "node/space/collector.h"
 
 #include "node/space/rate.h"
+#include "node/space/repack.h"
 #include "node/store/store_docs.h"
 #include "node/store/store_sweep.h"
 #include "node/store/walk.h"
@@ -42,6 +43,9 @@ struct collector {
     bool has_failed; /* to read one of these */
     bool is_flushing;
     bool is_held; /* the log has said so */
+
+    struct repack *repack; /* no step runs meanwhile; or NULL */
+    struct census_file repacked;
 
     bool is_deleting; /* a round is under way */
     bool has_trees_left;
@@ -235,6 +239,45 @@ static size_t remove_file(const struct collector *self, const struct census_file
     return count;
 }
 
+/* Deleted patches of one base have each queued it, and one repack answers for all. */
+static void drop_twins(struct collector *self)
+{
+    struct queue *queue = &self->queue;
+    size_t kept = 0;
+    for (size_t i = 0; i < queue->count; i++)
+        if (memcmp(&queue->files[i].hash, &self->repacked.hash, sizeof(struct hash)) != 0)
+            queue->files[kept++] = queue->files[i];
+        else if (queue->files[i].arg)
+            self->repacked = queue->files[i];
+    queue->count = kept;
+}
+
+static void on_repacked(void *arg, enum census_verdict verdict)
+{
+    struct collector *self = arg;
+    self->repack = NULL;
+    if (verdict == CENSUS_LATER)
+        postpone(self, &self->repacked);
+    if (verdict == CENSUS_REMOVE) {
+        push(&self->queue, self->repacked);
+        self->is_flushing = self->has_trees_left = true;
+    }
+    go_on(self);
+}
+
+static void begin_repack(struct collector *self)
+{
+    drop_twins(self);
+    struct census_users users = census_users_of(self->census, &self->docs, &self->repacked.hash);
+    self->repacked.released_by = users.digest;
+    self->repack = repack_start(&(struct repack_spec){.config = self->config,
+                                                      .pool = self->pool,
+                                                      .base = self->repacked.hash,
+                                                      .users = users,
+                                                      .done = on_repacked,
+                                                      .arg = self});
+}
+
 /* A verdict holds only in this turn of the loop, so garbage over the limit is judged again. */
 static bool collect_batch(struct collector *self)
 {
@@ -249,8 +292,12 @@ static bool collect_batch(struct collector *self)
             postpone(self, file);
         else if (file->verdict == CENSUS_REMOVE && unlinks < UNLINKS_MAX)
             unlinks += remove_file(self, file);
-        else if (file->verdict == CENSUS_REMOVE)
+        else if (file->verdict != CENSUS_KEEP)
             queue->files[queue->count++] = *file;
+    }
+    if (queue->count > first && queue->files[queue->count - 1].verdict == CENSUS_REPACK) {
+        self->repacked = queue->files[--queue->count];
+        begin_repack(self);
     }
     return true;
 }
@@ -270,6 +317,8 @@ static bool hold(struct collector *self)
 /* Returns true if it has started something that sets the timer when it ends. */
 static bool step(struct collector *self)
 {
+    if (self->repack)
+        return true;
     if (is_round_due(self)) {
         begin_round(self);
         return true;
@@ -286,6 +335,8 @@ static bool step(struct collector *self)
     if (self->queue.count > 0 && !collect_batch(self))
         return hold(self);
     self->is_held = false;
+    if (self->repack)
+        return true;
     self->is_flushing &= self->queue.count > 0;
     if (self->is_deleting && self->queue.count == 0)
         end_round(self);
@@ -328,10 +379,12 @@ void collector_free(struct collector *self_owned)
 {
     struct collector *self = self_owned;
     do {
+        if (self->repack)
+            repack_go_offline(self->repack);
         pool_flush(self->pool);
         store_flush(self->config->store);
         self->retry_ms = UINT64_MAX;
-    } while ((self->is_deleting || is_round_due(self)) && step(self));
+    } while ((self->repack || self->is_deleting || is_round_due(self)) && step(self));
     event_free(self->timer);
     id_set_fini(&self->unread);
     free(self->queue.files);

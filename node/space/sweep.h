@@ -3,6 +3,7 @@
  *
  *   sweep.c      reads one file at a time, at a limited rate, and reports damage to its owner
  *   collector.c  removes garbage among these files, and among those of deleted evaluations
+ *   repack.h     removes unused files from the base of patches
  *   census.h     decides which files are garbage
  *
  * Files are read in a thread of the sweep's own, so the log does not wait for them. DIR/SWEEP has

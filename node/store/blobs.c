@@ -30,6 +30,13 @@ int store_open_blob(const struct store *self, const struct hash *hash, const cha
     return blob_file_open(path, hash, BLOB_USE, err);
 }
 
+int store_inspect_blob(const struct store *self, const struct hash *hash, const char *ext,
+                       struct err *err)
+{
+    owned_mem char *path = store_blob_path(self, hash, ext);
+    return blob_file_open(path, hash, BLOB_INSPECT, err);
+}
+
 int store_read_blob(const struct store *self, const struct hash *hash, const char *ext, size_t max,
                     struct buf *out, struct err *err)
 {

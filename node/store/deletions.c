@@ -16,6 +16,7 @@ struct list_job {
     struct disk_job job;
     struct store *store;
     uint64_t id;
+    bool is_of_base;
     struct buf text;
 };
 
@@ -31,11 +32,14 @@ static struct store_deletion *add_deletion(struct store *store, uint64_t id)
     return store->deletions = self;
 }
 
+static uint64_t id_of_base(const struct hash *base) { return hash_short(base) % ID_EVAL_MAX + 1; }
+
 static void add_blob(void *arg, const struct hash *blob)
 {
     struct store_deletion *self = arg;
     self->blobs = mem_grow(self->blobs, &self->room, self->count + 1, sizeof *self->blobs);
     self->blobs[self->count++] = *blob;
+    self->is_of_base = self->id == id_of_base(blob);
 }
 
 static void remove_deletion(struct store *store, struct store_deletion *self_owned)
@@ -95,19 +99,12 @@ static void done_write(struct disk_job *job)
     buf_fini(&self->text);
 }
 
-/* The list reaches the disk before the tombstone replaces the document's file or records. After a
- * crash in between, the replay of the tombstone comes here again. */
-void store_begin_deletion(struct store *self, const struct doc *doc)
+static void write_list(struct store *self, const struct store_deletion *deletion)
 {
-    for (const struct store_deletion *at = self->deletions; at; at = at->next)
-        if (at->id == doc->id)
-            return;
-    struct store_deletion *deletion = add_deletion(self, doc->id);
     struct list_job *list = mem_new(sizeof *list);
     char hex[HASH_HEX];
     *list = (struct list_job){
-        .job = {.run = run_write, .done = done_write}, .store = self, .id = doc->id};
-    doc_each_blob(doc, add_blob, deletion);
+        .job = {.run = run_write, .done = done_write}, .store = self, .id = deletion->id};
     for (size_t i = 0; i < deletion->count; i++)
         buf_printf(&list->text, "%s\n", hash_hex(&deletion->blobs[i], hex));
     if (self->disk) {
@@ -117,6 +114,60 @@ void store_begin_deletion(struct store *self, const struct doc *doc)
         run_write(&list->job, NULL);
         done_write(&list->job);
     }
+}
+
+static void spare_base(struct store_deletion *self, const struct doc *doc)
+{
+    struct doc_project project = {0};
+    size_t kept = 0;
+    if (doc_student_count(doc->req) == 1)
+        doc_project(doc, 0, &project);
+    const struct hash *base =
+        doc_hash_is_set(&project.base.bundle) ? &project.base.bundle : &project.bundle;
+    for (size_t i = 0; i < self->count; i++)
+        if (!project.is_listed || memcmp(&self->blobs[i], base, sizeof *base) != 0)
+            self->blobs[kept++] = self->blobs[i];
+    self->count = kept;
+}
+
+/* The list reaches the disk before the tombstone replaces the document's file or records. After a
+ * crash in between, the replay of the tombstone comes here again. */
+void store_begin_deletion(struct store *self, const struct doc *doc)
+{
+    for (const struct store_deletion *at = self->deletions; at; at = at->next)
+        if (at->id == doc->id)
+            return;
+    struct store_deletion *deletion = add_deletion(self, doc->id);
+    doc_each_blob(doc, add_blob, deletion);
+    if (self->keeps_bases)
+        spare_base(deletion, doc);
+    write_list(self, deletion);
+}
+
+struct retiring {
+    struct store *store;
+    const struct hash *current;
+};
+
+static void retire_base(void *arg, const struct hash *base)
+{
+    const struct retiring *self = arg;
+    for (const struct store_deletion *at = self->store->deletions; at; at = at->next)
+        if (at->id == id_of_base(base) && !at->is_begun)
+            return;
+    if (memcmp(base, self->current, sizeof *base) == 0 ||
+        !store_has_blob(self->store, base, STORE_EXT_BUNDLE))
+        return;
+    struct store_deletion *deletion = add_deletion(self->store, id_of_base(base));
+    add_blob(deletion, base);
+    write_list(self->store, deletion);
+}
+
+void store_retire_bases(struct store *self, const struct doc *doc)
+{
+    if (doc->base_count > 0) /* the same delta may have deleted the evaluation */
+        doc_each_base(doc, retire_base,
+                      &(struct retiring){self, &doc->bases[doc->base_count - 1].bundle});
 }
 
 /* ---- the end --------------------------------------------------------------------------------- */
@@ -131,7 +182,8 @@ static void run_unlink(struct disk_job *job, struct segments *log)
 static void done_unlink(struct disk_job *job)
 {
     owned_mem struct list_job *self = (struct list_job *)job;
-    log_info("eval_deleted", "id=%" PRIu64, self->id);
+    if (!self->is_of_base)
+        log_info("eval_deleted", "id=%" PRIu64, self->id);
 }
 
 /* Until the compaction has ended, a replay of the log would bring small blobs back. */
@@ -147,8 +199,10 @@ static void unlink_when_compacted(void *arg)
 void store_end_deletion(struct store *self, struct store_deletion *deletion)
 {
     struct list_job *list = mem_new(sizeof *list);
-    *list = (struct list_job){
-        .job = {.run = run_unlink, .done = done_unlink}, .store = self, .id = deletion->id};
+    *list = (struct list_job){.job = {.run = run_unlink, .done = done_unlink},
+                              .store = self,
+                              .id = deletion->id,
+                              .is_of_base = deletion->is_of_base};
     remove_deletion(self, deletion);
     unlink_when_compacted(list);
 }

@@ -250,6 +250,8 @@ int store_join(struct store *self, const struct delta *delta, unsigned *changed,
     if (delta->past && delta->past->digest == DOC_PURGED && !entry->doc->past)
         store_begin_deletion(self, entry->doc);
     int rc = doc_apply(entry->doc, delta, changed, err);
+    if (!rc && (*changed & DOC_CHANGED_BASE))
+        store_retire_bases(self, entry->doc);
     if (!rc && *changed && entry->final) {
         store_uncount(self, entry);
         entry->final = false;

@@ -146,6 +146,7 @@ struct store *store_open(const struct store_options *options, struct err *err)
     self->ops = options->ops ? options->ops : &disk_ops_system;
     self->compact_bytes = options->compact_bytes ? options->compact_bytes : 16u << 20;
     self->lock_fd = -1;
+    self->keeps_bases = options->keeps_bases;
     self->progress = options->progress;
     self->progress_arg = options->progress_arg;
     self->told_ms = clock_mono_ms();

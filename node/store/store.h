@@ -58,6 +58,7 @@ struct store_options {
     uint64_t compact_bytes;     /* log size, beyond the snapshot's, that starts a compaction; 0: 16 MiB */
     store_progress_fn *progress; /* or NULL */
     void *progress_arg;
+    bool keeps_bases; /* deletions leave the bundles that later patches may need: for a worker */
     const struct disk_ops *ops; /* tests only: system calls that fail; NULL: the system's */
 };
 
@@ -243,7 +244,11 @@ bool store_has_blob(const struct store *self, const struct hash *hash, const cha
 int store_open_blob(const struct store *self, const struct hash *hash, const char *ext,
                     struct err *err) ERR_CHECKED;
 
-/* The same for a small blob, whose bytes it appends. Also fails with ERR_TOO_LARGE over `max`. */
+/* The same with BLOB_INSPECT. */
+int store_inspect_blob(const struct store *self, const struct hash *hash, const char *ext,
+                       struct err *err) ERR_CHECKED;
+
+/* store_open_blob() for a small blob, whose bytes it appends. ERR_TOO_LARGE over `max`. */
 int store_read_blob(const struct store *self, const struct hash *hash, const char *ext, size_t max,
                     struct buf *out, struct err *err) ERR_CHECKED;
 

@@ -48,6 +48,7 @@ struct losses {
 struct store {
     char *dir;
     char *tmp_dir;
+    bool keeps_bases;
     const struct disk_ops *ops;
     int lock_fd;
     struct store_identity identity;
@@ -166,6 +167,9 @@ void store_compact_now(struct store *self);
 /* deletions.c: call store_begin_deletion() just before a tombstone replaces the document. */
 void store_load_deletions(struct store *self);
 void store_begin_deletion(struct store *self, const struct doc *doc);
+
+/* Call it when the document has a new base. Begins a deletion of each replaced one that is here. */
+void store_retire_bases(struct store *self, const struct doc *doc);
 void store_free_deletions(struct store *self);
 
 /* durations.c */

@@ -12,7 +12,8 @@ struct store_deletion {
     uint64_t id;
     struct hash *blobs; /* the sweep may shorten this list */
     size_t count, room;
-    bool is_begun; /* set by the sweep */
+    bool is_of_base; /* of a replaced base, not of an evaluation; `id` derives from its hash */
+    bool is_begun;   /* set by the sweep */
 };
 
 /* Returns the newest deletion, or NULL. Each is borrowed until its store_end_deletion(). */

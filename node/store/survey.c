@@ -157,6 +157,36 @@ static void find_latest(const struct store *store, struct id_set *out)
     id_set_sort(out);
 }
 
+static int by_name(const void *name, const void *found)
+{
+    uint64_t a = *(const uint64_t *)name;
+    uint64_t b = hash_short(&((const struct store_found *)found)->hash);
+    return (a > b) - (a < b);
+}
+
+static int by_hash(const void *a, const void *b)
+{
+    return by_name(&(uint64_t){hash_short(&((const struct store_found *)a)->hash)}, b);
+}
+
+/* A base is used whenever one of its patches is, so it is not evicted before them. */
+static void date_bases(const struct store *store, struct store_found *blobs, size_t count)
+{
+    bool is_sorted = false;
+    for (size_t i = 0; count > 0 && i < store->entries.count; i++) {
+        const struct entry *entry = store->entries.order[i];
+        if (!entry->base)
+            continue;
+        if (!is_sorted)
+            qsort(blobs, count, sizeof *blobs, by_hash);
+        is_sorted = true;
+        struct store_found *base = bsearch(&entry->base, blobs, count, sizeof *blobs, by_name);
+        struct store_found *patch = bsearch(&entry->patch, blobs, count, sizeof *blobs, by_name);
+        if (base && patch && base->thing.used_s < patch->thing.used_s)
+            base->thing.used_s = patch->thing.used_s;
+    }
+}
+
 static void rate(struct survey *self)
 {
     struct store *store = self->store;
@@ -164,6 +194,7 @@ static void rate(struct survey *self)
     owned_id_set latest = {0};
     find_needed(store, &needed);
     find_latest(store, &latest);
+    date_bases(store, self->found, self->blob_count);
     unnamed_expire(&store->unnamed, time(NULL));
     store->blob_bytes = store->needed_bytes = 0;
     for (size_t i = 0; i < self->blob_count; i++) {

@@ -50,7 +50,7 @@ struct submit_input {
     struct git_request git;       /* SUBMIT_REPOSITORIES */
     struct stress_request search; /* SUBMIT_SEARCH */
     struct rerun_request rerun;   /* SUBMIT_RERUN, as is the next field */
-    uint64_t rerun_of;            /* for SUBMIT_HAND_IN: an evaluation that has the needed files */
+    uint64_t rerun_of;            /* for other kinds: an evaluation that has the needed files */
 
     uint64_t assignment;    /* SUBMIT_CHECK: whose tests these are to be; or 0 */
     uint64_t seed;          /* of these tests; 0: a new one */

@@ -34,8 +34,8 @@ int rerun_request_read(struct rerun_request *self, const char *text, size_t len,
                        struct err *err) ERR_CHECKED;
 void rerun_request_fini(struct rerun_request *self);
 
-/* The options of a new evaluation may have "changes": {"of": ID, "removed": […]}. Moves that key out
- * of the JSON text, into `self` and `of`. Errors: ERR_UNPROCESSABLE unprocessable. */
+/* The options of a new evaluation may have "changes": {"of": ID, "removed": […]}. Moves that key
+ * out of the JSON text, into `self` and `of`. Errors: ERR_UNPROCESSABLE unprocessable. */
 int rerun_request_take_changes(struct rerun_request *self, struct buf *options, uint64_t *of,
                                struct err *err) ERR_CHECKED;
 

@@ -138,11 +138,13 @@ static int on_log(struct submit *self, const struct submit_event *event,
 
 const struct submit_stage stage_read_logs = {read_log, on_log};
 
-static struct submit_effect fetch(struct submit *self, const struct hash *hashes, size_t count, const struct hash *base)
+static struct submit_effect fetch(struct submit *self, const struct hash *hashes, size_t count,
+                                  const struct hash *base)
 {
     self->bundles = mem_resize(self->bundles, count + 1, sizeof *self->bundles);
     for (size_t i = 0; i < count; i++)
-        self->bundles[i] = (struct submit_bundle){.hash = hashes[i], .is_base = base && memcmp(&hashes[i], base, sizeof *base) == 0};
+        self->bundles[i] = (struct submit_bundle){
+            .hash = hashes[i], .is_base = base && memcmp(&hashes[i], base, sizeof *base) == 0};
     return (struct submit_effect){.kind = SUBMIT_FETCH,
                                   .id = self->input.rerun_of,
                                   .bundles = self->bundles,
@@ -156,7 +158,8 @@ static int fetch_base(struct submit *self, const struct submit_facts *facts,
     (void)err;
     const struct hash parts[] = {self->changed.base.bundle, self->changed.patch};
     if (self->input.rerun.has_changes)
-        *out = fetch(self, parts, doc_hash_is_set(&parts[1]) ? 2 : 1, self->changed.is_listed ? parts : NULL);
+        *out = fetch(self, parts, doc_hash_is_set(&parts[1]) ? 2 : 1,
+                     self->changed.is_listed ? parts : NULL);
     return 0;
 }
 
@@ -258,7 +261,7 @@ static int on_kept(struct submit *self, const struct submit_event *event,
         return 0;
     for (size_t p = 0; p < req->project_count; p++)
         if (memcmp(&req->projects[p].bundle, event->missing, sizeof(struct hash)) == 0 ||
- memcmp(&req->projects[p].base.bundle, event->missing, sizeof(struct hash)) == 0)
+            memcmp(&req->projects[p].base.bundle, event->missing, sizeof(struct hash)) == 0)
             whose = p < doc_student_count(req) ? req->projects[p].name : "the solution";
     owned_mem char *what = mem_printf("files of %.200s", whose);
     return refuse_missing(err, what, event->missing);

@@ -30,7 +30,8 @@ static enum submit_archive archive_of(const struct submit *self)
 static bool lists(const struct submit *self, const struct submit_facts *facts)
 {
     const struct submit_input *input = &self->input;
-    bool may_begin = input->options.layout == INTAKE_LAYOUT_WHOLE && facts->version >= DOC_VERSION_RECIPES;
+    bool may_begin =
+        input->options.layout == INTAKE_LAYOUT_WHOLE && facts->version >= DOC_VERSION_RECIPES;
     if (input->kind != SUBMIT_RERUN)
         return may_begin && input->kind == SUBMIT_ARCHIVE && !input->has_archive[SUBMIT_TESTS];
     return self->changed.is_listed || (may_begin && input->rerun.has_changes &&
@@ -65,7 +66,7 @@ static int unpack(struct submit *self, const struct submit_facts *facts, struct 
                    .paths = input->options.doc.paths,
                    .path_count = input->options.doc.path_count,
                    .lists = archive == SUBMIT_PROJECTS && lists(self, facts),
- .is_base_listed = has_changes && self->changed.is_listed,
+                   .is_base_listed = has_changes && self->changed.is_listed,
                    .removed = removed.out,
                    .removed_count = input->rerun.removed_count}};
     return 0;

@@ -56,7 +56,7 @@ struct submit_effect {
     bool is_of_survey;         /* the survey has written that archive */
     struct intake_spec intake; /* without paths and limits */
     const struct hash *base;   /* the bundle for `intake.base_path`; or NULL */
-    const struct hash *patch; /* likewise for `intake.patch_path` */
+    const struct hash *patch;  /* likewise for `intake.patch_path` */
     const struct hash *log;    /* of a set-up */
     const struct intake_project *tests;
     const char *question;
@@ -121,17 +121,17 @@ struct submit {
     unsigned draws;                /* of ids that were taken */
     struct intake_result controls; /* in the order of enum doc_control */
     struct opt_list env_names;
-    struct buf question;       /* of the survey */
-    enum doc_marking rules;    /* chosen for the survey; the mesh may change afterwards */
-    char *top_name;            /* for a project at the top of the archive */
-    struct git_url token_url;  /* the first repository: only its host gets the token */
-    struct hash base;          /* the bundle that tests inherit from */
+    struct buf question;      /* of the survey */
+    enum doc_marking rules;   /* chosen for the survey; the mesh may change afterwards */
+    char *top_name;           /* for a project at the top of the archive */
+    struct git_url token_url; /* the first repository: only its host gets the token */
+    struct hash base;         /* the bundle that tests inherit from */
     struct {
         struct doc_base base; /* its own bundle if it is no patch */
         struct hash patch;
         bool is_listed;
         bool has_overlay;
-    } changed; /* the only project of the earlier evaluation; or zero */
+    } changed;                 /* the only project of the earlier evaluation; or zero */
     uint64_t replaced;         /* the check of an assignment's previous tests; or 0 */
     const struct doc *earlier; /* of a rerun; set only within one step */
     struct submit_bundle *bundles;

@@ -39,12 +39,12 @@ struct submit_job {
     struct unpack_entry entry;
     struct intake *intake;
     struct survey *survey;
-    unsigned slot;      /* of the survey, from 0 */
-    size_t callbacks;   /* that SUBMIT_FETCH or SUBMIT_STORE waits for */
-    struct err failure; /* of SUBMIT_FETCH or SUBMIT_STORE */
+    unsigned slot;           /* of the survey, from 0 */
+    size_t callbacks;        /* that SUBMIT_FETCH or SUBMIT_STORE waits for */
+    struct err failure;      /* of SUBMIT_FETCH or SUBMIT_STORE */
     struct opt_list fetched; /* the paths of the bundles that SUBMIT_FETCH verified */
-    struct hash pinned; /* a base; or none */
-    struct hash secret; /* the blob that SUBMIT_STORE wrote; or none */
+    struct hash pinned;      /* a base; or none */
+    struct hash secret;      /* the blob that SUBMIT_STORE wrote; or none */
 };
 
 void submit_jobs_open(struct backend *backend)

@@ -9,5 +9,5 @@ testmesh_room(intake_core
 testmesh_room(intake
     SOURCES inflate.c spool.c foreign.c unpack.c nested_open.c spelling.c project.c bundle.c given.c
             limits.c lockin.c manifest.c extract.c reserved.c helper_intake.c helper_materialise.c helper.c intake.c
-            materialise.c bundle_walk.c clashes.c solution.c ini_files.c inherit.c patch.c
+            materialise.c bundle_walk.c clashes.c solution.c ini_files.c inherit.c patch.c edit.c
     USES intake_core cache child PkgConfig::ZIP PkgConfig::ZLIB PkgConfig::ARCHIVE PkgConfig::ZSTD PkgConfig::EVENT)

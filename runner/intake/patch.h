@@ -18,7 +18,7 @@ enum patched_layer {
 struct patched {
     struct listing own[PATCHED_LAYERS]; /* empty for an absent layer */
     struct listing merged;              /* of the base and the patch */
-    struct buf bytes[PATCHED_LAYERS]; /* `own`, encoded */
+    struct buf bytes[PATCHED_LAYERS];   /* `own`, encoded */
     int fds[PATCHED_LAYERS];
 };
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import fnmatch
+import functools
 import http.client
 import json
 import time
@@ -11,11 +12,11 @@ from typing import IO, Any, Callable, Iterator, NamedTuple
 
 import pytest
 
-from testmesh.plugin import mode, tree
+from testmesh.plugin import base, mode, tree
 from testmesh.plugin.ahead import Ahead
 from testmesh.plugin.client import AWAY_S, ROOM_S, Busy, Form, Node, NoNode, Refused
 from testmesh.plugin.early import Early
-from testmesh.plugin.memory import JSON_MAX, Memory
+from testmesh.plugin.memory import JSON_MAX, Change, Memory
 
 SERVER_ERROR = 500
 PAGE = 1000
@@ -99,9 +100,13 @@ class Evaluation:
         self.ahead = Ahead(node)
         config.add_cleanup(self.ahead.close)
 
+    @functools.cached_property
+    def namesake(self) -> base.Base | None:
+        return base.find(self.node, self.naming["name"], self.files) if self.naming else None
+
     def send_ahead(self) -> None:
         """Begins to upload the files that are known before submit(), unless only changes will be sent."""
-        if not self.memory.before:
+        if not self.memory.before and not self.namesake:
             self.ahead.begin(self.files)
 
     def submit(self, options: dict[str, Any], failed: list[str] | None) -> None:
@@ -110,7 +115,11 @@ class Evaluation:
         first = "" if failed is None else self._choose_first(failed)
         if first:
             options = {**options, "variables": {**options.get("variables", {}), FIRST: first}}
-        self.id = self._send_changes(options) or self._send_all(options)
+        self.id = (self._send_changes(options, self.memory.change())
+                   or self._send_changes(options, self._change_of_namesake()) or self._send_all(options))
+
+    def _change_of_namesake(self) -> Change | None:
+        return self.namesake.change(self.files, self.memory.files) if self.namesake else None
 
     def _choose_first(self, failed: list[str]) -> str:
         """The files that are most likely to fail, as many as the mesh takes."""
@@ -130,16 +139,17 @@ class Evaluation:
         with tree.pack(self.files) as archive:
             return self._send("/evaluation", json.dumps(options), archive, **self.naming)
 
-    def _send_changes(self, options: dict[str, Any]) -> str | None:
-        """The mesh has the files of the last run. None: not any more, or too much is new."""
-        change = self.memory.change()
+    def _send_changes(self, options: dict[str, Any], change: Change | None) -> str | None:
+        """The mesh has the files of an earlier run. None: not any more, or too much is new."""
         if not change:
             return None
         request: dict[str, Any] = {"options": options}
         files = change.changed
-        if change.removed and not files:  # an archive has at least one
+        if (change.removed or not change.is_rerun) and not files:  # an archive has at least one
             files = [min(self.memory.files, key=lambda path: self.memory.files[path][0])]
-        if files:
+        if not change.is_rerun:
+            request = {**options, "changes": {"of": change.evaluation, "removed": change.removed}}
+        elif files:
             request["changes"] = {"removed": change.removed}
         text = json.dumps(request)
         if len(text.encode()) > JSON_MAX:
@@ -147,6 +157,8 @@ class Evaluation:
         self.progress.show(f"sending {len(change.changed)} of {len(self.files)} files")
         archive = tree.pack({name: self.files[name] for name in files}) if files else None
         try:
+            if not change.is_rerun:
+                return self._send("/evaluation", text, archive, **self.naming)
             return self._send(f"/evaluation/{change.evaluation}/rerun", text, archive)
         except Refused as error:
             if error.status >= SERVER_ERROR or mode.by_refusal(error.code, str(error)):

@@ -22,6 +22,7 @@ class Change(NamedTuple):
     evaluation: str
     changed: list[str]
     removed: list[str]
+    is_rerun: bool = True  # False: the new evaluation takes only files from the earlier one
 
 
 def digest(path: str, mode: int) -> str:

@@ -1,0 +1,53 @@
+"""Finds an earlier evaluation of the same name, so that a run without a memory need not send all files."""
+
+from __future__ import annotations
+
+import os
+import stat
+import urllib.parse
+from typing import NamedTuple
+
+from testmesh.plugin import tree
+from testmesh.plugin.client import Node, NoNode, Refused
+from testmesh.plugin.memory import Change, Row
+
+BYTES_MIN = 1 << 20  # sending less takes no longer than the search
+CANDIDATES = 3
+
+
+class Base(NamedTuple):
+    evaluation: str
+    files: dict[str, tuple[str, str]]  # the kind and the digest of each path
+
+    def change(self, paths: dict[str, str], rows: dict[str, Row]) -> Change | None:
+        """`paths` and `rows` describe the local files. None: more than half of their bytes differ."""
+        changed = [name for name, row in rows.items() if self.files.get(name) != (kind_of(paths[name]), row[-1])]
+        if 2 * sum(rows[name][0] for name in changed) > sum(row[0] for row in rows.values()):
+            return None
+        return Change(self.evaluation, changed, [name for name in self.files if name not in rows], is_rerun=False)
+
+
+def kind_of(path: str) -> str:
+    mode = tree.mode_on_mesh(path)
+    return "link" if stat.S_ISLNK(mode) else "executable" if mode & 0o111 else "file"
+
+
+def read(node: Node, evaluation: str) -> Base | None:
+    """None if the files are gone or have no listing. Earlier releases refuse the query."""
+    project = tree.ZIP_NAME.removesuffix(".zip")
+    try:
+        files = node.ask("GET", f"/evaluation/{evaluation}/sources/{project}?part=listing")["files"]
+    except Refused:
+        return None
+    return Base(evaluation, {file["path"]: (file["kind"], file["hash"]) for file in files})
+
+
+def find(node: Node, name: str, paths: dict[str, str]) -> Base | None:
+    """The node lists only evaluations that the caller may read. The upload reports a failure that lasts."""
+    try:
+        if sum(os.lstat(path).st_size for path in paths.values()) < BYTES_MIN:
+            return None
+        found = node.ask("GET", "/evaluation?" + urllib.parse.urlencode({"name": name, "limit": CANDIDATES}))
+        return next(filter(None, (read(node, item["id"]) for item in found["items"])), None)
+    except (OSError, NoNode, Refused):
+        return None
