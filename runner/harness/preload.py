@@ -59,7 +59,7 @@ def is_measured() -> bool:
 
 
 def move(record: int, words: Sequence[str] = ()) -> NoReturn:
-    """Ends the process. The node starts the job again on the server for `words`, or without them on the ordinary one."""
+    """Ends the process. The node restarts the job on the server for `words`; without them, on the ordinary one."""
     os.write(record, b"preload " + " ".join(words).encode())
     os._exit(0)
 
@@ -76,7 +76,9 @@ class Chooser:
 
     def _see(self, frame: FrameType, event: str, argument: object) -> None:
         code = frame.f_code
-        if code.co_filename.startswith(INSTALLED) and code.co_name != "pytest_collection_finish":
+        is_installed = code.co_filename.startswith(INSTALLED) or \
+            str(frame.f_globals.get("__file__")).startswith(INSTALLED)  # byte code may name another place
+        if is_installed and code.co_name != "pytest_collection_finish":
             return
         found = leading.Leading(self.root, HEAVY)
         is_import = code.co_name == "<module>" and frame.f_globals.get("__file__") == code.co_filename

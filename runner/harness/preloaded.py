@@ -30,8 +30,8 @@ if TYPE_CHECKING:  # server.py supplies it at run time
 
 HOME = "/tmp/home"  # of a job in a sandbox: put_environment() in runner/job/wire.c
 # The beginnings of variables that compiled code or fc-list reads, which os.environ does not see.
-NATIVE = ("OMP_", "GOMP_", "KMP_", "MKL_", "OPENBLAS", "GOTO", "GFORTRAN_", "NPY_", "NUMPY_", "SCIPY_", "DUCC", "ARROW_",
-          "FREETYPE_", "FONTCONFIG_", "FC_", "XDG_", "TZ", "LANG", "LC_")
+NATIVE = ("OMP_", "GOMP_", "KMP_", "MKL_", "OPENBLAS", "GOTO", "GFORTRAN_", "NPY_", "NUMPY_", "SCIPY_", "DUCC",
+          "ARROW_", "FREETYPE_", "FONTCONFIG_", "FC_", "XDG_", "TZ", "LANG", "LC_")
 CLONE_VM = 0x100
 FDS_SEEN = 256
 
@@ -40,11 +40,23 @@ class Unfit(Exception):
     """A fork could tell that the server did the imports."""
 
 
+class Stream:
+    """Stands for sys.stdout or sys.stderr, which an import may keep, for example as a default argument."""
+
+    def __init__(self) -> None:
+        self.target: Any = io.TextIOWrapper(io.BytesIO(), "utf-8")
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self.target, name)
+
+
 class Preloaded:
     """`words` come from a job, so they are not trusted. `problem` is "" if forks can use the imports."""
 
     def __init__(self, words: list[str]) -> None:
         self.words, self.problem = words, ""
+        self.stdout: Any = Stream()
+        self.stderr: Any = Stream()
         self.path = set(sys.path)
         self.read: set[str] = set()  # names of variables
         # Names of modules. A leading import of the standard library may load any other part of it.
@@ -67,7 +79,7 @@ class Preloaded:
         time.tzset()
         locale.setlocale(locale.LC_CTYPE, "")
         self.variables, before = dict(os.environ), describe_process()
-        with self._note_reads(), self._note_filters(), forbid_output():
+        with self._note_reads(), self._note_filters(), self._forbid_output():
             for module, _, name in (word.partition(":") for word in self.words if "=" not in word):
                 __import__(module, fromlist=[name] if name else [])
         for name, value in describe_process().items():
@@ -108,10 +120,21 @@ class Preloaded:
         if caught:
             raise Unfit("the imports warn: " + ascii(caught[0].message))
 
+    @contextlib.contextmanager
+    def _forbid_output(self) -> Iterator[None]:
+        """During collection, pytest has its own streams and a handler for log records."""
+        handler = logging.NullHandler()
+        logging.root.addHandler(handler)
+        with contextlib.redirect_stdout(self.stdout), contextlib.redirect_stderr(self.stderr):
+            yield
+        logging.root.removeHandler(handler)
+        if self.stdout.tell() or self.stderr.tell():
+            raise Unfit("the imports print")
+
     # In a fork
 
     def adopt(self, imports: Sequence[tuple[str, Sequence[str]]]) -> bool:
-        """Called just before the project runs `imports`, which are (module, names). After False the process must end."""
+        """Called before the project runs `imports`, which are (module, names). After False the process must end."""
         try:
             if self._has_other_variables() or self._is_shadowed() or os.listdir(HOME) or os.path.exists("matplotlibrc"):
                 return False
@@ -135,6 +158,7 @@ class Preloaded:
         return any(first and own and first.origin == own.origin for first, own in specs)
 
     def _repeat_changes(self) -> None:
+        self.stdout.target, self.stderr.target = sys.stdout, sys.stderr
         os.environ.update(self.written)
         for path, content in self.files.items():
             if content is None:
@@ -155,20 +179,8 @@ def describe_process() -> dict[str, object]:
     maps = pathlib.Path("/proc/self/maps")  # absent in some containers
     return {"the open files": [fd for fd in range(FDS_SEEN) if os.path.exists(fd)],
             "the shared memory": maps.exists() and [maps.read_text().count(mode) for mode in (" rw-s ", " rwxs ")],
-            "the random state": random.getstate(), "sys.path": sys.path[:], "the root logger": logging.root.handlers[:]}
-
-
-@contextlib.contextmanager
-def forbid_output() -> Iterator[None]:
-    """During collection, pytest has its own streams and a handler for log records."""
-    stream, handler = io.TextIOWrapper(io.BytesIO(), "utf-8"), logging.NullHandler()
-    logging.root.addHandler(handler)
-    with contextlib.redirect_stdout(stream), contextlib.redirect_stderr(stream):
-        references = sys.getrefcount(stream)
-        yield
-        if stream.tell() or sys.getrefcount(stream) != references:
-            raise Unfit("the imports use sys.stdout or sys.stderr")
-    logging.root.removeHandler(handler)
+            "the random state": random.getstate(), "sys.path": sys.path[:],
+            "the root logger": logging.root.handlers[:]}
 
 
 def keeps_threads() -> bool:

@@ -22,9 +22,11 @@ ALL = NUMPY + ("import pandas as pd\nfrom scipy import linalg, stats\nfrom sklea
 # A server freezes its objects, so the garbage collector does not list them.
 WITNESS = """
 def test_preloaded():
-    import gc, sys
-    assert "numpy" in sys.modules and not any(each is sys.modules["numpy"] for each in gc.get_objects())
+    import gc, sys, pytest
+    if "numpy" not in sys.modules or any(each is sys.modules["numpy"] for each in gc.get_objects()):
+        pytest.skip("the ordinary server")
 """
+OWN_RANDOM = "class Random:\n    def choices(self, letters, k):\n        return letters[:k]\n"  # enough for pytest
 THREADS = "import threadpoolctl; assert {pool['num_threads'] for pool in threadpoolctl.threadpool_info()} == {1}"
 
 
@@ -54,10 +56,10 @@ CASES = {
                      "code/notes.txt": "", "test.py": ""}),
     "own numpy": Case(False, module(NUMPY, "assert np.MINE"), {"numpy.py": "MINE = 1\n"}),
     "own random": Case(False, module(NUMPY, "np.random.rand()"),
-                       {"random.py": "from _random import Random\n"}, failures=1),
+                       {"random.py": OWN_RANDOM}, failures=1),
     "own dependency": Case(False, module("import numpy.random", "assert sys.modules['secrets'].MINE"),
                            {"secrets.py": "MINE = 1\nrandbits = int\n"}),
-    "own optional dependency": Case(False, module(ALL, "assert os.environ['SEEN']"),
+    "own optional dependency": Case(False, module(NUMPY + "import sympy", "assert os.environ['SEEN']"),
                                     {"lib/gmpy2.py": "import os\nos.environ['SEEN'] = '1'\nraise ImportError\n",
                                      "pytest.ini": "[pytest]\npythonpath = lib\n"}),
     "variable in the module": Case(False, module("os.environ['OMP_NUM_THREADS'] = '1'\n" + NUMPY, THREADS)),
@@ -80,7 +82,7 @@ CASES = {
     "import that warns": Case(False, module("import numpy.matlib"), arguments=("-Werror",), failures=1),
     "failed import": Case(False, module("from typing import Lisst\n" + NUMPY), failures=1),
     "syntax error": Case(False, module("import calc"), {"calc.py": NUMPY + "return\n"}, failures=1),
-    "matplotlibrc": Case(False, module(ALL, "assert plt.rcParams['lines.linewidth'] == 7"),
+    "matplotlibrc": Case(False, module("import matplotlib as mpl", "assert mpl.rcParams['lines.linewidth'] == 7"),
                          {"matplotlibrc": "lines.linewidth: 7\n"}),
     "thread pools": Case(True, module(
         ALL, "import threadpoolctl; pools = threadpoolctl.ThreadpoolController().select(user_api='blas').info(); "
@@ -127,9 +129,9 @@ def compare(runner: jobrun.Runner, case: Case, *options: str) -> None:
                             *case.arguments], cwd=runner.tree, capture_output=True, text=True,
                            env={"PATH": os.defpath, "HOME": str(runner.tmp), **case.variables})
     expected = {test: word.lower() for word, test in re.findall(r"(?m)^(PASSED|FAILED|ERROR) (\S+)", plain.stdout)}
-    witnesses = [test for test in expected if test.endswith("::test_preloaded")]
-    assert witnesses and sum(word != "passed" for word in expected.values()) == case.failures + len(witnesses), plain
-    assert found == {**expected, **dict.fromkeys(witnesses, "passed" if case.is_preloaded else "failed")}
+    assert expected and sum(word != "passed" for word in expected.values()) == case.failures, plain
+    witnesses = {found.pop(test) for test in list(found) if test.endswith("::test_preloaded")}
+    assert (found, witnesses) == (expected, {"passed" if case.is_preloaded else "skipped"})
 
 
 @pytest.mark.ci
@@ -188,7 +190,7 @@ for name, each in sorted(sys.modules.items()):
     values = [(key, value) for key, value in vars(each).items() if isinstance(value, (str, int, float, pathlib.Path))]
     if name != "logging":  # has the time of its import
         print(">", name[-14:], "%x" % (zlib.crc32(ascii(sorted(values)).encode()) >> 8))
-print(">", zlib.crc32(ascii((warnings.filters, sorted(os.environ.items()), sorted(os.walk(os.environ["HOME"])))).encode()))
+print(">", warnings.filters, sorted(os.environ.items()), sorted(pathlib.Path.home().rglob("*")))
 """)
     ours, ordinary = (set(printed(heavy, value, text, "--given", "--seed", "7")) for value in ("yes", "no"))
     assert len(ours) > 1000 and ours == ordinary
