@@ -1,0 +1,307 @@
+"""An edited project is stored as a base and one patch, and behaves as if it had been sent whole."""
+
+from __future__ import annotations
+
+import io
+import json
+import os
+import random
+import shutil
+import stat
+import subprocess
+import time
+import zipfile
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import damage
+import plugin_runs
+import pytest
+import released
+from mesh import Mesh
+from node import PROGRAM, Answer, Node, environment, form
+from tap import Tap
+from workers import new_worker
+
+Files = dict[str, bytes]  # content that begins with "->" is a link, with "#!" an executable
+
+WHOLE = {"layout": "whole"}
+LARGE = 100_000  # bytes: only bases have more
+TEST = b"def test_edited():\n    assert open('value').read() == 'new' and open('data/1', 'rb').read()\n"
+EDIT = {"value": b"new"}
+
+
+def noise(seed: str, size: int = 8000) -> bytes:
+    """Does not compress, so a search finds it in a bundle."""
+    return b"_" + random.Random(seed).randbytes(size)
+
+
+def project(seed: str) -> Files:
+    return {"test_a.py": TEST, "value": b"old", **{f"data/{n}": noise(f"{seed}{n}") for n in range(50)}}
+
+
+def without(files: Files, *paths: str) -> Files:
+    return {path: content for path, content in files.items() if path not in paths}
+
+
+def post(node: Node, path: str, files: Files, options: Any, token: str = "") -> Answer:
+    packed = io.BytesIO()
+    with zipfile.ZipFile(packed, "w") as archive:
+        for name, content in files.items():
+            entry = zipfile.ZipInfo(name)
+            modes = {b"->": stat.S_IFLNK | 0o777, b"#!": stat.S_IFREG | 0o755}
+            entry.external_attr = modes.get(content[:2], stat.S_IFREG | 0o644) << 16
+            archive.writestr(entry, content.removeprefix(b"->"))
+    kind, body = form([("options", None, None, json.dumps(options).encode()),
+                       ("file", "project.zip", "application/zip", packed.getvalue())])
+    headers = {"Authorization": f"Bearer {token}"} if token else {}
+    return node.request("POST", path, body, {"Content-Type": kind, **headers})
+
+
+def finish(node: Node, answer: Answer) -> str:
+    assert answer.status == 202, answer
+    node.wait_done(answer.json()["id"])
+    return str(answer.json()["id"])
+
+
+def send(node: Node, files: Files) -> str:
+    return finish(node, post(node, "/evaluation", files, WHOLE))
+
+
+def post_edit(node: Node, id: str, files: Files, *removed: str) -> Answer:
+    return post(node, f"/evaluation/{id}/rerun", files, {"options": WHOLE, "changes": {"removed": removed}})
+
+
+def edit(node: Node, id: str, files: Files, *removed: str) -> str:
+    return finish(node, post_edit(node, id, files, *removed))
+
+
+def passes(node: Node, id: str) -> bool:
+    return bool(node.evaluation(id)["projects"]["project"]["passed"] == 1)
+
+
+def passes_again(node: Node, id: str) -> bool:
+    return passes(node, finish(node, node.request("POST", f"/evaluation/{id}/rerun", b"")))
+
+
+def stored(node: Node, id: str) -> Any:
+    """The project in the document's file."""
+    paths = node.wait_until(lambda: list(Path(node.data).glob(f"evals/*/{id}.*.json")), "the document's file")
+    return json.loads(paths[0].read_text())["req"]["projects"][0]
+
+
+def blob(node: Node, name: str) -> Path:
+    return Path(node.data, "blobs", name[:2], name + ".zst")
+
+
+def sources(node: Node, id: str) -> Files:
+    answer = node.get(f"/evaluation/{id}/sources.zip")
+    assert answer.status == 200, answer
+    with zipfile.ZipFile(io.BytesIO(answer.body)) as archive:
+        return {name.removeprefix("sources/project/"): archive.read(name) for name in archive.namelist()}
+
+
+def has(node: Node, content: bytes) -> bool:
+    try:
+        return any(content[:64] in path.read_bytes() for folder in ("blobs", "cache", "quarantine")
+                   for path in Path(node.data, folder).rglob("*") if path.is_file())
+    except FileNotFoundError:
+        return has(node, content)
+
+
+def delete(node: Node, id: str) -> None:
+    assert node.request("DELETE", f"/evaluation/{id}?purge=1").status == 200
+
+
+def wait_gone(node: Node, content: bytes) -> None:
+    node.wait_until(lambda: not has(node, content), "the removal of the secret", pause=0.2)
+
+
+def command(*words: str | Path, program: str = PROGRAM) -> None:
+    done = subprocess.run([program, *words], capture_output=True, check=False, env=environment())
+    assert done.returncode == 0, done
+
+
+@pytest.fixture(name="node", scope="module")
+def fixture_node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
+    with Node(tmp_path_factory.mktemp("patches"), is_warm=True) as node:
+        yield node
+
+
+@pytest.mark.ci
+def test_edits_give_the_tree_of_a_whole_upload(node: Node) -> None:
+    files = {**project("same"), "dir/a": b"a", "file": b"f", "gone/deep/a": b"", "names.py": "'e\u0301'".encode()}
+    id = send(node, files)
+    base = stored(node, id)["bundle"]
+    steps: list[tuple[Files, list[str], str | None]] = [
+        ({**EDIT, "dir": b"#!", "file/b": b"", "link": b"->value"}, ["dir/a", "file", "gone/deep/a"], base),
+        ({"\xe9": b"gets a link for names.py", "dir/a": b"a"}, ["dir"], base),
+        ({"large": noise("large", 50_000)}, [], None)]
+    for changed, removed, expected_base in steps:
+        files = {**without(files, *removed), **changed}
+        id, whole = edit(node, id, changed, *removed), send(node, files)
+        found = stored(node, id)
+        assert passes(node, id) and found.get("base") == expected_base
+        assert (blob(node, found["bundle"]).stat().st_size < 2000) == bool(expected_base)
+        assert found["tree"] == stored(node, whole)["tree"]
+        for route in ("sources/project", "sources/project?part=listing", "code/project", "code/project/value"):
+            ours, theirs = (node.get(f"/evaluation/{one}/{route}") for one in (id, whole))
+            assert (ours.status, ours.body) == (200, theirs.body)
+
+
+@pytest.mark.ci
+def test_a_deletion_removes_the_files_that_no_other_evaluation_has(node: Node) -> None:
+    files = project("deleted")
+    first = send(node, files)
+    second = edit(node, first, EDIT, "data/2")
+    third = edit(node, second, {"data/3": b"replaced"})
+    assert has(node, files["data/2"])
+    delete(node, first)
+    wait_gone(node, files["data/2"])
+    assert sources(node, second) == {**without(files, "data/2"), **EDIT}
+    delete(node, second)
+    wait_gone(node, files["data/3"])
+    fourth = edit(node, third, {"data/2": files["data/2"]})
+    assert passes(node, fourth) and "base" in stored(node, fourth)
+    assert sources(node, fourth) == {**files, **EDIT, "data/3": b"replaced"}
+    delete(node, third)
+    delete(node, fourth)
+    wait_gone(node, files["data/1"])
+
+
+@pytest.mark.ci
+def test_a_new_runner_sends_only_the_difference(node: Node, tmp_path: Path) -> None:
+    folder = plugin_runs.write(tmp_path / "runner", {"pytest.ini": "[pytest]\n", "test_a.py": TEST.decode(),
+                                                     "value": "old", "test_gone.py": "def test(): 1 / 0", "data/1": ""})
+    (folder / "data/1").write_bytes(noise("runner", 1 << 20))
+    assert "2 failed" in plugin_runs.run(folder, "--mesh", node.address).stdout
+    shutil.rmtree(folder / ".pytest_cache")
+    (folder / "test_gone.py").unlink()
+    (folder / "value").write_text("new")
+    with Tap(node.address) as tap:
+        done = plugin_runs.run(folder, "--mesh", tap.address)
+    assert done.returncode == 0 and sum(map(len, tap.requests)) < LARGE, plugin_runs.said(done)
+
+
+@pytest.mark.ci
+def test_a_base_needs_the_right_to_read_it(tmp_path: Path) -> None:
+    owner, reader, other = (letter * 32 for letter in "abc")
+    tokens = tmp_path / "tokens"
+    tokens.write_text(f"{owner} scope=submit\n{reader} scope=submit,read\n{other} scope=submit\n")
+    tokens.chmod(0o600)
+    with Node(tmp_path, "--token-file", str(tokens), is_warm=True) as node:
+        options = {**WHOLE, "changes": {"of": post(node, "/evaluation", project(""), WHOLE, owner).json()["id"]}}
+        assert [post(node, "/evaluation", EDIT, options, token).status for token in (other, reader)] == [404, 202]
+
+
+@pytest.mark.soak
+def test_limits_and_link_checks_see_the_whole_tree(tmp_path: Path) -> None:
+    with Node(tmp_path, "--max-project", "420K", is_warm=True) as node:
+        first = send(node, project(""))
+        assert post_edit(node, first, {"more": bytes(35_000)}).json()["code"] == "archive-too-large"
+        assert passes(node, edit(node, first, {**EDIT, "more": bytes(35_000)}, "data/2"))
+        assert "leads out of" in json.dumps(node.evaluation(edit(node, first, {"data/2": b"->../../x"})))
+
+
+@pytest.mark.soak
+def test_a_backup_has_both_parts_and_a_stop_finishes_a_repack(tmp_path: Path) -> None:
+    files = project("")
+    with Node(tmp_path / "old", is_warm=True) as node:
+        first = send(node, files)
+        second = edit(node, first, EDIT, "data/2")
+        delete(node, first)
+        node.stop()
+        assert not has(node, files["data/2"])
+    command("backup", tmp_path / "backup", "--data", node.data)
+    command("verify", tmp_path / "backup")
+    command("restore", tmp_path / "backup", "--data", tmp_path / "new/data")
+    with Node(tmp_path / "new", is_warm=True) as node:
+        assert passes_again(node, second)
+        damage.change_byte(max(Path(node.data).glob("blobs/*/*.zst"), key=os.path.getsize))
+        assert post_edit(node, second, EDIT).json()["code"] == "sources-gone"
+
+
+@pytest.mark.soak
+def test_a_running_edit_keeps_its_deleted_base_until_it_ends(node: Node) -> None:
+    files = project("running")
+    first = send(node, files)
+    second = post_edit(node, first, {**EDIT, "test_a.py": TEST + b"    __import__('time').sleep(3)\n"}, "data/2")
+    delete(node, first)
+    assert passes(node, finish(node, second))
+    wait_gone(node, files["data/2"])
+
+
+@pytest.mark.parametrize("delay_s", [pytest.param(0, marks=pytest.mark.ci),
+                                     *(pytest.param(s, marks=pytest.mark.soak) for s in (0.4, 0.8, 1.2))])
+def test_nodes_that_are_killed_during_a_deletion_keep_their_copies(tmp_path: Path, delay_s: float) -> None:
+    files = {**project(""), "slow": noise("slow", 30_000_000 if delay_s else 0)}
+    with Mesh(tmp_path, 3) as mesh:
+        first = send(mesh[0], files)
+        second = edit(mesh[1], first, EDIT, "data/2")
+        for node in mesh.nodes:
+            parts = [blob(node, stored(node, second)[key]) for key in ("base", "bundle")]
+            node.wait_until(lambda parts=parts: all(map(Path.exists, parts)), "both parts")
+        mesh[2].kill()
+        delete(mesh[0], first)
+        time.sleep(delay_s)
+        mesh.kill_all()
+        mesh.start()
+        for node in mesh.nodes:
+            wait_gone(node, files["data/2"])
+            assert sum(path.stat().st_size > LARGE for path in Path(node.data).glob("blobs/??/*")) == 1
+        mesh[0].kill()
+        mesh[1].kill()
+        assert sources(mesh[2], second) == {**without(files, "data/2"), **EDIT}
+        mesh.kill_all()
+
+
+@pytest.mark.soak
+def test_a_new_base_that_was_lost_is_made_again_from_the_old_one(tmp_path: Path) -> None:
+    files = project("")
+    with Mesh(tmp_path, 3) as mesh:
+        first = send(mesh[0], files)
+        second = edit(mesh[2], first, EDIT, "data/2")
+        stored(mesh[2], second)
+        mesh[2].kill()
+        delete(mesh[0], first)
+        for node in mesh[:2]:
+            wait_gone(node, files["data/2"])
+        mesh.kill_all()
+        for node in mesh[:2]:
+            damage.change_byte(max(Path(node.data).glob("blobs/*/*.zst"), key=os.path.getsize))
+        mesh.start()
+        wait_gone(mesh[2], files["data/2"])
+        assert passes_again(mesh[0], second)
+
+
+@pytest.mark.soak
+def test_a_worker_fetches_a_base_once(tmp_path: Path) -> None:
+    with Mesh(tmp_path, 1, ["--slots", "0"]) as mesh:
+        worker = new_worker(mesh)
+        worker.start()
+        first = send(mesh[0], project(""))
+        worker.wait_until(lambda: "eval_deleted" in Path(worker.log).read_text(), "the worker's deletion")
+        [base] = tmp_path.rglob(f"testmesh-worker-*/blobs/*/{stored(mesh[0], first)['bundle']}.zst")
+        written = base.stat().st_mtime_ns
+        assert passes(mesh[0], edit(mesh[0], first, EDIT)) and base.stat().st_mtime_ns == written
+
+
+@pytest.mark.soak
+def test_an_older_node_never_meets_a_patch(tmp_path: Path) -> None:
+    older = released.program(released.LATEST)
+    with Mesh(tmp_path / "mesh", 3, start=False) as mesh:
+        mesh.start(mesh[0], mesh[1])
+        first = send(mesh[0], project(""))
+        patched = edit(mesh[0], first, EDIT)
+        for id, value in ((first, "old"), (patched, "new")):
+            command("sources", id, "project", tmp_path / id, "--node", mesh[0].address, program=older)
+            assert (tmp_path / id / "value").read_text() == value
+        mesh[2].program = older
+        mesh.start()
+        assert passes(mesh[0], edit(mesh[0], patched, {"more": b""}))
+        assert mesh[2].get(f"/evaluation/{patched}").status != 200
+        options = {**WHOLE, "changes": {"of": patched}}
+        assert post(mesh[2], "/evaluation", EDIT, options).json()["code"] == "bad-option"
+        plain = finish(mesh[0], post(mesh[0], "/evaluation", {"more": b""}, options))
+        assert "listed" not in stored(mesh[0], plain) and passes(mesh[2], edit(mesh[2], plain, {"more": b"1"}))
