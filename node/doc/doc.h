@@ -431,6 +431,7 @@ struct doc {
     struct doc_tree_plan **tree_plans; /* plan_room lists */
     struct doc_fact_slot *facts;       /* in byte order of their keys */
     size_t fact_room;
+    uint64_t bases_dig;
     struct arena *past_arena;
 };
 

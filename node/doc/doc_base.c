@@ -42,8 +42,10 @@ void doc_join_bases(struct doc *doc, const struct delta *delta, unsigned *change
         for (; at > 0 && compare(&doc->bases[at - 1], base) > 0; at--)
             doc->bases[at] = doc->bases[at - 1];
         doc->bases[at] = *base;
-        doc->digest ^= doc_part_dig(&text, 'b',
+        uint64_t dig = doc_part_dig(&text, 'b',
                                     &(struct delta){.id = doc->id, .bases = base, .base_count = 1});
+        doc->digest ^= dig;
+        doc->bases_dig ^= dig;
         *changed |= DOC_CHANGED_BASE;
     }
 }

@@ -195,6 +195,12 @@ static bool is_under_way(const struct own *self, uint64_t peer, uint32_t rid)
     return false;
 }
 
+/* A base that was here when the fetch of its patch began may have been evicted or repacked. */
+static bool lacks_base(const struct own *self, const struct doc_req *req)
+{
+    return req->project_count == 1 && is_missing(self, &req->projects[0].base.bundle);
+}
+
 void acceptor_fetched(struct own *self, uint64_t token, bool is_ok)
 {
     for (size_t i = 0; i < self->fetch_count; i++) {
@@ -206,6 +212,8 @@ void acceptor_fetched(struct own *self, uint64_t token, bool is_ok)
                 (self->fetch_count - i) * sizeof *self->fetches);
         struct append put = {
             .id = fetch.delta.id, .peer = fetch.peer, .rid = fetch.rid, .ballot = fetch.ballot};
+        if (is_ok && lacks_base(self, fetch.delta.req) && fetch_bundles(self, &put, &fetch.delta))
+            return;
         if (is_ok)
             append_put(self, &put, &fetch.delta);
         else

@@ -288,6 +288,8 @@ static bool collect_batch(struct collector *self)
     queue->count = first;
     for (size_t i = first; i < end; i++) {
         const struct census_file *file = &queue->files[i];
+        if (file->verdict == CENSUS_REPACK && self->config->keeps_trees)
+            continue; /* a worker does not know all patches */
         if (file->verdict == CENSUS_LATER)
             postpone(self, file);
         else if (file->verdict == CENSUS_REMOVE && unlinks < UNLINKS_MAX)

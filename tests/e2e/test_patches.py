@@ -45,7 +45,7 @@ def without(files: Files, *paths: str) -> Files:
     return {path: content for path, content in files.items() if path not in paths}
 
 
-def post(node: Node, path: str, files: Files, options: Any, token: str = "") -> Answer:
+def pack(files: Files) -> bytes:
     packed = io.BytesIO()
     with zipfile.ZipFile(packed, "w") as archive:
         for name, content in files.items():
@@ -53,8 +53,12 @@ def post(node: Node, path: str, files: Files, options: Any, token: str = "") -> 
             modes = {b"->": stat.S_IFLNK | 0o777, b"#!": stat.S_IFREG | 0o755}
             entry.external_attr = modes.get(content[:2], stat.S_IFREG | 0o644) << 16
             archive.writestr(entry, content.removeprefix(b"->"))
+    return packed.getvalue()
+
+
+def post(node: Node, path: str, files: Files, options: Any, token: str = "") -> Answer:
     kind, body = form([("options", None, None, json.dumps(options).encode()),
-                       ("file", "project.zip", "application/zip", packed.getvalue())])
+                       ("file", "project.zip", "application/zip", pack(files))])
     headers = {"Authorization": f"Bearer {token}"} if token else {}
     return node.request("POST", path, body, {"Content-Type": kind, **headers})
 
@@ -195,13 +199,22 @@ def test_a_base_needs_the_right_to_read_it(tmp_path: Path) -> None:
         assert [post(node, "/evaluation", EDIT, options, token).status for token in (other, reader)] == [404, 202]
 
 
-@pytest.mark.soak
-def test_limits_and_link_checks_see_the_whole_tree(tmp_path: Path) -> None:
-    with Node(tmp_path, "--max-project", "420K", is_warm=True) as node:
-        first = send(node, project(""))
-        assert post_edit(node, first, {"more": bytes(35_000)}).json()["code"] == "archive-too-large"
-        assert passes(node, edit(node, first, {**EDIT, "more": bytes(35_000)}, "data/2"))
-        assert "leads out of" in json.dumps(node.evaluation(edit(node, first, {"data/2": b"->../../x"})))
+@pytest.mark.ci
+def test_intake_checks_the_whole_tree_without_the_content_of_the_base(tmp_path: Path) -> None:
+    def take(name: str, files: Files, *words: str | Path) -> str:
+        (tmp_path / "sent.zip").write_bytes(pack(files))
+        return subprocess.run([PROGRAM, "--helper", "intake", "--list", "--layout", "whole", "--limits",
+                               "99,99,99999,420000,999999,9999,9", *words, tmp_path / "sent.zip", tmp_path / name],
+                              capture_output=True, text=True, check=False).stdout
+
+    take("base", project(""))
+    [base] = (tmp_path / "base").iterdir()
+    base.write_bytes(bytes(400_000) + base.read_bytes()[400_000:])
+    more = {"more": bytes(25_000)}
+    assert "archive-too-large" in take("large", more, "--listed-base", base)
+    assert json.loads(take("fits", more, "--listed-base", base, "--removed", "data/2"))["projects"][0]["patch"]
+    assert "link-outside" in take("link", {"data/2": b"->../../x"}, "--listed-base", base)
+    assert "damaged" in take("new", {f"data/{n}": b"" for n in range(9)}, "--listed-base", base)
 
 
 @pytest.mark.soak
@@ -295,8 +308,9 @@ def test_an_older_node_never_meets_a_patch(tmp_path: Path) -> None:
         first = send(mesh[0], project(""))
         patched = edit(mesh[0], first, EDIT)
         for id, value in ((first, "old"), (patched, "new")):
-            command("sources", id, "project", tmp_path / id, "--node", mesh[0].address, program=older)
-            assert (tmp_path / id / "value").read_text() == value
+            command("repro", id, "project", "test_a.py", "--to", tmp_path / id, "--node", mesh[0].address,
+                    program=older)
+            assert next((tmp_path / id).rglob("value")).read_text() == value
         mesh[2].program = older
         mesh.start()
         assert passes(mesh[0], edit(mesh[0], patched, {"more": b""}))

@@ -328,6 +328,33 @@ static void a_survey_tells_what_blobs_are_good_for(void **unused)
     assert_true(store_has_blob(store, &young, "txt"));
 }
 
+static void expect_recent(void *unused, struct store_found *found, size_t count)
+{
+    (void)unused;
+    assert_int_equal(count, 2);
+    for (size_t i = 0; i < count; i++)
+        assert_true(found[i].thing.use == KEEP_LATEST && found[i].thing.used_s > 1000);
+}
+
+static void a_base_is_kept_as_long_as_its_patch(void **unused)
+{
+    (void)unused;
+    opened();
+    struct statement statement;
+    struct doc_project project = {.name = "a", .bundle = put("patch"), .base.bundle = put("base")};
+    (void)say(&statement, 4, 0);
+    statement.req.projects = &project;
+    store_apply(store, &statement.delta, NULL, NULL);
+    store_apply(store, say(&statement, 4, WORLD_STEPS - 1), NULL, NULL);
+    store_flush(store);
+    reopened();
+    reopened(); /* now only the index names them */
+    owned_mem char *path = store_blob_path(store, &project.base.bundle, "txt");
+    assert_int_equal(utimensat(AT_FDCWD, path, (struct timespec[]){{1000, 0}, {1000, 0}}, 0), 0);
+    store_survey(store, NULL, expect_recent, NULL);
+    store_flush(store);
+}
+
 static void evict_as_of(void *used_s, struct store_found *found, size_t count)
 {
     for (size_t i = 0; i < count; i++)
@@ -522,6 +549,7 @@ int main(void)
         STORY(a_survey_tells_what_blobs_are_good_for),
         STORY(the_latest_eviction_is_remembered),
         STORY(a_survey_measures_trees),
+        STORY(a_base_is_kept_as_long_as_its_patch),
         STORY(what_is_deleted_stays_deleted),
         STORY(an_ended_deletion_leaves_nothing_to_replay),
         STORY(what_is_let_go_stays_in_the_totals),

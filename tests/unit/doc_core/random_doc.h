@@ -241,6 +241,7 @@ static inline void random_step(struct rand *rand, struct doc *doc)
     struct doc_plan plan = random_plan(rand, (uint32_t)rand_below(rand, 4));
     struct doc_source source = random_source(rand);
     struct doc_rec rec = random_rec(rand);
+    struct doc_base base = {0};
     owned_delta seal = {0};
     switch (rand_below(rand, 14)) {
     case 0:
@@ -259,6 +260,10 @@ static inline void random_step(struct rand *rand, struct doc *doc)
     case 4:
         delta.cancel = rand_below(rand, 4) == 0;
         delta.degraded = rand_below(rand, 8) == 0;
+        base.bundle.bytes[0] = (uint8_t)(1 + rand_below(rand, 2));
+        base.gen = (uint32_t)rand_below(rand, 3);
+        delta.bases = &base;
+        delta.base_count = rand_below(rand, 2);
         break;
     case 5:
         if (rand_below(rand, 3) > 0)

@@ -20,7 +20,7 @@ static struct world {
     struct census census;
     struct id_set in_use;
     struct unnamed unnamed;
-    bool lacks_documents;
+    bool lacks_documents, lacks_blobs;
     bool was_complete;
 } world;
 
@@ -42,7 +42,21 @@ static void each(void *unused, docs_info_fn *fn, void *arg)
                                         .is_gone = doc_is_gone(world.docs[i])});
 }
 
-static const struct docs docs = {.find = find, .each = each};
+static bool info(void *unused, uint64_t id, struct docs_info *out)
+{
+    (void)unused;
+    *out = (struct docs_info){.digest = world.docs[id - 1]->digest};
+    return true;
+}
+
+static bool has_blob(void *unused, const struct hash *blob)
+{
+    (void)unused;
+    (void)blob;
+    return !world.lacks_blobs;
+}
+
+static const struct docs docs = {.find = find, .each = each, .info = info, .has_blob = has_blob};
 
 static int reset(void **unused)
 {
@@ -216,6 +230,57 @@ static void parcels_and_secrets_are_left_to_their_owners(void **unused)
     assert_int_equal(judge((struct census_file){.ext = STORE_EXT_FILES}), CENSUS_REMOVE);
 }
 
+static void submit_patch(uint64_t id)
+{
+    struct doc_project project = {.name = "a",
+                                  .bundle = hash_for(STRAY),
+                                  .base = {.bundle = hash_for(BUNDLE), .tree = hash_for(TREE)}};
+    struct doc_req req = {.name = "", .projects = &project, .project_count = 1};
+    apply(&(struct delta){.id = id, .req = &req});
+}
+
+static void end(uint64_t id)
+{
+    world.is_final[id - 1] = true;
+    read_unread();
+}
+
+static void a_base_stays_until_all_its_users_have_released_it(void **unused)
+{
+    (void)unused;
+    struct census_file base = {.kind = CENSUS_DELETED_BLOB, .hash = hash_for(BUNDLE)};
+    submit(1);
+    submit_patch(2);
+    end(2);
+    assert_int_equal(judge(base), CENSUS_KEEP);
+    purge(1);
+    assert_int_equal(judge(base), CENSUS_REPACK);
+    apply(&(struct delta){
+        .id = 2, .bases = &(struct doc_base){.bundle = hash_for(LOG)}, .base_count = 1});
+    end(2);
+    assert_int_equal(judge(base), CENSUS_REPACK); /* the new base may be on other nodes only */
+    struct census_users users = census_users_of(&world.census, &docs, &base.hash);
+    free(users.items);
+    base.released_by = users.digest;
+    assert_int_equal(judge(base), CENSUS_REMOVE);
+    submit_patch(3);
+    assert_int_equal(judge(base), CENSUS_LATER);
+    end(3);
+    assert_int_equal(judge(base), CENSUS_REPACK);
+}
+
+static void an_unpacked_base_leaves_with_its_bundle(void **unused)
+{
+    (void)unused;
+    struct hash tree = hash_for(TREE);
+    struct census_file unit = {.kind = CENSUS_TREE, .hash = unit_name(&tree, NULL, NULL)};
+    submit_patch(1);
+    end(1);
+    assert_int_equal(judge(unit), CENSUS_KEEP);
+    world.lacks_blobs = true;
+    assert_int_equal(judge(unit), CENSUS_REMOVE);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -224,6 +289,8 @@ int main(void)
         cmocka_unit_test_teardown(files_in_use_and_uploads_wait, reset),
         cmocka_unit_test_teardown(only_a_deletion_removes_a_young_blob_or_a_fresh_copy, reset),
         cmocka_unit_test_teardown(parcels_and_secrets_are_left_to_their_owners, reset),
+        cmocka_unit_test_teardown(a_base_stays_until_all_its_users_have_released_it, reset),
+        cmocka_unit_test_teardown(an_unpacked_base_leaves_with_its_bundle, reset),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
