@@ -32,6 +32,8 @@ HOME = "/tmp/home"  # of a job in a sandbox: put_environment() in runner/job/wir
 # The beginnings of variables that compiled code or fc-list reads, which os.environ does not see.
 NATIVE = ("OMP_", "GOMP_", "KMP_", "MKL_", "OPENBLAS", "GOTO", "GFORTRAN_", "NPY_", "NUMPY_", "SCIPY_", "DUCC",
           "ARROW_", "FREETYPE_", "FONTCONFIG_", "FC_", "XDG_", "TZ", "LANG", "LC_")
+# New threads of OpenBLAS spin for 2 to the power of this many cycles. The default costs each fork 0.1 s a thread.
+SPIN = "OPENBLAS_THREAD_TIMEOUT"
 CLONE_VM = 0x100
 FDS_SEEN = 256
 
@@ -79,9 +81,11 @@ class Preloaded:
         time.tzset()
         locale.setlocale(locale.LC_CTYPE, "")
         self.variables, before = dict(os.environ), describe_process()
+        os.putenv(SPIN, "20")
         with self._note_reads(), self._note_filters(), self._forbid_output():
             for module, _, name in (word.partition(":") for word in self.words if "=" not in word):
                 __import__(module, fromlist=[name] if name else [])
+        os.unsetenv(SPIN)
         for name, value in describe_process().items():
             if value != before[name]:
                 raise Unfit("the imports change " + name)

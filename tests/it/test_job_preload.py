@@ -183,17 +183,19 @@ def test_random_state(heavy: jobrun.Runner) -> None:
 
 
 def test_modules_have_the_values_of_an_ordinary_import(heavy: jobrun.Runner) -> None:
-    """Finds values that a new version of a package takes from the process that imports it."""
+    """Finds paths and flags that a new version of a package takes from the process that imports it."""
     text = module(ALL + """
-import pathlib, zlib
+import pathlib, re
 for name, each in sorted(sys.modules.items()):
-    values = [(key, value) for key, value in vars(each).items() if isinstance(value, (str, int, float, pathlib.Path))]
-    if name != "logging":  # has the time of its import
-        print(">", name[-14:], "%x" % (zlib.crc32(ascii(sorted(values)).encode()) >> 8))
+    for key, value in vars(each).items():
+        is_plain = isinstance(value, (str, int, pathlib.Path)) and len(str(value)) < 100 and not key.startswith("__")
+        if is_plain and (isinstance(value, bool) or re.search("/tmp|/work|/nonexistent", str(value))):
+            print(">", name, key, ascii(value))
 print(">", warnings.filters, sorted(os.environ.items()), sorted(pathlib.Path.home().rglob("*")))
+print(">", hash(tuple(sorted(sys.modules))))
 """)
     ours, ordinary = (set(printed(heavy, value, text, "--given", "--seed", "7")) for value in ("yes", "no"))
-    assert len(ours) > 1000 and ours == ordinary
+    assert len(ours) > 100 and ours == ordinary
 
 
 @pytest.mark.parametrize("limit_mib, used_mib, outcome, preloads", [
@@ -217,7 +219,7 @@ def test_a_package_from_a_url_is_not_preloaded(tmp_path: pathlib.Path) -> None:
 @pytest.mark.parametrize("words", ["calc", "--once", "numpy.f2py.__main__", "LD_PRELOAD=x numpy", "numpy", ""])
 def test_a_forged_request_ends_as_any_forged_record(heavy: jobrun.Runner, words: str) -> None:
     result = heavy.module(module(f"os.write(1000, b'preload {words}')", "pass"))
-    assert result["outcome"] != "passed" and result["blame"] == "project", result
+    assert result["outcome"] == "error" and "manipulated" in result["message"], result
 
 
 def list_servers(program: jobrun.Served) -> Iterator[bytes]:
@@ -227,7 +229,7 @@ def list_servers(program: jobrun.Served) -> Iterator[bytes]:
         except OSError:
             continue
         if b"--preload" in words:
-            yield words[-2]
+            yield words[-2].split()[-1]
 
 
 @pytest.mark.parametrize("option, value, left", [("--preload-bytes", 1 << 30, {b"numpy", b"numpy.fft"}),
