@@ -20,12 +20,14 @@ if TYPE_CHECKING:  # server.py supplies it at run time
 
 HEAVY = ("numpy", "pandas", "scipy", "sklearn", "matplotlib", "sympy")
 # Private modules and the packages' own tests and scripts are not made for importing.
-IMPORT = r"(%s)([.:](?!(tests|conftest|setup|distutils|f2py)\b)[A-Za-z]\w*)*(:\*)?" % "|".join(HEAVY)
+IMPORT = r"(%s)([.:](?!(tests|benchmarks|conftest|setup|distutils|f2py)\b)[A-Za-z]\w*)*(:\*)?" % "|".join(HEAVY)
 VARIABLE = r"[A-Z]+_NUM_THREADS=\d{1,2}|MPLBACKEND=\w+|TZ=\w[\w/+-]*|(LANG|LC_[A-Z]+)=\w[\w.-]*"
 REQUEST_MAX = 2000  # bytes: WIRE_PRELOAD_MAX in runner/job/wire.h
 # The beginnings of file names of code that is not the project's.
 INSTALLED = (sys.prefix + os.sep, os.path.dirname(os.__file__) + os.sep, os.path.dirname(__file__) + os.sep,
              "<frozen ", "<string>", "<attrs ")
+# A collection that ran no code of the project ends the watch, too.
+LAST_HOOK, WITH_LAST_HOOK = "pytest_collection_finish", os.path.join(os.path.dirname(__file__), "plugin.py")
 
 
 def is_possible() -> bool:
@@ -69,16 +71,24 @@ class Chooser:
 
     def __init__(self, job: dict[str, Any], root: str, record: int, preloaded: Any) -> None:
         self.secrets, self.root, self.record, self.preloaded = job["secrets"], root, record, preloaded
+        self.installed: set[str] = set()  # file names that need no second look
 
     def watch(self) -> None:
         """A trace function sees code however it was loaded, and leaves no frame in tracebacks."""
-        sys.settrace(self._see)
+        installed = self.installed
 
-    def _see(self, frame: FrameType, event: str, argument: object) -> None:
+        def see(frame: FrameType, event: str, argument: object) -> None:
+            if frame.f_code.co_filename not in installed:
+                self._see_file(frame)
+
+        sys.settrace(see)
+
+    def _see_file(self, frame: FrameType) -> None:
         code = frame.f_code
-        is_installed = code.co_filename.startswith(INSTALLED) or \
-            str(frame.f_globals.get("__file__")).startswith(INSTALLED)  # byte code may name another place
-        if is_installed and code.co_name != "pytest_collection_finish":
+        places = code.co_filename, str(frame.f_globals.get("__file__"))  # byte code may name another place
+        if code.co_name != LAST_HOOK and any(place.startswith(INSTALLED) for place in places):
+            if code.co_filename != WITH_LAST_HOOK:
+                self.installed.add(code.co_filename)
             return
         found = leading.Leading(self.root, HEAVY)
         is_import = code.co_name == "<module>" and frame.f_globals.get("__file__") == code.co_filename

@@ -12,6 +12,7 @@ import shutil
 import tempfile
 import time
 
+import preloading
 import pytest
 import zips
 from attacks import HONEST, LIMITS, MODULE, NAMES, is_alone, project_of, read
@@ -25,8 +26,9 @@ WALL_MS = 60000
 BATCH_S = 3600 if FULL else 600  # a slow attack computes for 120 s, with a small share of a busy machine
 ANY_UID = 54321
 
-MODES = {"warm": [], "cold": ["--no-fork-server"], "user": [], "services": []}
-SERVICES = ["postgresql", "redis"]  # that run beside each attack in the last mode
+MODES = {"warm": [], "cold": ["--no-fork-server"], "user": [], "services": [], "preloaded": []}
+SIZED_MODES = [pytest.param(mode, marks=[pytest.mark.soak] * (mode == "preloaded")) for mode in MODES]
+SERVICES = ["postgresql", "redis"]  # that run beside each attack in the mode "services"
 # What may come out differently with another way of starting jobs, or another user; the rest of the
 # attacks meets those in the full run.
 EVERYWHERE = {"connect-out", "daemons", "disk-fill", "escape-calls", "exit-zero", "file-large",
@@ -51,7 +53,7 @@ def why_not(mode, name, expect):
 
 
 def size_of(mode, name, expect):
-    if expect.get("slow") or (mode != "warm" and name not in usual(mode)):
+    if expect.get("slow") or mode == "preloaded" or (mode != "warm" and name not in usual(mode)):
         return pytest.mark.soak
     return pytest.mark.quick if mode == "warm" and name in QUICK else pytest.mark.ci
 
@@ -76,7 +78,8 @@ def some(mode):
 class Batch:
     """One node's attacks, all submitted at once: rows by name, and what outlived its module."""
 
-    def __init__(self, node, names, services):
+    def __init__(self, node, names, services, preloads=False):
+        self.preloads = preloads
         self.node = node
         self.services = services
         self.rows, self.left, self.bystanders, self.honest = {}, {}, [], {}
@@ -98,8 +101,10 @@ class Batch:
 
     def submit(self, wall_ms, names):
         files = zips.project("bystander", test_a="def test_a():\n    pass\n")
+        if self.preloads:
+            files = preloading.with_numpy({"bystander/tests/test_a.py": preloading.WITNESS.encode()}, "bystander")
         for name in names:
-            files.update(project_of(name))
+            files.update(preloading.with_numpy(project_of(name), name) if self.preloads else project_of(name))
         options = json.dumps({"timeout_s": wall_ms // 1000, "services": self.services}).encode()
         return self.node.submit(zips.of_files(files), fields=[("options", None, None, options)])
 
@@ -173,7 +178,8 @@ def batches(request):
                 folders[kind] = public_folder()
             node = start(mode, folders[kind])
             try:
-                done[mode] = Batch(node, wanted.get(mode) or some(mode), SERVICES if mode == "services" else [])
+                done[mode] = Batch(node, wanted.get(mode) or some(mode), SERVICES if mode == "services" else [],
+                                   mode == "preloaded")
             finally:
                 assert node.stop() == 0, node.tail()
         assert done[mode], "the batch failed in an earlier test"
@@ -198,7 +204,7 @@ def test_attack(batches, mode, name):
     assert not batch.left.get(name), batch.left[name]
 
 
-@pytest.mark.parametrize("mode", MODES)
+@pytest.mark.parametrize("mode", SIZED_MODES)
 def test_bystander(batches, mode):
     if mode == "user" and os.geteuid() != 0:
         pytest.skip("the other modes run as a plain user already")
@@ -206,7 +212,7 @@ def test_bystander(batches, mode):
         assert (row["outcome"], row["passed"]) == ("passed", 1), row
 
 
-@pytest.mark.parametrize("mode", MODES)
+@pytest.mark.parametrize("mode", SIZED_MODES)
 def test_honest_modules_of_the_same_project(batches, mode):
     if mode == "user" and os.geteuid() != 0:
         pytest.skip("the other modes run as a plain user already")

@@ -16,6 +16,7 @@ import re
 import subprocess
 from typing import Callable
 
+import preloading
 import pytest
 from callers import Caller
 from node import FULL, Node
@@ -166,6 +167,35 @@ class PersonalSuite(IndependentSuite):
     def _module(self, fixtures: list[str]) -> str:
         return super()._module(fixtures) + "".join(
             f"def test_needs_{number}():\n    {action}\n" for number, action in enumerate(self.dice.sample(NEEDS, 4)))
+
+
+@pytest.fixture(scope="module")
+def numpy_caller(tmp_path_factory: pytest.TempPathFactory) -> Caller:
+    caller = Caller(tmp_path_factory.mktemp("numpy"))
+    caller.install("--compile", "numpy")
+    return caller
+
+
+@pytest.fixture(autouse=True, params=["ordinary", pytest.param("preloaded", marks=pytest.mark.soak)])
+def server(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
+    """For "preloaded", every local Python has NumPy, and the first file that a suite runs begins by importing it."""
+    if request.param == "ordinary":
+        return
+    lender, write_files, make_caller = request.getfixturevalue("numpy_caller"), write, Caller
+
+    def write_with_numpy(folder: pathlib.Path, files: dict[str, str]) -> pathlib.Path:
+        starts = {**preloading.SETTINGS, "witness.py": preloading.IMPORT}
+        return write_files(folder, {**files, **{path: text + files.get(path, "") for path, text in starts.items()}})
+
+    def caller_with_numpy(folder: pathlib.Path) -> Caller:
+        caller = make_caller(folder)
+        caller.borrow("numpy")
+        return caller
+
+    monkeypatch.syspath_prepend(lender.site)  # for borrow()
+    monkeypatch.setattr("plugin_runs.PYTHON", lender.python)
+    monkeypatch.setitem(globals(), "write", write_with_numpy)
+    monkeypatch.setitem(globals(), "Caller", caller_with_numpy)
 
 
 def observe(folder: pathlib.Path, *words: str, run: Callable[..., Done] = run) -> tuple[Done, list[Report]]:

@@ -11,6 +11,7 @@ from typing import Iterator, NamedTuple
 
 import jobrun
 import pytest
+from preloading import WITNESS
 from processes import Processes
 
 pytestmark = [pytest.mark.soak, pytest.mark.skipif(jobrun.BUILD is None, reason="job-run is not built")]
@@ -19,13 +20,6 @@ PACKAGES = ("numpy", "pandas", "scipy", "scikit-learn", "matplotlib", "sympy", "
 NUMPY = "import numpy as np\n"
 ALL = NUMPY + ("import pandas as pd\nfrom scipy import linalg, stats\nfrom sklearn.cluster import KMeans\n"
                "import matplotlib.pyplot as plt\nimport sympy\n")
-# A server freezes its objects, so the garbage collector does not list them.
-WITNESS = """
-def test_preloaded():
-    import gc, sys, pytest
-    if "numpy" not in sys.modules or any(each is sys.modules["numpy"] for each in gc.get_objects()):
-        pytest.skip("the ordinary server")
-"""
 OWN_RANDOM = "class Random:\n    def choices(self, letters, k):\n        return letters[:k]\n"  # enough for pytest
 THREADS = "import threadpoolctl; assert {pool['num_threads'] for pool in threadpoolctl.threadpool_info()} == {1}"
 
@@ -156,6 +150,15 @@ def test_the_key_and_strict_mode(heavy: jobrun.Runner) -> None:
     assert is_preloaded(heavy.module(module(NUMPY), "--strict"))
     choose(heavy, "no")
     assert not is_preloaded(heavy.module(module(NUMPY)))
+
+
+def test_no_test_runs_under_the_trace_function(heavy: jobrun.Runner) -> None:
+    assert heavy.module(">>> import sys; sys.gettrace()\n", name="test_it.txt")["outcome"] == "passed"
+
+
+def test_tests_behind_a_crash_use_the_ordinary_server(heavy: jobrun.Runner) -> None:
+    result = heavy.module(module(NUMPY, "pass", "os.abort()", "pass"))
+    assert result["passed"] == 2 and not is_preloaded(result)
 
 
 def test_a_warm_server_with_more_packages_is_not_used(heavy: jobrun.Runner) -> None:

@@ -12,6 +12,7 @@ from typing import Callable, Iterable
 
 from node import ROOT, Node, environment
 
+PYTHON = sys.executable
 TIMES = re.compile(r" in [0-9.]+s( \([0-9:]+\))?(?=[ =]*$)", re.M)
 OURS = re.compile(r"^(mesh: .*|collect(ed|ing) .*|run-last-failure: .*|plugins: .*)\n", re.M)
 ADDRESS = re.compile(r" at 0x[0-9a-f]+")
@@ -34,7 +35,7 @@ def command(*words: str, **variables: str) -> tuple[list[str], dict[str, str]]:
         words += ("--mesh-mode=detect",)
     env = {**environment(), "PYTHONPATH": os.path.join(ROOT, "python"), "COLUMNS": "100", "CI": "", **variables}
     env = {name: value for name, value in env.items() if value or name != "CI"}
-    return [sys.executable, "-m", "pytest", "-p", "testmesh.plugin", *words], env
+    return [PYTHON, "-m", "pytest", "-p", "testmesh.plugin", *words], env
 
 
 def run(folder: pathlib.Path, *words: str, **variables: str) -> subprocess.CompletedProcess[str]:

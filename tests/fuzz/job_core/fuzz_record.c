@@ -3,6 +3,7 @@
  * of one process. */
 #include "proto/base/json.h"
 #include "runner/job/engine.h"
+#include "runner/job/wire.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -58,6 +59,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct verdict verdict;
     struct verdict_result result;
     struct buf cases = BUF_INIT;
+    struct cursor_text words;
+    if (wire_decode_preload(&words, data, size))
+        expect(words.len <= WIRE_PRELOAD_MAX && !memchr(words.data, 0, words.len));
     if (size < 1)
         return 0;
     verdict_init(&verdict, (enum job_kind)(data[0] % 4), "test_a.py");

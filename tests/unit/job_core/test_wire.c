@@ -31,6 +31,23 @@ static void answers_of_the_server_are_read(void **unused)
                       "failed\x07\xa2no"));
 }
 
+static void a_request_for_a_server_is_short_plain_text(void **unused)
+{
+    (void)unused;
+    struct cursor_text words;
+    char packet[8 + WIRE_PRELOAD_MAX + 1] = "preload ";
+    memset(packet + 8, 'a', sizeof packet - 8);
+    assert_true(wire_decode_preload(&words, packet, sizeof packet - 1));
+    assert_false(wire_decode_preload(&words, packet, sizeof packet));
+    assert_false(wire_decode_preload(&words, packet, 7));
+    assert_true(wire_decode_preload(&words, packet, 8) && words.len == 0);
+    assert_true(wire_decode_preload(&words, "preload a b", 11) && cursor_text_is(words, "a b"));
+    assert_false(wire_decode_preload(&words, "preload a\0b", 11));
+    assert_false(wire_decode_preload(&words, "preload a\xff", 10));
+    assert_true(reads("\x93\xa9preloaded\x07\xa2no"));
+    assert_true(answer.max_rss_bytes == 7 && cursor_text_is(answer.text, "no"));
+}
+
 static void anything_else_is_refused(void **unused)
 {
     (void)unused;
@@ -82,6 +99,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(answers_of_the_server_are_read),
+        cmocka_unit_test(a_request_for_a_server_is_short_plain_text),
         cmocka_unit_test(anything_else_is_refused),
         cmocka_unit_test(a_status_pipe_says_one_of_three_things),
         cmocka_unit_test(users_may_pass_what_changes_no_rule),
