@@ -114,7 +114,7 @@ static void on_offered(void *arg, const struct hash *hash, const struct err *err
 {
     struct offered *offered = arg;
     if (!err || err->code == ERR_NONE) {
-        store_name_blob(offered->host->config.store, hash);
+        store_name_copy(offered->host->config.store, hash, offered->eval);
     } else if (offered->is_sought && (err->code == ERR_NOT_FOUND || err->code == ERR_CORRUPT)) {
         store_lose_blob(offered->host->config.store, hash, offered->eval);
         offered->has_failed = true;

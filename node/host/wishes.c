@@ -71,7 +71,7 @@ static void on_fetched(void *arg, const struct hash *hash, const struct err *err
 {
     struct blob_wish *wish = arg;
     if (err->code == ERR_NONE) {
-        store_name_blob(wish->host->config.store, hash);
+        store_name_copy(wish->host->config.store, hash, wish->wanted.eval);
         check(wish);
         return;
     }

@@ -165,9 +165,20 @@ static void retire_base(void *arg, const struct hash *base)
 
 void store_retire_bases(struct store *self, const struct doc *doc)
 {
-    if (doc->base_count > 0) /* the same delta may have deleted the evaluation */
+    if (doc->base_count > 0)
         doc_each_base(doc, retire_base,
                       &(struct retiring){self, &doc->bases[doc->base_count - 1].bundle});
+}
+
+void store_name_copy(struct store *self, const struct hash *hash, uint64_t id)
+{
+    const struct entry *entry = entries_find(&self->entries, id);
+    store_name_blob(self, hash);
+    if (!entry || !(entry->doc || entry->base) || !store_has_blob(self, hash, STORE_EXT_BUNDLE))
+        return;
+    const struct doc *doc = store_find(self, id, NULL);
+    if (doc)
+        store_retire_bases(self, doc);
 }
 
 /* ---- the end --------------------------------------------------------------------------------- */

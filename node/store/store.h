@@ -236,6 +236,10 @@ void store_adopt_copy(struct store *self, const char *path, const struct hash *h
 /* Says that a blob was put because a document names it already, so that nobody waits for a name. */
 void store_name_blob(struct store *self, const struct hash *hash);
 
+/* The same for a blob that was fetched for the evaluation `id`. A node with an outdated document may
+ * have offered a base that was replaced (doc_base.h); its deletion then begins again. */
+void store_name_copy(struct store *self, const struct hash *hash, uint64_t id);
+
 /* Says whether the blob has a file, which may be damaged. blob_check.h verifies it. */
 bool store_has_blob(const struct store *self, const struct hash *hash, const char *ext);
 

@@ -94,8 +94,10 @@ static void choose_rules(struct draft *self, const struct submit *submit,
                          const struct submit_facts *facts)
 {
     struct doc_user user = access_user_of(&submit->input.viewer);
-    /* An older node may have joined since the unpacking. */
-    bool has_recipes = facts->version >= DOC_VERSION_RECIPES || self->projects[0].is_listed;
+    /* An older node may have joined since the unpacking; it must not get a listed bundle. */
+    bool keeps_rules = submit->input.kind == SUBMIT_RERUN && submit->changed.is_listed;
+    bool has_recipes =
+        facts->version >= DOC_VERSION_RECIPES || (self->projects[0].is_listed && !keeps_rules);
     if (has_recipes || facts->version >= DOC_VERSION_RULES || submit_run_needs_rules(&self->req) ||
         submit->input.kind == SUBMIT_CHECK || needs_seed(&self->grading) || user.is_limited) {
         self->req.rules = has_recipes ? DOC_RULES_RECIPES : DOC_RULES;

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ctypes
 import io
 import json
 import os
@@ -33,7 +34,6 @@ EDIT = {"value": b"new"}
 
 
 def noise(seed: str, size: int = 8000) -> bytes:
-    """Does not compress, so a search finds it in a bundle."""
     return b"_" + random.Random(seed).randbytes(size)
 
 
@@ -106,9 +106,18 @@ def sources(node: Node, id: str) -> Files:
         return {name.removeprefix("sources/project/"): archive.read(name) for name in archive.namelist()}
 
 
+def unpacked(path: Path) -> bytes:
+    content = path.read_bytes()
+    if path.suffix != ".zst":
+        return content
+    tar = ctypes.create_string_buffer(len(content) + (1 << 20))
+    ctypes.CDLL("libzstd.so.1").ZSTD_decompress(tar, ctypes.c_size_t(len(tar)), content, ctypes.c_size_t(len(content)))
+    return tar.raw
+
+
 def has(node: Node, content: bytes) -> bool:
     try:
-        return any(content[:64] in path.read_bytes() for folder in ("blobs", "cache", "quarantine")
+        return any(content in unpacked(path) for folder in ("blobs", "cache", "quarantine")
                    for path in Path(node.data, folder).rglob("*") if path.is_file())
     except FileNotFoundError:
         return has(node, content)
@@ -119,7 +128,7 @@ def delete(node: Node, id: str) -> None:
 
 
 def wait_gone(node: Node, content: bytes) -> None:
-    node.wait_until(lambda: not has(node, content), "the removal of the secret", pause=0.2)
+    node.wait_until(lambda: not has(node, content), "the removal of the secret", timeout=60, pause=0.2)
 
 
 def command(*words: str | Path, program: str = PROGRAM) -> None:
@@ -160,7 +169,7 @@ def test_a_deletion_removes_the_files_that_no_other_evaluation_has(node: Node) -
     first = send(node, files)
     second = edit(node, first, EDIT, "data/2")
     third = edit(node, second, {"data/3": b"replaced"})
-    assert has(node, files["data/2"])
+    assert files["data/2"] in unpacked(blob(node, stored(node, third)["base"]))
     delete(node, first)
     wait_gone(node, files["data/2"])
     assert sources(node, second) == {**without(files, "data/2"), **EDIT}
@@ -225,7 +234,7 @@ def test_a_backup_has_both_parts_and_a_stop_finishes_a_repack(tmp_path: Path) ->
         second = edit(node, first, EDIT, "data/2")
         delete(node, first)
         node.stop()
-        assert not has(node, files["data/2"])
+        assert has(node, files["data/1"]) and not has(node, files["data/2"])
     command("backup", tmp_path / "backup", "--data", node.data)
     command("verify", tmp_path / "backup")
     command("restore", tmp_path / "backup", "--data", tmp_path / "new/data")
@@ -290,12 +299,12 @@ def test_a_new_base_that_was_lost_is_made_again_from_the_old_one(tmp_path: Path)
 
 @pytest.mark.soak
 def test_a_worker_fetches_a_base_once(tmp_path: Path) -> None:
-    with Mesh(tmp_path, 1, ["--slots", "0"]) as mesh:
+    with Mesh(tmp_path, 1, ["--no-tests"]) as mesh:
         worker = new_worker(mesh)
         worker.start()
         first = send(mesh[0], project(""))
         worker.wait_until(lambda: "eval_deleted" in Path(worker.log).read_text(), "the worker's deletion")
-        [base] = tmp_path.rglob(f"testmesh-worker-*/blobs/*/{stored(mesh[0], first)['bundle']}.zst")
+        [base] = Path(worker.data).rglob(stored(mesh[0], first)["bundle"] + ".zst")
         written = base.stat().st_mtime_ns
         assert passes(mesh[0], edit(mesh[0], first, EDIT)) and base.stat().st_mtime_ns == written
 

@@ -161,7 +161,7 @@ class Evaluation:
                 return self._send("/evaluation", text, archive, **self.naming)
             return self._send(f"/evaluation/{change.evaluation}/rerun", text, archive)
         except Refused as error:
-            if error.status >= SERVER_ERROR or mode.by_refusal(error.code, str(error)):
+            if error.status >= SERVER_ERROR or (change.is_rerun and mode.by_refusal(error.code, str(error))):
                 raise
             return None  # the whole is sent, and what is wrong with it is told of that
         finally:

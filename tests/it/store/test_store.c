@@ -355,6 +355,26 @@ static void a_base_is_kept_as_long_as_its_patch(void **unused)
     store_flush(store);
 }
 
+static void a_replaced_base_that_arrives_late_is_deleted(void **unused)
+{
+    (void)unused;
+    opened();
+    struct statement statement;
+    struct doc_project project = {.name = "a", .base.bundle = hash_of("old", 3)};
+    (void)say(&statement, 4, 0);
+    statement.req.projects = &project;
+    statement.delta.bases = &(struct doc_base){.bundle = hash_of("new", 3)};
+    statement.delta.base_count = 1;
+    store_apply(store, &statement.delta, NULL, NULL);
+    store_flush(store);
+    store_put_blob(store, "old", 3, STORE_EXT_BUNDLE, NULL, NULL);
+    store_flush(store);
+    assert_null(store_deletions(store));
+    store_name_copy(store, &project.base.bundle, 4);
+    assert_non_null(store_deletions(store));
+    assert_true(is_listed(store_deletions(store)->id, &project.base.bundle));
+}
+
 static void evict_as_of(void *used_s, struct store_found *found, size_t count)
 {
     for (size_t i = 0; i < count; i++)
@@ -549,6 +569,7 @@ int main(void)
         STORY(a_survey_tells_what_blobs_are_good_for),
         STORY(the_latest_eviction_is_remembered),
         STORY(a_survey_measures_trees),
+        STORY(a_replaced_base_that_arrives_late_is_deleted),
         STORY(a_base_is_kept_as_long_as_its_patch),
         STORY(what_is_deleted_stays_deleted),
         STORY(an_ended_deletion_leaves_nothing_to_replay),
