@@ -9,7 +9,6 @@ import argparse
 import os
 import pathlib
 import random
-import statistics
 import subprocess
 import time
 
@@ -87,4 +86,4 @@ def run(arguments: list[str]) -> dict[str, tuple[float, float]]:
     for number, sizes in enumerate(edits, 1):
         print(f"round {number}: the nodes grew by " + ", ".join(f"{size / 1e6:.2f} MB" for size in sizes))
     return {"time": (best["large"] / best["small"], GOAL),
-            "most disk on a node / 2 MB": (statistics.median(map(max, edits)) / DISK_GOAL_BYTES, 1.0)}
+            "most disk on a node / 2 MB": (max(map(max, edits)) / DISK_GOAL_BYTES, 1.0)}

@@ -210,10 +210,11 @@ class Causes:
         if self.getenvs is None:
             self.getenvs = {}
             for path in walk_files(self.root):
-                if path.endswith(".py") and os.path.isfile(os.path.join(self.root, path)):
-                    with open(os.path.join(self.root, path), encoding="utf-8", errors="replace") as file:
-                        lines = [line[:300] for line in file.read(1 << 20).split("\n")
-                                 if "getenv" in line or "environ.get" in line]
+                if path.endswith(".py") and os.path.isfile(self.root + "/" + path):
+                    with open(self.root + "/" + path, "rb", buffering=0) as file:
+                        data = file.read(1 << 20)
+                    lines = [line.decode("utf-8", "replace")[:300] for line in data.splitlines()
+                             if b"getenv" in line or b"environ.get" in line] if b"env" in data else []
                     self.getenvs[path] = re.findall(GETENV, "\n".join(lines)) if lines else []
         if not any(self.getenvs.values()):
             return []
@@ -429,11 +430,12 @@ def walk_files(root: str) -> Iterator[str]:
     left = 2000
     for folder, folders, files in os.walk(root):
         folders[:] = sorted(filter(skip.is_searched, folders))
+        prefix = "" if folder == root else os.path.relpath(folder, root) + "/"
         for file in sorted(files):
             left -= 1
             if left < 0:
                 return
-            yield os.path.normpath(os.path.join(os.path.relpath(folder, root), file))
+            yield prefix + file
 
 
 def is_question(error: BaseException) -> bool:

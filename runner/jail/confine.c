@@ -209,6 +209,7 @@ CONFINE_EXPORT int confine_enter(const void *bytes, size_t len, const int *layer
     umask(mask);
     if (failed)
         return -1;
+    confine_limits_begin();
     return chdir(spec->project) == 0 ? 0 : confine_fail(&error, "enter", spec->project);
 }
 

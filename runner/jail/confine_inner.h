@@ -34,6 +34,9 @@ void confine_net_forget(void);
 void confine_limits_share(void);
 void confine_limits_catch(void);
 
+/* In init, after the copy: notes the size of the project. */
+void confine_limits_begin(void);
+
 /* In init. The first, now and then: what is used on disk; returns after how many ms to look again.
  * The second when the payload has ended. */
 unsigned confine_limits_look(struct confine_end *end);

@@ -78,6 +78,10 @@ unsigned confine_limits_look(struct confine_end *end)
                                               : wait_ms);
 }
 
+static struct confine_end copied;
+
+void confine_limits_begin(void) { (void)confine_limits_look(&copied); }
+
 struct search {
     uint64_t bytes;
     unsigned names;
@@ -123,8 +127,9 @@ void confine_limits_end(const struct confine_spec *spec, struct confine_end *end
     if (file_refused && *file_refused)
         end->flags |= CONFINE_END_FILE_REFUSED;
     /* Another program than Python says nothing; what it wrote in order is a file of just that size.
-     */
-    if (spec->file_bytes == 0 || end->tmp_bytes < spec->file_bytes)
+     * A large project is searched only if the job has added much to it. */
+    if (spec->file_bytes == 0 || end->tmp_bytes < spec->file_bytes ||
+        end->tmp_bytes < copied.tmp_bytes + spec->file_bytes / 16)
         return;
     struct search search = {.bytes = spec->file_bytes};
     for (size_t i = 0; i < sizeof places / sizeof places[0]; i++) {

@@ -19,7 +19,7 @@ IN_SOURCE = re.compile(r"config(?!__)|passw|apikey|(?<![a-z])(conf|cfg|creds?|en
 
 def is_store(name: str) -> bool:
     """Whether it is a usual place for secrets. This narrow rule is for files that are not ignored."""
-    return any(STORE.fullmatch(part) and not part.endswith(TEMPLATES) for part in name.split("/"))
+    return any(not part.endswith(TEMPLATES) for part in filter(STORE.fullmatch, name.split("/")))
 
 
 def is_like_settings(name: str) -> bool:
