@@ -1,4 +1,7 @@
-"""A class that imports pandas and scikit-learn, with an instructor's tests, against plain pytest, two at a time."""
+"""A class that imports pandas and scikit-learn, with an instructor's tests, against plain pytest, two at a time.
+
+The warm-up also starts the five servers, which takes about as long as plain pytest needs for five students.
+"""
 from __future__ import annotations
 
 import argparse

@@ -12,6 +12,7 @@ from __future__ import annotations
 import os
 import re
 import sys
+from sys import gettrace
 from types import FrameType
 from typing import TYPE_CHECKING, Any, NoReturn, Sequence
 
@@ -74,14 +75,17 @@ class Chooser:
         self.installed: set[str] = set()  # file names that need no second look
 
     def watch(self) -> None:
-        """A trace function sees code however it was loaded, and leaves no frame in tracebacks."""
+        """A trace function sees code however it was loaded, and leaves no frame in tracebacks. It is hidden from
+        plugins, which would take it for a debugger, or put it back after their own."""
         installed = self.installed
 
         def see(frame: FrameType, event: str, argument: object) -> None:
             if frame.f_code.co_filename not in installed:
                 self._see_file(frame)
 
-        sys.settrace(see)
+        if not gettrace():
+            sys.gettrace = lambda: None if gettrace() is see else gettrace()
+            sys.settrace(see)
 
     def _see_file(self, frame: FrameType) -> None:
         code = frame.f_code
@@ -95,6 +99,7 @@ class Chooser:
         if is_import and found.follow(code.co_filename, frame.f_globals.get("__package__") or "") and not found.words:
             return  # such as an empty __init__.py
         sys.settrace(None)
+        sys.gettrace = gettrace
         words = self._request(found.words)
         if self.preloaded:
             if words != self.preloaded.words or not self.preloaded.adopt(found.outside):

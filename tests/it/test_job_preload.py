@@ -156,6 +156,20 @@ def test_no_test_runs_under_the_trace_function(heavy: jobrun.Runner) -> None:
     assert heavy.module(">>> import sys; sys.gettrace()\n", name="test_it.txt")["outcome"] == "passed"
 
 
+def test_an_installed_plugin_sees_no_trace_function(heavy: jobrun.Runner) -> None:
+    (next(heavy.env.glob("lib/*/site-packages")) / "looks.py").write_text("import sys\nSEEN = sys.gettrace()\n")
+    assert heavy.module(module(NUMPY, "assert not sys.modules['looks'].SEEN"), "--arg", "-plooks")["passed"] == 2
+
+
+def test_a_strict_session_starts_over_if_the_charge_was_too_high(heavy: jobrun.Runner) -> None:
+    choose(heavy, "yes")
+    heavy.write("test_a.py", module(ALL))
+    heavy.write("test_it.py", module("import time", "data = b'x' * (440 << 20); time.sleep(1)"))
+    results = heavy.run("--together", "--strict", "--memory", 600 << 20,
+                        "--module", "test_a.py", "--module", "test_it.py")
+    assert list(outcomes(results).values()) == ["skipped", "passed", "skipped"]
+
+
 def test_tests_behind_a_crash_use_the_ordinary_server(heavy: jobrun.Runner) -> None:
     result = heavy.module(module(NUMPY, "pass", "os.abort()", "pass"))
     assert result["passed"] == 2 and not is_preloaded(result)
@@ -164,7 +178,7 @@ def test_tests_behind_a_crash_use_the_ordinary_server(heavy: jobrun.Runner) -> N
 def test_a_warm_server_with_more_packages_is_not_used(heavy: jobrun.Runner) -> None:
     assert is_preloaded(heavy.module(module(ALL, "np.pi = 3")))
     for head, check in ((NUMPY, "'pandas' not in sys.modules"), (ALL, "np.pi > 3")):
-        assert heavy.module(module(head, "assert " + check))["outcome"] == "passed"
+        assert heavy.module(module(head, "assert " + check))["passed"] == 2
 
 
 def printed(runner: jobrun.Runner, value: str, text: str, *options: str) -> list[str]:
@@ -201,15 +215,15 @@ print(">", hash(tuple(sorted(sys.modules))))
     assert len(ours) > 100 and ours == ordinary
 
 
-@pytest.mark.parametrize("limit_mib, used_mib, outcome, preloads", [
-    (600, 100, "passed", True), (600, 530, "oom", False), (600, 440, "passed", False), (220, 0, "passed", False)])
-def test_the_memory_limit(heavy: jobrun.Runner, limit_mib: int, used_mib: int, outcome: str, preloads: bool) -> None:
+@pytest.mark.parametrize("limit_mib, used_mib, fits, preloads", [
+    (600, 100, True, True), (600, 530, False, False), (600, 440, True, False), (220, 0, True, False)])
+def test_the_memory_limit(heavy: jobrun.Runner, limit_mib: int, used_mib: int, fits: bool, preloads: bool) -> None:
     """The imports take about 130 MiB, and a fork is charged more than that."""
     text = module(ALL, f"import time; data = np.ones({used_mib} << 17); time.sleep(1)")
     for value in ("no", "yes"):
         choose(heavy, value)
         result = heavy.module(text, "--memory", limit_mib << 20)
-        assert (jobrun.cases(result)["test_it.py::test_0"] == "passed") == (outcome == "passed"), result
+        assert (jobrun.cases(result)["test_it.py::test_0"] == "passed") == fits, result
     assert is_preloaded(result) == preloads
 
 
