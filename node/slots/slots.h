@@ -13,7 +13,7 @@ struct event_base;
 struct slots {
     struct pace pace;
     struct gauge gauge;
-    unsigned servers; /* how many environments may keep their warm Python server */
+    unsigned servers;       /* how many environments may keep their warm Python server */
     uint64_t preload_bytes; /* for the servers that have imported heavy packages */
     struct host *host;
     struct engine *engine;

@@ -76,7 +76,7 @@ class Preloaded:
     # In the server
 
     def _import(self) -> None:
-        os.environ.update((word.split("=") for word in self.words if "=" in word), HOME=HOME, TMPDIR="/tmp")
+        os.environ.update(dict(word.split("=") for word in self.words if "=" in word), HOME=HOME, TMPDIR="/tmp")
         os.makedirs(HOME)
         time.tzset()
         locale.setlocale(locale.LC_CTYPE, "")

@@ -167,7 +167,7 @@ def test_a_strict_session_starts_over_if_the_charge_was_too_high(heavy: jobrun.R
     heavy.write("test_it.py", module("import time", "data = b'x' * (440 << 20); time.sleep(1)"))
     results = heavy.run("--together", "--strict", "--memory", 600 << 20,
                         "--module", "test_a.py", "--module", "test_it.py")
-    assert list(outcomes(results).values()) == ["skipped", "passed", "skipped"]
+    assert list(outcomes(results).values()) == ["skipped", "passed", "skipped"], results[1]["message"]
 
 
 def test_tests_behind_a_crash_use_the_ordinary_server(heavy: jobrun.Runner) -> None:
