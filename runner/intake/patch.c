@@ -40,13 +40,13 @@ void patched_fini(struct patched *self)
 /* ---- walking --------------------------------------------------------------------------------- */
 
 struct walk {
+    struct bundle_reader readers[PATCHED_LAYERS]; /* zero until needed */
+    struct hash_state content;
     const struct patched *tree;
     const struct bundle_visitor *visitor;
     void *arg;
-    struct bundle_reader readers[PATCHED_LAYERS]; /* zero until needed */
-    const struct listing_row *row;                /* the wanted one */
+    const struct listing_row *row; /* the wanted one */
     bool is_found;
-    struct hash_state content;
 };
 
 static int mismatch(struct err *err)
