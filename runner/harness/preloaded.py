@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import ctypes
+import functools
 import glob
 import io
 import locale
@@ -22,7 +23,7 @@ import time
 import types
 import warnings
 from importlib.machinery import PathFinder
-from typing import TYPE_CHECKING, Any, Iterator, Sequence
+from typing import TYPE_CHECKING, Any, Callable, Iterator, Sequence
 from unittest import mock
 
 if TYPE_CHECKING:  # server.py supplies it at run time
@@ -199,15 +200,23 @@ def keeps_threads() -> bool:
     return True
 
 
-def find_pools() -> list[Any]:
-    """For each loaded copy of OpenBLAS, the function that starts its threads. OpenBLAS would do that on demand, but
+def find_pools() -> list[Callable[[], object]]:
+    """For each loaded copy of OpenBLAS, a function that starts its threads. OpenBLAS would do that on demand, but
     the threads count against the limit of processes, and a late start can deadlock."""
     pools = []
     for folder in ("*.libs", "*/.libs"):
         for path in glob.glob(f"{sys.prefix}/lib/*/site-packages/{folder}/*openblas*"):
             with contextlib.suppress(OSError):  # not loaded
-                pools.append(ctypes.CDLL(path, os.RTLD_NOLOAD).blas_thread_init)
+                pools.append(find_start(ctypes.CDLL(path, os.RTLD_NOLOAD)))
     return pools
+
+
+def find_start(library: ctypes.CDLL) -> Callable[[], object]:
+    """Setting the number of threads starts them. Wheels add a prefix and a suffix to the names."""
+    for name in (f"{prefix}openblas_%s_num_threads{suffix}" for prefix in ("scipy_", "") for suffix in ("64_", "")):
+        if hasattr(library, name % "set"):
+            return functools.partial(library[name % "set"], library[name % "get"]())
+    raise Unfit("this build of OpenBLAS is not known")
 
 
 def renew_state() -> None:

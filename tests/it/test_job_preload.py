@@ -164,7 +164,7 @@ def test_an_installed_plugin_sees_no_trace_function(heavy: jobrun.Runner) -> Non
 def test_a_strict_session_starts_over_if_the_charge_was_too_high(heavy: jobrun.Runner) -> None:
     choose(heavy, "yes")
     heavy.write("test_a.py", module(ALL))
-    heavy.write("test_it.py", module("import time", "data = b'x' * (440 << 20); time.sleep(1)"))
+    heavy.write("test_it.py", module("import time", "data = b'x' * (415 << 20); time.sleep(1)"))
     results = heavy.run("--together", "--strict", "--memory", 600 << 20,
                         "--module", "test_a.py", "--module", "test_it.py")
     assert list(outcomes(results).values()) == ["skipped", "passed", "skipped"], results[1]["message"]
@@ -216,9 +216,9 @@ print(">", hash(tuple(sorted(sys.modules))))
 
 
 @pytest.mark.parametrize("limit_mib, used_mib, fits, preloads", [
-    (600, 100, True, True), (600, 530, False, False), (600, 440, True, False), (220, 0, True, False)])
+    (600, 100, True, True), (600, 530, False, False), (600, 415, True, False), (220, 0, True, False)])
 def test_the_memory_limit(heavy: jobrun.Runner, limit_mib: int, used_mib: int, fits: bool, preloads: bool) -> None:
-    """The imports take about 130 MiB, and a fork is charged more than that."""
+    """The imports take about 160 MiB, and a fork is charged more than that."""
     text = module(ALL, f"import time; data = np.ones({used_mib} << 17); time.sleep(1)")
     for value in ("no", "yes"):
         choose(heavy, value)
