@@ -338,7 +338,8 @@ static int open_space(struct node *self, struct err *err)
                                                    .files_max_bytes = FILES_MAX_BYTES,
                                                    .trees_max_bytes = TREES_MAX_BYTES,
                                                    .keep_bytes = self->options.keep_bytes,
-                                                   .keep_ms = self->options.keep_ms});
+                                                   .keep_ms = self->options.keep_ms,
+                                                   .is_worker = self->options.worker});
     space_on_room(self->space, on_room, self);
     self->sweep = sweep_new(&(struct sweep_config){.base = self->base,
                                                    .store = self->store,

@@ -15,6 +15,7 @@
 #define LIMITS_EVERY_MS 600000 /* a large store takes a while to look through */
 #define LIMITS_PART     10     /* of the time for which something is kept, where that is short */
 #define LISTENERS_MAX   2
+#define WORKER_KEEP_MS  3600000
 #define DAY_S           86400
 
 struct listener {
@@ -208,6 +209,7 @@ static void on_found(void *arg, struct store_found *found, size_t count)
     struct keep_rules rules = {
         .missing_bytes = self->missing_bytes,
         .enough_bytes = room_lacking(&disk),
+        .expires_trees = self->config.is_worker,
         .most_bytes = {
             [KEEP_FILES] = files_max(self), [KEEP_TREES] = self->config.trees_max_bytes}};
     if (self->config.keep_ms)
@@ -247,6 +249,8 @@ struct space *space_new(const struct space_config *config)
 {
     struct space *self = mem_new(sizeof *self);
     self->config = *config;
+    if (config->is_worker && config->keep_ms == 0)
+        self->config.keep_ms = WORKER_KEEP_MS;
     self->trees = mem_printf("%s/cache", config->data);
     /* Not at once: the clock of a machine that has just started may be wrong. */
     self->limits_ms = clock_mono_ms() + (config->keep_ms > 0 && config->keep_ms < LIMITS_EVERY_MS

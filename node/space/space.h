@@ -21,6 +21,8 @@ struct space_config {
     uint64_t files_max_bytes; /* sources and outputs of evaluations, if the next one is 0 */
     uint64_t keep_bytes;      /* all of evaluations together; 0: results have no limit */
     uint64_t keep_ms;         /* sources and outputs, and results twice as long; 0: for ever */
+    /* A worker hears of no deletion. So its trees expire as well, and `keep_ms` 0 means an hour. */
+    bool is_worker;
 };
 
 /* Looks after the disk from now on. Returns owned. */

@@ -116,7 +116,7 @@ static void write_list(struct store *self, const struct store_deletion *deletion
     }
 }
 
-static void spare_base(struct store_deletion *self, const struct doc *doc)
+static void spare_base(struct store *store, struct store_deletion *self, const struct doc *doc)
 {
     struct doc_project project = {0};
     size_t kept = 0;
@@ -128,6 +128,7 @@ static void spare_base(struct store_deletion *self, const struct doc *doc)
         if (!project.is_listed || memcmp(&self->blobs[i], base, sizeof *base) != 0)
             self->blobs[kept++] = self->blobs[i];
     self->count = kept;
+    store_name_blob(store, base); /* it came after its document, and may expire now */
 }
 
 /* The list reaches the disk before the tombstone replaces the document's file or records. After a
@@ -140,7 +141,7 @@ void store_begin_deletion(struct store *self, const struct doc *doc)
     struct store_deletion *deletion = add_deletion(self, doc->id);
     doc_each_blob(doc, add_blob, deletion);
     if (self->keeps_bases)
-        spare_base(deletion, doc);
+        spare_base(self, deletion, doc);
     write_list(self, deletion);
 }
 

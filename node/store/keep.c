@@ -37,7 +37,9 @@ uint64_t keep_choose(struct keep_thing **things, size_t count, const struct keep
     for (size_t i = 0; i < count; i++) {
         struct keep_thing *thing = things[i];
         uint64_t most = rules->most_bytes[thing->group];
-        bool is_old = thing->group == KEEP_FILES && thing->used_s < rules->old_s;
+        bool expires =
+            thing->group == KEEP_FILES || (thing->group == KEEP_TREES && rules->expires_trees);
+        bool is_old = expires && thing->used_s < rules->old_s;
         thing->goes =
             thing->use != KEEP_NEEDED && (is_old || (most > 0 && held[thing->group] > most));
         if (!thing->goes)

@@ -34,6 +34,7 @@ struct keep_rules {
     uint64_t enough_bytes;            /* less than that helps nobody: then only trees go for it */
     uint64_t most_bytes[KEEP_GROUPS]; /* of a group, without its needed files; 0: no limit */
     int64_t old_s;                    /* files that were last used before that go; 0: none */
+    bool expires_trees;               /* `old_s` applies to trees, too */
 };
 
 /* Marks what goes: what is too old, then in each group what is over its limit, then what is missing

@@ -13,6 +13,7 @@ import subprocess
 import time
 import zipfile
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
@@ -21,7 +22,7 @@ import plugin_runs
 import pytest
 import released
 from mesh import Mesh
-from node import PROGRAM, Answer, Node, environment, form
+from node import PROGRAM, ROOT, Answer, Node, environment, form
 from tap import Tap
 from workers import new_worker
 
@@ -183,18 +184,82 @@ def test_a_deletion_removes_the_files_that_no_other_evaluation_has(node: Node) -
     wait_gone(node, files["data/1"])
 
 
-@pytest.mark.ci
-def test_a_new_runner_sends_only_the_difference(node: Node, tmp_path: Path) -> None:
-    folder = plugin_runs.write(tmp_path / "runner", {"pytest.ini": "[pytest]\n", "test_a.py": TEST.decode(),
-                                                     "value": "old", "test_gone.py": "def test(): 1 / 0", "data/1": ""})
+def run_edit(node: Node, tmp_path: Path, is_new_runner: bool, *words: str, **variables: str) -> int:
+    """Runs the plugin before and after an edit. Returns the bytes that the second run sent."""
+    folder = plugin_runs.write(tmp_path / tmp_path.name, {
+        "pytest.ini": "[pytest]\n", "test_a.py": TEST.decode(), "value": "old", "test_gone.py": "def test(): 1 / 0",
+        "data/1": ""})
     (folder / "data/1").write_bytes(noise("runner", 1 << 20))
-    assert "2 failed" in plugin_runs.run(folder, "--mesh", node.address).stdout
-    shutil.rmtree(folder / ".pytest_cache")
+    assert "2 failed" in plugin_runs.run(folder, *words, PYTEST_ADDOPTS=f"--mesh={node.address}", **variables).stdout
+    if is_new_runner:
+        shutil.rmtree(folder / ".pytest_cache")
     (folder / "test_gone.py").unlink()
     (folder / "value").write_text("new")
     with Tap(node.address) as tap:
-        done = plugin_runs.run(folder, "--mesh", tap.address)
-    assert done.returncode == 0 and sum(map(len, tap.requests)) < LARGE, plugin_runs.said(done)
+        done = plugin_runs.run(folder, *words, PYTEST_ADDOPTS=f"--mesh={tap.address}", **variables)
+    assert done.returncode == 0, plugin_runs.said(done)
+    return sum(map(len, tap.requests))
+
+
+@pytest.mark.ci
+def test_a_new_runner_sends_only_the_difference(node: Node, tmp_path: Path) -> None:
+    assert run_edit(node, tmp_path, True, "--mesh-mode=detect") < LARGE
+
+
+@pytest.mark.soak
+def test_plugins_and_nodes_of_the_last_release_still_work(node: Node, tmp_path: Path) -> None:
+    with Node(tmp_path / "older", program=released.program(released.LATEST)) as older:
+        assert run_edit(older, tmp_path / "new-plugin", True, "--mesh-mode=detect") > LARGE
+    plugin = subprocess.check_output(["git", "-C", ROOT, "archive", released.LATEST, "python"])
+    subprocess.run(["tar", "-xC", tmp_path], input=plugin, check=True)
+    assert run_edit(node, tmp_path / "old-plugin", False, PYTHONPATH=str(tmp_path / "python")) < LARGE
+
+
+LOOKS = """import os, pathlib
+
+def test_tree():
+    found = {{str(path): b"->" + os.readlink(path).encode() if path.is_symlink() else None if path.is_dir()
+             else (path.read_bytes(), os.access(path, os.X_OK)) for path in pathlib.Path("r").rglob("*")}}
+    assert found == {!r}
+"""
+
+
+@pytest.mark.soak
+@pytest.mark.parametrize("seed", range(2))
+def test_random_edits_give_the_files_and_the_hash_of_a_whole_upload(node: Node, seed: int) -> None:
+    chance = random.Random(seed)
+    files = {**project(f"random{seed}"), "r/a/a/a": b"1", "r/a/b": b"#!1", "r/b": b"->none", "r/a.b/a": b""}
+    id = send(node, files)
+    for _ in range(15):
+        path, gone = ("/".join(["r", *chance.choices(["a", "b", "a.b"], k=chance.randint(1, 3))]) for _ in range(2))
+        removed = [old for old in files
+                   if f"{old}/".startswith((f"{path}/", f"{gone}/")) or path.startswith(f"{old}/")]
+        files = {**without(files, *removed), path: chance.choice([b"", b"1", b"#!1", b"->none"])}
+        tree: dict[str, object] = {name: content if content[:2] == b"->" else (content, content[:2] == b"#!")
+                                   for name, content in files.items() if name.startswith("r/")}
+        tree.update({str(folder): None for name in tree for folder in list(Path(name).parents)[:-2]})
+        files["test_a.py"] = LOOKS.format(tree).encode()
+        id = edit(node, id, {name: files[name] for name in (path, "test_a.py")}, *removed)
+        assert passes(node, id) and "base" in stored(node, id)
+        assert stored(node, id)["tree"] == stored(node, send(node, files))["tree"]
+
+
+@pytest.mark.soak
+def test_edits_that_another_node_accepts_during_a_deletion_survive_it(tmp_path: Path) -> None:
+    with Mesh(tmp_path, 3) as mesh, ThreadPoolExecutor() as pool:
+        for turn in range(5):
+            files = project(f"race{turn}")
+            first = send(mesh[0], files)
+            second = edit(mesh[0], first, EDIT, "data/2")
+            racing = pool.submit(post_edit, mesh[1], first, EDIT, "data/2")
+            delete(mesh[0], first)
+            time.sleep(0.25 * turn)  # a repack begins within a second
+            answers = [post_edit(mesh[2], second, EDIT), racing.result()]
+            ids = [finish(mesh[0], answer) for answer in answers if answer.status not in (404, 410)]
+            for node in mesh.nodes:
+                wait_gone(node, files["data/2"])
+            for id in (second, *ids):
+                assert passes(mesh[0], id) and sources(mesh[0], id) == {**without(files, "data/2"), **EDIT}
 
 
 @pytest.mark.ci
@@ -216,13 +281,14 @@ def test_intake_checks_the_whole_tree_without_the_content_of_the_base(tmp_path: 
                                "99,99,99999,420000,999999,9999,9", *words, tmp_path / "sent.zip", tmp_path / name],
                               capture_output=True, text=True, check=False).stdout
 
-    take("base", project(""))
+    take("base", {**project(""), "data/up": b"->.."})
     [base] = (tmp_path / "base").iterdir()
     base.write_bytes(bytes(400_000) + base.read_bytes()[400_000:])
     more = {"more": bytes(25_000)}
     assert "archive-too-large" in take("large", more, "--listed-base", base)
     assert json.loads(take("fits", more, "--listed-base", base, "--removed", "data/2"))["projects"][0]["patch"]
     assert "link-outside" in take("link", {"data/2": b"->../../x"}, "--listed-base", base)
+    assert "link-outside" in take("through", {"out": b"->data/up/.."}, "--listed-base", base)
     assert "damaged" in take("new", {f"data/{n}": b"" for n in range(9)}, "--listed-base", base)
 
 
@@ -298,15 +364,18 @@ def test_a_new_base_that_was_lost_is_made_again_from_the_old_one(tmp_path: Path)
 
 
 @pytest.mark.soak
-def test_a_worker_fetches_a_base_once(tmp_path: Path) -> None:
+def test_a_worker_fetches_a_base_once_and_lets_it_expire(tmp_path: Path) -> None:
     with Mesh(tmp_path, 1, ["--no-tests"]) as mesh:
-        worker = new_worker(mesh)
+        worker = new_worker(mesh, "--keep", "30s")
         worker.start()
+        [worker.data] = Path(worker.data).glob("testmesh-worker-*")
         first = send(mesh[0], project(""))
         worker.wait_until(lambda: "eval_deleted" in Path(worker.log).read_text(), "the worker's deletion")
         [base] = Path(worker.data).rglob(stored(mesh[0], first)["bundle"] + ".zst")
         written = base.stat().st_mtime_ns
         assert passes(mesh[0], edit(mesh[0], first, EDIT)) and base.stat().st_mtime_ns == written
+        assert has(worker, project("")["data/2"])
+        wait_gone(worker, project("")["data/2"])
 
 
 @pytest.mark.soak
