@@ -60,8 +60,7 @@ struct prepare_failure {
     bool lists_modules;
 };
 
-/* The base of a patched tree has a unit of its own. Owns its texts; all are NULL without a patch.
- */
+/* The base of a patched tree has a unit of its own. Owns its texts; NULL without a patch. */
 struct prepare_base {
     struct hash bundle;
     char *bundle_path;

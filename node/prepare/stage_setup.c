@@ -4,8 +4,7 @@
  *
  *   DIR/<unit>/set-up-<hash of all that the commands see>/
  *
- * In a patched tree, the files that the commands left alone then become links to the unpacked ones.
- */
+ * In a patched tree, the files that the commands left alone then become links to `src`. */
 #include "node/prepare/stage.h"
 
 #include "proto/base/mem.h"

@@ -69,8 +69,8 @@ static char *settings_path(const struct prepare_work *work)
 
 static bool load(struct prepare_work *work)
 {
-    (void)utimensat(AT_FDCWD, unit_of(work), NULL,
-                    0); /* the least recently used is evicted first */
+    /* The least recently used is evicted first. */
+    (void)utimensat(AT_FDCWD, unit_of(work), NULL, 0);
     read_clashes(work);
     return true;
 }

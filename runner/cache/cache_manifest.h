@@ -29,8 +29,7 @@ char *cache_manifest_path(const char *path);
 int cache_manifest_write(const char *path, uint64_t max_bytes, struct err *err) ERR_CHECKED;
 
 /* The same for a folder that has hard links to the same paths in the folder `origin`, which may be
- * NULL. Their lines are copied from the origin's manifest, so that earlier damage is still found.
- */
+ * NULL. Their lines are copied from the origin's manifest, so earlier damage is still found. */
 int cache_manifest_derive(const char *path, const char *origin, uint64_t max_bytes,
                           struct err *err) ERR_CHECKED;
 

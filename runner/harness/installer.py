@@ -97,11 +97,12 @@ def files_below(root):
     for folder, folders, files in os.walk(root):
         folders[:] = [name for name in folders if name not in ("__pycache__", ".git")
                       and (folder != root or name != "build")]
+        prefix = "" if folder == root else os.path.relpath(folder, root) + "/"
         for name in files:
             found += 1
             if found > WALK_MAX:
                 return
-            yield os.path.relpath(os.path.join(folder, name), root)
+            yield prefix + name
 
 
 def ask_backend(root, args, wheels, secret):

@@ -11,7 +11,7 @@ from pathlib import Path
 import no_namespaces
 import pytest
 from node import Node
-from plugin_runs import run, write
+from plugin_runs import compare, run, write
 
 SECRET = "planted-7c41d09be2"
 LARGE = 1 << 20
@@ -103,3 +103,17 @@ def test_the_same_without_a_sandbox(tmp_path: Path) -> None:
             node.prefix = no_namespaces.prefix()
             node.start()
             check_edits(node, tmp_path / "project", SETUP)
+
+
+@pytest.mark.soak
+def test_unchanged_files_are_rewritten_as_the_new_settings_say(node: Node, tmp_path: Path) -> None:
+    failing = "def test_it():\n    assert len([]) == 1\n"
+    write(tmp_path, {"large.txt": "x" * LARGE, "kept.py": PROJECT["kept.py"], "check.py": failing, "helper.py": failing,
+                     "test_a.py": "from helper import test_it\n\ndef test_passes():\n    assert len([]) == 0\n"})
+    for files in ({"pytest.ini": "[pytest]\n"},
+                  {"pytest.ini": "[pytest]\npython_files = check.py test_*.py\n",
+                   "conftest.py": "import pytest\npytest.register_assert_rewrite('helper')\n"},
+                  {"pytest.ini": "[pytest]\nenable_assertion_pass_hook = true\n",
+                   "conftest.py": "def pytest_assertion_pass():\n    raise ValueError\n"}):
+        shutil.rmtree(tmp_path / "__pycache__", ignore_errors=True)
+        compare(node, write(tmp_path, files), ["--tb=no"], 1)
