@@ -36,7 +36,7 @@ def run(node: Node, folder: Path, then: str) -> tuple[subprocess.CompletedProces
     gate = write(folder, {"gate": ""}) / "gate"
     root = folder / folder.name  # a namesake of an earlier evaluation would send only its changes
     project = write(root, {"pytest.ini": "[pytest]\n", "a.txt": "old", ".env": "KEY=secret\n",
-                           "test_a.py": MODULE.format(gate=str(gate), then=then)})
+                             "test_a.py": MODULE.format(gate=str(gate), then=then)})
     (project / "z.bin").write_bytes(random.Random(1).randbytes(5 * MIB))
     for path in project.iterdir():
         os.utime(path, (0, 0))
