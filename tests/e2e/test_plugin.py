@@ -191,7 +191,7 @@ def mesh_line(done: subprocess.CompletedProcess[str]) -> tuple[str, float]:
     return found[1], float(found[2])
 
 
-def test_only_changes_are_sent(node, tmp_path):
+def test_only_changes_are_sent(node, tmp_path, tmp_path_factory):
     """The mesh makes of them what it would have been sent otherwise, byte for byte."""
     folder = write(tmp_path, {**MIXED, "old/gone.py": "", "old/deep/gone.py": "", "link/to.py": "", "run.sh": "true\n",
                               "file": "", "folder/a.py": ""})
@@ -209,11 +209,13 @@ def test_only_changes_are_sent(node, tmp_path):
     changed = run(folder, "--mesh", node.address)
     assert "test_other" in run(folder, "--mesh", node.address, "-v", "tests/test_fine.py").stdout
     shutil.rmtree(folder / ".pytest_cache")
-    whole = run(folder, "--mesh", node.address)
+    with Node(tmp_path_factory.mktemp("empty"), is_warm=True) as empty:  # the first node has a base of this name
+        whole = run(folder, "--mesh", empty.address)
+        paths = [(at, f"/evaluation/{mesh_line(done)[0]}") for at, done in ((node, changed), (empty, whole))]
+        assert {at.get_json(path)["name"] for at, path in paths} == {folder.name}
+        sources = [at.get(path + "/sources/project").body for at, path in paths]
     assert mesh_line(changed)[1] < 100 and mesh_line(whole)[1] > 2000
-    assert {node.get_json(f"/evaluation/{mesh_line(done)[0]}")["name"] for done in (changed, whole)} == {folder.name}
     assert said(changed) == said(whole)
-    sources = [node.get(f"/evaluation/{mesh_line(done)[0]}/sources/project").body for done in (changed, whole)]
     assert len(sources[0]) > 2_000_000 and sources[0] == sources[1]
 
 
