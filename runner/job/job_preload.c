@@ -9,8 +9,7 @@
 void job_preload_begin(struct job *self)
 {
     const struct engine_config *config = &self->engine->config;
-    /* Without a sandbox each job has other paths, which imports cache. Services would start twice.
-     */
+    /* Imports cache paths, which differ without a sandbox. Services would start twice. */
     self->preload.may_move = config->fork_server && config->isolation == ENGINE_JAILED &&
                              job_runs_tests(self) && !self->spec.services && !self->spec.resumes;
 }
