@@ -52,7 +52,7 @@ def write_tree(tree: pathlib.Path, modules: int, tables: int, pictures: int) -> 
 def disk_bytes(mesh: Mesh) -> list[int]:
     time.sleep(1)  # replicas and manifests may follow the result
     return [int(subprocess.run(["du", "-sB1", node.data], capture_output=True, check=False).stdout.split()[0])
-            for node in mesh]
+            for node in mesh.nodes]
 
 
 def run(arguments: list[str]) -> dict[str, tuple[float, float]]:

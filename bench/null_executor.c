@@ -176,7 +176,11 @@ void executor_learn(struct executor *self, const struct delta *delta)
     (void)delta;
 }
 
-void executor_learn_missed(struct executor *self, uint64_t eval) { (void)self, (void)eval; }
+void executor_learn_missed(struct executor *self, uint64_t eval)
+{
+    (void)self;
+    (void)eval;
+}
 
 uint32_t executor_estimate(void *self, const struct doc *doc, uint32_t p, uint32_t m,
                            bool *is_measured)
