@@ -36,6 +36,13 @@ void utf8_repair(const char *text, size_t len, size_t max, struct buf *out)
     }
 }
 
+bool utf8_is_ascii(const char *text)
+{
+    while (*text && (unsigned char)*text < 0x80)
+        text++;
+    return !*text;
+}
+
 bool utf8_is_valid(const char *text, size_t len)
 {
     for (size_t i = 0; i < len;) {

@@ -12,6 +12,8 @@ size_t utf8_length(const void *bytes, size_t left);
 
 bool utf8_is_valid(const char *text, size_t len);
 
+bool utf8_is_ascii(const char *text);
+
 /* Appends the text with U+FFFD in place of each bad byte, cut before `max` bytes at a whole
  * character. */
 void utf8_repair(const char *text, size_t len, size_t max, struct buf *out);

@@ -1,6 +1,7 @@
 #include "runner/intake/archive_list.h"
 
 #include "proto/base/mem.h"
+#include "proto/base/utf8.h"
 
 #include <string.h>
 
@@ -77,13 +78,6 @@ static void judge_kind(struct archive_entry *entry, bool is_named_folder)
     entry->fault = entry->fault ? entry->fault : fault;
 }
 
-static bool is_ascii(const char *text)
-{
-    while (*text && (unsigned char)*text < 0x80)
-        text++;
-    return !*text;
-}
-
 /* Returns the name where it is not the path; NULL where nothing differs. */
 static const char *spell(struct archive *self, const struct archive_entry *entry,
                          const uint8_t *raw, size_t len, struct name_reading how)
@@ -95,7 +89,7 @@ static const char *spell(struct archive *self, const struct archive_entry *entry
     if (entry->fault) {
         return archive_keep(self, name_show(raw, len, shown));
     }
-    if (is_ascii(entry->path) || name_place(raw, len, &how, kept, &folder) ||
+    if (utf8_is_ascii(entry->path) || name_place(raw, len, &how, kept, &folder) ||
         strcmp(kept, entry->path) == 0)
         return NULL;
     return keep_text(self, kept, strlen(kept));

@@ -1,26 +1,20 @@
 #include "runner/intake/edit.h"
 
 #include "proto/base/mem.h"
+#include "proto/base/utf8.h"
 #include "runner/intake/archive_list.h"
 
 #include <fcntl.h>
 #include <string.h>
 
-static bool is_ascii(const char *text)
-{
-    while (*text && (unsigned char)*text < 0x80)
-        text++;
-    return !*text;
-}
-
 bool edit_needs_content(const struct patched *earlier, const struct archive *sent,
                         const char *const *removed, size_t removed_count)
 {
     for (size_t i = 0; i < removed_count; i++)
-        if (!is_ascii(removed[i]))
+        if (!utf8_is_ascii(removed[i]))
             return true;
     for (size_t i = 0; i < sent->count; i++)
-        if (!is_ascii(sent->entries[i].path) &&
+        if (!utf8_is_ascii(sent->entries[i].path) &&
             !listing_find(&earlier->merged, sent->entries[i].path))
             return true;
     return false;

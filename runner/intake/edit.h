@@ -1,4 +1,4 @@
-/* edit: the steps of intake for changes to a listed tree (patch.h). Errors: those of patch.h. */
+/* edit: turns uploaded changes to a listed tree into a patch. patch.h lists the errors. */
 #ifndef INTAKE_EDIT_H
 #define INTAKE_EDIT_H
 

@@ -182,7 +182,7 @@ def test_a_warm_server_with_more_packages_is_not_used(heavy: jobrun.Runner) -> N
 
 
 def printed(runner: jobrun.Runner, value: str, text: str, *options: str) -> list[str]:
-    """What the module prints after "> ", with `value` for the key."""
+    """Runs the module with `preload = value`, and returns the printed text after each "> "."""
     choose(runner, value)
     result = runner.module(text, "--arg", "-s", "--arg", "--tb=no", *options)
     assert is_preloaded(result) == (value == "yes") and result["output"].count("test session starts") == 1
