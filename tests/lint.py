@@ -116,12 +116,13 @@ def plan(files: list[str], tools: str, compile_commands: str) -> list[Check]:
     in_web = scripts + [file for file in files if file.endswith(".css")]
     only = "--line-filter=" + json.dumps([{"name": file} for file in in_c])
     tidy = ["clang-tidy", "-p", compile_commands, "--quiet", "--header-filter=.*", only, *ANALYSER]
+    # One at a time: all runs write to one cache, and two folders may have modules of the same name.
+    mypy = ["flock", tools, os.path.join(tools, "mypy"), "--cache-dir", os.path.join(BUILD, "mypy")]
     return [check for check in (
         Check("clang-format", in_c, [["clang-format", "--dry-run", *in_c]]),
         Check("ruff", in_python, [[os.path.join(tools, "ruff"), "check", "--no-cache", "--output-format=concise",
                                    *in_python]]),
-        Check("mypy", typed, [[os.path.join(tools, "mypy"), "--cache-dir", os.path.join(BUILD, "mypy"), *some]
-                              for some in by_folder(typed)]),
+        Check("mypy", typed, [[*mypy, *some] for some in by_folder(typed)]),
         Check("eslint", scripts, [eslint(scripts)] if scripts else []),
         Check("prettier", in_web, [prettier(in_web)] if in_web else []),
         Check("clang-tidy", sources, [[*tidy, file] for file in sources]),
