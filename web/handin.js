@@ -34,11 +34,8 @@ function receipt(attempt, { time_zone }) {
       quiet('Hash of the files: ', attempt.hash ? make('code', {}, attempt.hash) : 'not known yet'),
     attempt.counts === false &&
       !lacksFiles(attempt) &&
-      make(
-        'p',
-        { className: 'error' },
-        attempt.discarded ? 'The staff has discarded this attempt.' : 'This attempt does not count.',
-      ),
+      !attempt.discarded &&
+      make('p', { className: 'error' }, 'This attempt does not count.'),
     attempt.message && make('p', { className: 'error' }, isolated(attempt.message)),
   ];
 }
