@@ -13,11 +13,13 @@ import importlib.util
 import os
 import sys
 import types
-from _blake2 import blake2b  # the project may have a hashlib.py
 from typing import Any, Callable, Collection, Iterator, Sequence
 
 import _pytest.config
 import pytest
+
+if "blake2b" not in globals():  # server.py hands it over, because an import could find or hide a file of the project
+    from _blake2 import blake2b
 
 GIVEN = ".testmesh/given"  # see runner/intake/reserved.h
 # The names of pytest's settings, and the text that makes such a file count; as in runner/intake/given.c.
