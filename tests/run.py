@@ -63,6 +63,7 @@ STARTING = threading.RLock()  # stop() keeps it, or the lanes would begin their 
 SIGNAL_S = 0.1  # longest delay before a signal is handled
 SLOWEST = 10  # that the end names
 AGAIN_MAX = 20  # tests that may run again, alone: with more, something is broken
+AGAIN_S = 300  # the tests of a longer job do not run again
 SHOWN = 20000  # characters of a failing program's output; all of it is in its log
 
 
@@ -620,7 +621,7 @@ def run_again(results):
     passed = []
     for result in failed:
         tests = [test for test, _ in result.failures]
-        if result.again:
+        if result.again and result.seconds <= AGAIN_S:
             alone = result.again(tests)
             if alone.passed and not alone.failed:
                 passed += tests
