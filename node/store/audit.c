@@ -9,17 +9,20 @@
 
 #include <inttypes.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #define INDEX_MAX_BYTES ((size_t)4 << 30)
 #define ROUNDS_MAX      20
 
 /* A running node replaces files by others. A round that misses one is therefore followed by another
- * round, which reads only the files that are new. */
+ * round, which reads only the files that are new or have grown. */
 struct rounds {
     struct audit *audit;
     size_t total;          /* files at the start */
     struct id_set read;    /* the hashes of the names in earlier rounds */
     struct id_set present; /* the evaluations that have a file, sound or not */
+    uint64_t tail;         /* the hash of the name of the log's newest segment, if it was sound */
+    uint64_t tail_bytes;   /* that were read of it */
     bool has_missed;
 };
 
@@ -76,6 +79,16 @@ static void read_index(const char *root, struct id_set *out)
     id_set_sort(out);
 }
 
+static uint64_t key_of(const char *name) { return hash_u64(name, strlen(name)); }
+
+/* A new record may name the blob that has replaced another one (node/space/repack.h). */
+static bool has_grown(const struct rounds *self, const struct walk_file *file)
+{
+    struct stat st;
+    return key_of(file->name) == self->tail &&
+           (stat(file->path, &st) || (uint64_t)st.st_size != self->tail_bytes);
+}
+
 static int check_file(struct rounds *self, const struct walk_file *file, struct err *err)
 {
     struct audit *audit = self->audit;
@@ -86,8 +99,13 @@ static int check_file(struct rounds *self, const struct walk_file *file, struct 
         self->has_missed |= file->kind <= WALK_RESULT;
         return 0;
     }
-    audit->files++;
-    audit->bytes += content.bytes;
+    bool is_again = key_of(file->name) == self->tail;
+    audit->files += !is_again;
+    audit->bytes += content.bytes - (is_again ? self->tail_bytes : 0);
+    if (file->may_be_torn) {
+        self->tail = rc ? 0 : key_of(file->name);
+        self->tail_bytes = content.bytes;
+    }
     audit->progress(audit->files, audit->files > self->total ? audit->files : self->total);
     if (file->kind == WALK_RESULT)
         id_set_add(&self->present, file->id);
@@ -114,10 +132,9 @@ static int run_round(struct rounds *self, struct err *err)
     self->has_missed = false;
     id_set_sort(&earlier);
     for (int rc; (rc = walk_next(&walk, &file, &why)) != 0;) {
-        const char *name = rc > 0 ? file.name : why.text;
-        uint64_t key = hash_u64(name, strlen(name));
+        uint64_t key = key_of(rc > 0 ? file.name : why.text);
         id_set_add(&self->read, key);
-        if (id_set_has(&earlier, key))
+        if (id_set_has(&earlier, key) && !(rc > 0 && has_grown(self, &file)))
             continue;
         if (rc < 0)
             audit_fault(self->audit, &why);

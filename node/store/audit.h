@@ -9,8 +9,8 @@
 /* Called after each file; 0 < done <= total. */
 typedef void audit_progress_fn(size_t done, size_t total);
 
-/* Called for each sound file, and for a damaged file of records. Errors: ERR_NOT_FOUND the file is
- * gone by now; any other code ends the audit. */
+/* Called for each sound file, and for a damaged file of records; again if the log has grown.
+ * Errors: ERR_NOT_FOUND the file is gone by now; any other code ends the audit. */
 typedef int audit_file_fn(void *arg, const struct walk_file *file,
                           const struct walk_content *content, struct err *err);
 
