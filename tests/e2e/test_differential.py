@@ -54,7 +54,7 @@ OPTIONS = (["-x"], ["--maxfail=2"], ["-k", "not _0"], ["-m", "not slow"], ["-m",
 VERSIONS = ("8.14.0", "10.1.0", None)  # of more-itertools; the first has no batched()
 NEEDS = ("pytest.importorskip('more_itertools').batched", "import more_itertools",
          "import gauge; assert gauge.VERSION == 1", "assert state.built", "assert not state.built",
-         "assert open('table.csv').read() == '1'", "assert not os.path.exists('table.csv')")
+         "with open('table.csv') as file: assert file.read() == '1'", "assert not os.path.exists('table.csv')")
 SELECTIONS = ("items[::2]", "items[len(items) // 2:]", "items[:0:-1]",
               "random.Random(1).sample(items, len(items) // 2)", "sorted(items, key=lambda item: item.name)[:-2]")
 SELECTORS = ("def pytest_collection_modifyitems(items):\n",
