@@ -567,7 +567,8 @@ def run_part(jobs, options, lanes=LANES):
     with open(SECONDS, encoding="utf-8") as file:
         recorded = json.load(file)
     seconds = recorded["ci" if "ci" in options.sizes else "quick"]
-    jobs = sorted(jobs, key=lambda job: (-seconds.get(job.name, 0), job.name.startswith(("unit", "fuzz"))))
+    jobs = sorted(jobs, key=lambda job: (-seconds.get(job.name, seconds.get(job.name.replace("-asan", ""), 0)),
+                                         job.name.startswith(("unit", "fuzz"))))
     results = run_all([job for job in jobs if not job.is_alone], lanes)
     if options.record:
         took = {name: round(sum(result.seconds for result in found)) for name, found in results.items()}
