@@ -39,7 +39,9 @@ COPY python/testmesh/plugin/mirror/ /src/python/testmesh/plugin/mirror/
 COPY examples /src/examples
 COPY web /src/web
 ARG JOBS=
+ARG REVISION=
 RUN cmake -S /src -B /build -G Ninja -DCMAKE_BUILD_TYPE=RelWithDebInfo -DTESTMESH_TESTS=OFF \
+        -DTESTMESH_COMMIT="$REVISION" \
     && cmake --build /build --parallel ${JOBS:-$(nproc)} --target testmesh \
     && cp /build/testmesh /out/bin/ && strip /out/bin/testmesh
 # The Debian packages that have the libraries it loads, and pip if there is no uv.

@@ -18,6 +18,7 @@ typedef int cli_copy_fn(const char *data, const char *folder, cli_progress_fn *p
 
 /* What only the composition root can give the client. Any member may be NULL. All borrowed. */
 struct cli_parts {
+    const char *release;               /* the lines that `version` prints */
     const unsigned char *describe_zip; /* a program in Python that describes a project's folder */
     size_t describe_zip_len;
     const void *samples; /* a zip of sample projects; for `dev` */

@@ -10,15 +10,14 @@ static const struct opt_table table = {
     .program = "testmesh version",
     .usage = "",
     .examples = "\n",
-    .about = "Prints the version of this program.",
+    .about = "Prints the version of this program, its data format, protocol versions and commit.",
 };
 
 static int run(const void *options, const struct opt_list *operands, const struct cli_parts *parts)
 {
     (void)options;
     (void)operands;
-    (void)parts;
-    puts("testmesh " TESTMESH_VERSION);
+    fputs(parts->release ? parts->release : "testmesh " TESTMESH_VERSION "\n", stdout);
     return CLI_PASSED;
 }
 

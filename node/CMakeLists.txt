@@ -54,6 +54,11 @@ add_custom_command(OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/samples.zip
     COMMAND ${CMAKE_COMMAND} -E tar cf ${CMAKE_CURRENT_BINARY_DIR}/samples.zip --format=zip ${samples}
     WORKING_DIRECTORY ${PROJECT_SOURCE_DIR} DEPENDS ${sample_paths} VERBATIM)
 
-add_executable(testmesh main.c)
+include(${PROJECT_SOURCE_DIR}/cmake/commit.cmake)
+if(NOT commit STREQUAL "")
+    set_source_files_properties(release.c PROPERTIES COMPILE_DEFINITIONS TESTMESH_COMMIT="${commit}")
+endif()
+
+add_executable(testmesh main.c release.c)
 testmesh_embed(testmesh sample_projects ${CMAKE_CURRENT_BINARY_DIR}/samples.zip)
 target_link_libraries(testmesh PRIVATE node cli env intake jail)

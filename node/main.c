@@ -5,6 +5,7 @@
 #include "node/machine.h"
 #include "node/node.h"
 #include "node/options.h"
+#include "node/release.h"
 #include "node/store/backup.h"
 #include "node/store/verify.h"
 #include "proto/base/mem.h"
@@ -87,6 +88,7 @@ int main(int argc, char **argv)
     }
     char *data_dir = node_options_data_dir();
     const struct cli_parts parts = {
+        .release = release_describe(),
         .describe_zip = describe_zip,
         .describe_zip_len = describe_zip_len,
         .samples = sample_projects,

@@ -12,9 +12,10 @@
  *   plans[p][tree]    (epoch, owner, hash)              one register a project and commit
  *   cancel            false < true
  *   res[p][plan][m]   (real, epoch, owner, -n, node, dig)   the result that counts so far
- *   seal              (epoch, owner, gen, dig)          the plans and results that count for ever
- *   com               (epoch, owner)                    a majority of reps holds this seal
- *   degraded          false < true                      once committed without a majority
+ *   seal              see enum doc_seal_state           the plans and results that count for ever
+ *   com               (epoch, owner)                    without `req.is_lasting`: it is committed,
+ *   degraded          false < true                      and was so once without a majority
+ *   conflicts         union                             see enum doc_conflict
  *   bases             union                             replace the base of a patch (doc_base.h)
  *   facts[key]        (rev, dig)                        no evaluation at all (doc_facts.h)
  *   past              digest                            it is no more (doc_past.h)
@@ -170,7 +171,9 @@ struct doc_user {
 };
 
 struct doc_req {
-    uint64_t created_ms; /* wall clock of the accepting node; orders lists */
+    uint64_t created_ms; /* wall clock of the accepting node */
+    uint64_t order_ms;   /* replaces `created_ms` in the order of lists; or 0. Needs `is_lasting` */
+    bool is_lasting;     /* its leader commits with `doc_seal.state`, and never with `com` */
     enum doc_kind kind;
     const char *name; /* given by the user, or the file's name */
     struct doc_options options;
@@ -348,7 +351,22 @@ struct doc_rec {
     uint64_t dig; /* doc_apply() computes it; a caller leaves it 0 */
 };
 
+/* A seal in a later state wins. Of two proposals, the larger (ballot, gen, dig) wins. Of two results
+ * in one state, the LOWER ballot wins, then the larger digest: clients have seen that one first. */
+enum doc_seal_state {
+    DOC_PROPOSED,
+    DOC_PROVISIONAL, /* settled without a majority of the replicas */
+    DOC_COMMITTED,   /* a majority has accepted it */
+};
+
+/* Contradictions that no merge can resolve. Readers get a warning. */
+enum doc_conflict {
+    DOC_TWO_RESULTS = 1,  /* committed seals with different content have met */
+    DOC_TWO_REQUESTS = 2, /* another node has a different request under this id */
+};
+
 struct doc_seal {
+    enum doc_seal_state state;
     struct ballot ballot;
     uint64_t gen;
     uint64_t at_ms;                   /* wall clock of the sealer: when the evaluation ended */
@@ -379,6 +397,7 @@ struct delta {
     const struct doc_seal *seal;
     struct ballot com; /* never without a seal of at least this ballot, here or joined before */
     bool degraded;
+    unsigned conflicts; /* or of enum doc_conflict */
     const struct doc_base *bases;
     size_t base_count;
     const struct doc_fact *facts;
@@ -416,7 +435,8 @@ struct doc {
     bool cancel;
     const struct doc_seal *seal; /* NULL until sealed */
     struct ballot com;
-    bool degraded; /* its owner once committed alone: another result may have been shown */
+    bool degraded;      /* read it with doc_is_provisional() */
+    unsigned conflicts; /* or of enum doc_conflict */
     struct doc_base *bases; /* ascending; doc_project() gives the one that counts */
     size_t base_count;
     size_t fact_count; /* more than 0: this is no evaluation; read them with doc_fact() */
@@ -447,12 +467,13 @@ enum doc_change {
     DOC_CHANGED_CANCEL = 8,
     DOC_CHANGED_RES = 16,
     DOC_CHANGED_SEAL = 32,
-    DOC_CHANGED_COM = 64,
+    DOC_CHANGED_COM = 64, /* also with a seal that is no proposal */
     DOC_CHANGED_DEGRADED = 128,
     DOC_CHANGED_SOURCE = 256,
     DOC_CHANGED_FACT = 512,
     DOC_CHANGED_PAST = 1024,
     DOC_CHANGED_BASE = 2048,
+    DOC_CHANGED_CONFLICTS = 4096,
 };
 
 /* THE join: every change of a document goes through here. Copies what it keeps. `changed` gets the
@@ -501,10 +522,15 @@ bool doc_is_complete(const struct doc *self);
  * A rerun without `req->origin` knows only the evaluation before it. */
 uint64_t doc_origin(const struct doc *self);
 
-/* Says whether the result is final: a majority holds its seal, or that of an earlier owner, which
- * then says the same. Nothing visible changes after it (unless `degraded`). What is past is final,
- * too, also where there is no seal any more (doc_is_gone()). */
+/* Says whether the evaluation has ended. Nothing visible changes after it, unless the result is
+ * provisional. What is past is final, too, also where there is no seal any more (doc_is_gone()). */
 bool doc_is_final(const struct doc *self);
+
+/* Says whether it was settled without a majority, so that another result may replace it. */
+bool doc_is_provisional(const struct doc *self);
+
+/* Identifies the request among those with one id; 0 while it is not known. Not for views. */
+uint64_t doc_req_digest(const struct doc *self);
 
 /* The hash that results name their plan by: of everything in it but the ballot and itself. */
 uint64_t doc_plan_hash(const struct doc_plan *plan);
@@ -552,7 +578,7 @@ void delta_each_blob(const struct delta *self, doc_blob_fn *fn, void *arg);
  * a key that only such documents have: then who may know it never changes. Those with facts have no
  * request, and are new as a whole. */
 
-#define DOC_VERSION        5 /* the newest that this release knows: WIRE_VERSION_MAX */
+#define DOC_VERSION        6 /* the newest that this release knows: WIRE_VERSION_MAX */
 #define DOC_VERSION_SEARCH 3 /* the first that knows searches */
 #define DOC_VERSION_FACTS  3 /* and facts */
 #define DOC_VERSION_RERUN  3 /* the first that knows who asked, and what was run again */
@@ -565,6 +591,7 @@ void delta_each_blob(const struct delta *self, doc_blob_fn *fn, void *arg);
 #define DOC_VERSION_RECIPES 5 /* the first that knows recipes */
 #define DOC_VERSION_RUNNERS 5 /* and DOC_MARKING_REAL_RUNNERS */
 #define DOC_VERSION_ATTEMPTS 5 /* and attempt rules 2, `closes` and discarded attempts */
+#define DOC_VERSION_LASTING 6 /* the first that knows `is_lasting` and `order_ms` */
 
 /* The values of `doc_req.rules`. Each includes the one before. */
 #define DOC_RULES         1

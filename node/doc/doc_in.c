@@ -98,6 +98,8 @@ static const struct doc_req *take_req(struct take *in, const json_t *delta)
                                  .name = take_optional(in, from, "user_name", DOC_BY_MAX),
                                  .is_limited = take_flag(in, from, "user_limited")};
     to->rules = (uint32_t)take_uint(in, from, "rules", UINT32_MAX);
+    to->is_lasting = take_flag(in, from, "lasting");
+    to->order_ms = take_uint(in, from, "order_ms", ID_EVAL_MAX);
     to->env = take_words(in, from, "env");
     to->given_variables = take_words(in, from, "given_variables");
     to->pythons = take_words(in, from, "pythons");

@@ -81,6 +81,8 @@ static void put_req(struct json_out *json, const struct doc_req *req)
     put_count(json, "who", req->who);
     put_user(json, &req->user);
     put_count(json, "rules", req->rules);
+    put_flag(json, "lasting", req->is_lasting);
+    put_count(json, "order_ms", req->order_ms);
     put_words(json, "env", req->env);
     put_words(json, "given_variables", req->given_variables);
     put_words(json, "pythons", req->pythons);

@@ -18,6 +18,7 @@ unsigned doc_req_version(const struct doc_req *req)
         {req->rules != 0, DOC_VERSION_RULES},
         {doc_has_recipes(req), DOC_VERSION_RECIPES},
         {doc_has_real_runners(req->grading), DOC_VERSION_RUNNERS},
+        {req->is_lasting || req->order_ms != 0, DOC_VERSION_LASTING},
         {req->user.id || req->user.name || req->user.is_limited, DOC_VERSION_USER},
     };
     unsigned version = doc_options_version(&req->options);

@@ -207,7 +207,8 @@ struct summary {
     uint32_t scale;     /* the best mark */
     bool has_mean_nota; /* false: no project has a mark */
     bool incomplete;
-    bool degraded; /* committed without a majority: another result may have been shown before */
+    bool degraded;      /* doc_is_provisional() */
+    unsigned conflicts; /* or of enum doc_conflict */
     uint64_t executed, executing, pending; /* modules */
     uint64_t eval_ms;
     struct summary_project *projects; /* the controls follow, and are in no sum */

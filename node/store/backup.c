@@ -15,7 +15,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define FORMAT        2 /* in 1, no document has a version after 4 */
+#define FORMAT        3 /* no document has a version after 4 in 1, or after 5 in 2 */
 #define NODE_FILE_MAX 65536
 
 struct copy {

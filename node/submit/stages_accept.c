@@ -150,6 +150,7 @@ static int announce(struct submit *self, const struct submit_facts *facts,
     self->outcome.id = self->input.key ? id_of_key(self) : facts->free_id;
     self->announced_req = *self->delta.req;
     self->announced_req.secret = self->sealed;
+    self->announced_req.is_lasting = facts->version >= DOC_VERSION_LASTING;
     self->announced = self->delta;
     self->announced.req = &self->announced_req;
     self->announced.id = self->outcome.id;

@@ -458,6 +458,7 @@ struct wire_diff {
 struct wire_delta {
     uint64_t eid;
     struct wire_bytes delta;
+    uint64_t req; /* the digest of the request that it belongs to; 0: not known */
 };
 
 /* ---- streams: blobs -------------------------------------------------------------------------- */

@@ -1,0 +1,23 @@
+#include "node/release.h"
+
+#include "proto/wire/member.h"
+
+/* Of the data folder. It grows whenever the previous release could not read what this one writes.
+ */
+#define DATA_FORMAT 5
+
+#define QUOTED(word)  #word
+#define DIGITS(macro) QUOTED(macro)
+
+#define FORMAT_LINE   "data format " DIGITS(DATA_FORMAT) "\n"
+#define PROTOCOL_LINE "protocol " DIGITS(WIRE_VERSION_MIN) " to " DIGITS(WIRE_VERSION_MAX) "\n"
+#ifdef TESTMESH_COMMIT
+#define COMMIT_LINE "commit " TESTMESH_COMMIT "\n"
+#else
+#define COMMIT_LINE ""
+#endif
+
+const char *release_describe(void)
+{
+    return "testmesh " TESTMESH_VERSION "\n" FORMAT_LINE PROTOCOL_LINE COMMIT_LINE;
+}
