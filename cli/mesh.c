@@ -166,6 +166,20 @@ static void warn_of_losses(json_t *warnings, const json_t *node)
     }
 }
 
+static void warn_of_conflicts(json_t *warnings, const json_t *node)
+{
+    const json_t *ids = json_object_get(node, "conflicts");
+    for (size_t i = 0; i < json_array_size(ids); i++) {
+        const char *id = json_string_value(json_array_get(ids, i));
+        owned_buf text = BUF_INIT;
+        buf_puts(&text, "the nodes have two requests under the id ");
+        text_safe(id != NULL ? id : "?", FIELD_SHOWN, &text);
+        buf_puts(&text, ", and may show different results: send the work again, and delete this "
+                        "evaluation with `testmesh rm`");
+        warn(warnings, "", buf_str(&text));
+    }
+}
+
 static void warn_of_refusals(json_t *warnings, const json_t *counters)
 {
     const json_t *net = json_object_get(counters, "net");
@@ -209,6 +223,7 @@ static json_t *find_warnings(const json_t *nodes)
         warn_of_clock(warnings, node);
         warn_of_copies(warnings, node);
         warn_of_losses(warnings, node);
+        warn_of_conflicts(warnings, node);
         if (json_object_get(node, "counters"))
             warn_of_refusals(warnings, json_object_get(node, "counters"));
     }

@@ -4,7 +4,7 @@
 #include "node/calls/call.h"
 #include "node/calls/request.h"
 #include "node/request/auth.h"
-#include "node/score/no_sandbox.h"
+#include "node/score/caveats.h"
 #include "proto/base/mem.h"
 
 #include <string.h>
@@ -35,7 +35,7 @@ static void on_done(void *arg, const struct err *err, struct call_result *result
     json_out_key(&out, "output");
     json_out_strn(&out, buf_str(&result->output), len);
     if (result->is_unsandboxed)
-        no_sandbox_put(&out);
+        caveats_put(CAVEAT_BIT(CAVEAT_NO_SANDBOX), &out);
     json_out_close_object(&out);
     http_reply_json(self->x, 200, &text);
 }

@@ -4,7 +4,7 @@
 #include "node/calls/call.h"
 #include "node/calls/request.h"
 #include "node/request/auth.h"
-#include "node/score/no_sandbox.h"
+#include "node/score/caveats.h"
 #include "proto/base/mem.h"
 #include "proto/base/utf8.h"
 
@@ -183,7 +183,7 @@ static void put_result(struct json_out *out, const struct call_result *result)
     json_out_key_real(out, "time", result->took_ms / 1000.0, 3);
     json_out_key_str(out, "outcome", outcome_name(result->outcome));
     if (result->is_unsandboxed)
-        no_sandbox_put(out);
+        caveats_put(CAVEAT_BIT(CAVEAT_NO_SANDBOX), out);
     json_out_close_object(out);
 }
 

@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #define LOSSES_LISTED 100
+#define CONFLICTS_LISTED 100
 
 extern const unsigned char openapi_json[]; /* docs/openapi.json */
 extern const size_t openapi_json_len;
@@ -214,6 +215,20 @@ static void put_counters(struct json_out *out, const struct backend *self)
 }
 
 /* What only the node itself knows. */
+static void put_conflicts(struct json_out *out, const struct store *store)
+{
+    uint64_t ids[CONFLICTS_LISTED];
+    char text[ID_EVAL_TEXT];
+    size_t count = store_list_conflicts(store, ids, CONFLICTS_LISTED);
+    if (count == 0)
+        return;
+    json_out_key(out, "conflicts");
+    json_out_open_array(out);
+    for (size_t i = 0; i < count; i++)
+        json_out_str(out, id_eval_format(ids[i], text));
+    json_out_close_array(out);
+}
+
 static void put_self(struct json_out *out, const struct backend *self)
 {
     const struct backend_facts *facts = &self->config.facts;
@@ -228,6 +243,7 @@ static void put_self(struct json_out *out, const struct backend *self)
     put_load(out, self);
     json_out_close_object(out);
     put_counters(out, self);
+    put_conflicts(out, self->config.store);
 }
 
 static void put_ago(struct json_out *out, const char *key, uint64_t at_ms)

@@ -65,6 +65,8 @@ void class_draft_init(struct class_draft *out, const struct ledger *ledger,
         out->sources[p] = ledger_evaluation(attempt);
         out->has_results[p] = attempt->state != MARKING_RUNNING;
         out->signature = mix(out->signature, out->sources[p], attempt->state);
+        if (attempt->run) /* its result may be replaced */
+            out->signature = mix(out->signature, attempt->run->nota_e5, attempt->run->caveats);
     }
     out->sources[out->source_count++] = assignment->tests.id;
 }
@@ -114,6 +116,7 @@ static void add_attempt(struct class_draft *self, const struct doc *doc, size_t 
         return;
     project->failure = arena_text(self->arena, files.failure, DOC_TEXT_MAX);
     project->is_clusters = files.is_clusters;
+    apply(self, &(struct delta){.degraded = doc_is_provisional(doc), .conflicts = doc->conflicts});
     add_work(self, doc, 0, 1, p);
     if (project->standing.has_nota)
         add_controls(self, doc);

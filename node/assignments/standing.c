@@ -2,6 +2,7 @@
 
 #include "node/marks/mark.h"
 #include "node/marks/result.h"
+#include "node/score/caveats.h"
 #include "proto/base/grade.h"
 
 #include <assert.h>
@@ -11,6 +12,8 @@ struct doc_standing standing_of_attempt(const struct ledger_attempt *attempt, bo
     struct doc_standing self = {.is_set = true,
                                 .is_pending = attempt && attempt->state >= MARKING_RUNNING,
                                 .late_days = attempt ? attempt->late_days : 0};
+    if (attempt && attempt->run)
+        self.is_provisional = attempt->run->caveats & CAVEAT_BIT(CAVEAT_PROVISIONAL);
     if (attempt && attempt->run && attempt->state == MARKING_MARKED && !is_withheld) {
         self.has_nota = true;
         self.nota_e5 = attempt->mark_e5;
@@ -91,6 +94,7 @@ static struct summary_project as_project(const struct standing *self)
         .has_nota = self->automatic.has_nota,
         .marks = {.scale = self->scale, .nota_e5 = self->automatic.nota_e5},
         .standing = self->automatic,
+        .is_provisional = self->automatic.is_provisional,
         .adjustment = self->is_adjusted ? &self->adjustment : NULL};
 }
 

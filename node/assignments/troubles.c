@@ -1,5 +1,6 @@
 #include "node/assignments/troubles.h"
 
+#include "node/score/caveats.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 
@@ -64,6 +65,19 @@ static void add_students(const struct ledger *ledger, enum marking_state state, 
                                           clock_format(attempt->files->of.at_ms, when));
         opt_list_add(&names, name);
     }
+    add_list(lead, &names, out);
+    opt_list_fini(&names);
+}
+
+static void add_caveat(const struct ledger *ledger, enum caveat caveat, struct opt_list *out)
+{
+    struct opt_list names = {0};
+    for (size_t i = 0; i < ledger->assignment->student_count; i++) {
+        const struct ledger_attempt *attempt = ledger->rows[i].counted;
+        if (attempt && attempt->run && (attempt->run->caveats & CAVEAT_BIT(caveat)))
+            opt_list_add(&names, ledger->rows[i].student->label);
+    }
+    owned_mem char *lead = mem_printf("%s This concerns the marks of", caveat_why(caveat));
     add_list(lead, &names, out);
     opt_list_fini(&names);
 }
@@ -155,6 +169,8 @@ void troubles_of_class(const struct ledger *ledger, struct opt_list *out)
                  "Attempts of these students have no mark after repeated faults of the mesh; "
                  "remove the cause, then run them again with `testmesh assignment retry`",
                  out);
+    for (enum caveat caveat = 0; caveat < CAVEAT_COUNT; caveat++)
+        add_caveat(ledger, caveat, out);
     if (!ledger->assignment->settings.has_new_rules)
         add_old_rules(ledger, out);
     add_list("This node cannot read these stored parts of the assignment, and ignores them",

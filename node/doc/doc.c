@@ -275,6 +275,18 @@ static void join_degraded(struct doc *self, unsigned *changed)
     *changed |= DOC_CHANGED_DEGRADED;
 }
 
+static void join_conflicts(struct doc *self, unsigned conflicts, unsigned *changed)
+{
+    owned_buf text = BUF_INIT;
+    for (unsigned bit = DOC_TWO_RESULTS; bit <= DOC_TWO_REQUESTS; bit <<= 1) {
+        if (!(conflicts & ~self->conflicts & bit))
+            continue;
+        self->conflicts |= bit;
+        self->digest ^= doc_part_dig(&text, 'w', &(struct delta){.id = self->id, .conflicts = bit});
+        *changed |= DOC_CHANGED_CONFLICTS;
+    }
+}
+
 static void join_com(struct doc *self, struct ballot com, unsigned *changed)
 {
     if (ballot_compare(com, self->com) <= 0)
@@ -303,18 +315,15 @@ static void join_seal(struct doc *self, const struct doc_seal *seal, unsigned *c
     for (size_t i = 0; i < copy->plan_count; i++)
         join_plan(self, &copy->plans[i], changed);
     doc_join_recs(self, copy->vec, copy->vec_count, changed);
-    int order = self->seal ? ballot_compare(copy->ballot, self->seal->ballot) : 1;
-    if (!order)
-        order = compare_u64(copy->gen, self->seal->gen);
-    if (!order)
-        order = compare_u64(copy->dig, self->seal->dig);
-    if (order <= 0) {
+    if (self->seal && doc_seals_conflict(copy, self->seal))
+        join_conflicts(self, DOC_TWO_RESULTS, changed);
+    if (self->seal && doc_compare_seals(copy, self->seal) <= 0) {
         arena_free(arena);
         return;
     }
     self->seal = copy;
     replace_part(self, &self->parts[DOC_PART_SEAL], arena, copy->dig);
-    *changed |= DOC_CHANGED_SEAL;
+    *changed |= DOC_CHANGED_SEAL | (copy->state == DOC_PROPOSED ? 0 : DOC_CHANGED_COM);
 }
 
 int doc_apply(struct doc *self, const struct delta *delta, unsigned *changed, struct err *err)
@@ -349,6 +358,7 @@ int doc_apply(struct doc *self, const struct delta *delta, unsigned *changed, st
     join_com(self, delta->com, changed);
     if (delta->degraded)
         join_degraded(self, changed);
+    join_conflicts(self, delta->conflicts, changed);
     doc_join_bases(self, delta, changed);
     doc_join_facts(self, delta->facts, delta->fact_count, changed);
     if (delta->past)

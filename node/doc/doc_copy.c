@@ -258,6 +258,7 @@ void delta_copy(const struct delta *from, struct delta *out)
                           .cancel = from->cancel,
                           .com = from->com,
                           .degraded = from->degraded,
+                          .conflicts = from->conflicts,
                           .arena = arena};
     if (from->req)
         out->req = doc_copy_req(arena, from->req);

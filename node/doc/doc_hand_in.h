@@ -25,6 +25,7 @@ struct doc_hand_in {
 struct doc_standing {
     bool is_set;
     bool has_nota;
+    bool is_provisional;
     bool is_pending;   /* the attempt waits for a run */
     bool is_uncounted; /* only in the evaluation of one attempt */
     uint32_t nota_e5;  /* after the deduction */

@@ -50,17 +50,12 @@ static bool has_rec(const struct doc *self, const struct doc_rec *rec)
     return has;
 }
 
-static bool has_seal(const struct doc *self, const struct doc_seal *seal)
-{
-    int order = self->seal ? ballot_compare(self->seal->ballot, seal->ballot) : -1;
-    return order > 0 || (order == 0 && self->seal->gen >= seal->gen);
-}
-
 bool delta_is_empty(const struct delta *self)
 {
     return !self->req && !self->fence && self->source_count == 0 && self->plan_count == 0 &&
            !self->cancel && self->res_count == 0 && !self->seal && self->com.epoch == 0 &&
-           !self->degraded && self->base_count == 0 && self->fact_count == 0 && !self->past;
+           !self->degraded && !self->conflicts && self->base_count == 0 && self->fact_count == 0 &&
+           !self->past;
 }
 
 bool doc_has(const struct doc *self, const struct delta *delta)
@@ -70,7 +65,8 @@ bool doc_has(const struct doc *self, const struct delta *delta)
     if ((delta->req && !has_req(self, delta->req)) ||
         (delta->fence && (!self->fence || doc_compare_fences(delta->fence, self->fence) > 0)) ||
         (delta->cancel && !self->cancel) || (delta->degraded && !self->degraded) ||
-        ballot_compare(delta->com, self->com) > 0 || (delta->seal && !has_seal(self, delta->seal)))
+        ballot_compare(delta->com, self->com) > 0 || (delta->conflicts & ~self->conflicts) ||
+        (delta->seal && !doc_has_seal(self, delta->seal)))
         return false;
     for (size_t i = 0; i < delta->source_count; i++)
         if (!has_source(self, &delta->sources[i]))

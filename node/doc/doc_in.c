@@ -336,6 +336,7 @@ static const struct doc_seal *take_seal(struct take *in, const json_t *delta)
     to->ballot = take_ballot(in, from);
     to->gen = take_uint(in, from, "gen", ID_EVAL_MAX);
     to->at_ms = take_uint(in, from, "at_ms", ID_EVAL_MAX);
+    to->state = (enum doc_seal_state)take_uint(in, from, "state", DOC_COMMITTED);
     to->cancelled = take_flag(in, from, "cancelled");
     to->sources = take_sources(in, from, &to->source_count);
     for (size_t i = 1; i < to->source_count; i++)
@@ -371,6 +372,7 @@ static void take_delta(struct take *in, const json_t *object, struct delta *out)
     if (com)
         out->com = take_ballot(in, com);
     out->degraded = take_flag(in, object, "degraded");
+    out->conflicts = (unsigned)take_uint(in, object, "conflicts", DOC_TWO_RESULTS | DOC_TWO_REQUESTS);
     out->bases = take_bases(in, object, &out->base_count);
     out->facts = take_facts(in, object, &out->fact_count);
     out->past = take_past(in, object);

@@ -329,6 +329,7 @@ static void put_plans(struct json_out *json, const struct doc_plan *plans, size_
 static void put_seal(struct json_out *json, const struct doc_seal *seal)
 {
     json_out_open_object(json);
+    put_count(json, "state", seal->state);
     put_ballot(json, seal->ballot);
     json_out_key_uint(json, "gen", seal->gen);
     json_out_key_uint(json, "at_ms", seal->at_ms);
@@ -380,6 +381,7 @@ void delta_encode(const struct delta *delta, struct buf *out)
         put_recs(&json, "res", delta->res, delta->res_count);
     put_end(&json, delta->seal, delta->com);
     put_flag(&json, "degraded", delta->degraded);
+    put_count(&json, "conflicts", delta->conflicts);
     put_bases(&json, delta->bases, delta->base_count);
     if (delta->fact_count > 0) {
         json_out_key(&json, "facts");
@@ -437,6 +439,7 @@ void doc_encode(const struct doc *doc, struct buf *out)
     put_results(&json, doc);
     put_end(&json, doc->seal, doc->com);
     put_flag(&json, "degraded", doc->degraded);
+    put_count(&json, "conflicts", doc->conflicts);
     put_bases(&json, doc->bases, doc->base_count);
     if (doc->fact_count > 0) {
         json_out_key(&json, "facts");

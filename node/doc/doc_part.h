@@ -44,6 +44,13 @@ uint64_t doc_rec_dig(struct buf *text, uint64_t id, const struct doc_rec *rec);
 /* Which of two is the larger: below 0, 0 or above 0. */
 int doc_compare_fences(const struct doc_fence *a, const struct doc_fence *b);
 int doc_compare_recs(const struct doc_rec *a, const struct doc_rec *b);
+int doc_compare_seals(const struct doc_seal *a, const struct doc_seal *b);
+
+/* Says whether majorities have committed both, with different content. Needs their digests. */
+bool doc_seals_conflict(const struct doc_seal *a, const struct doc_seal *b);
+
+/* doc_has() for a seal. */
+bool doc_has_seal(const struct doc *self, const struct doc_seal *seal);
 
 /* Returns the list of a project's plans in order of trees, NULL for none. */
 struct doc_tree_plan *doc_tree_plans(const struct doc *self, uint32_t p);

@@ -53,6 +53,7 @@ void doc_make_seal(const struct doc *self, struct ballot ballot, uint64_t gen, u
     struct doc_seal *seal = arena_take(out->arena, sizeof *seal);
     owned_delta work = {0};
     if (self->seal) {
+        assert(self->seal->state == DOC_PROPOSED);
         *seal = *self->seal;
     } else {
         seal->cancelled = self->cancel;
@@ -145,6 +146,8 @@ static void split_content(const struct doc *self, doc_split_fn *fn, void *arg)
         fn(arg,
            &(struct delta){
                .id = self->id, .seal = self->seal, .com = self->com, .degraded = self->degraded});
+    if (self->conflicts)
+        fn(arg, &(struct delta){.id = self->id, .conflicts = self->conflicts});
     if (self->base_count > 0)
         fn(arg,
            &(struct delta){.id = self->id, .bases = self->bases, .base_count = self->base_count});

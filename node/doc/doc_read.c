@@ -179,9 +179,16 @@ bool doc_is_complete(const struct doc *self)
 /* A seal below `com` was never committed; the one that was has not come yet. */
 bool doc_is_final(const struct doc *self)
 {
-    return self->past ||
+    return self->past || (self->seal && self->seal->state != DOC_PROPOSED) ||
            (self->seal && self->com.epoch > 0 && ballot_compare(self->seal->ballot, self->com) >= 0);
 }
+
+bool doc_is_provisional(const struct doc *self)
+{
+    return self->degraded || (self->seal && self->seal->state == DOC_PROVISIONAL);
+}
+
+uint64_t doc_req_digest(const struct doc *self) { return self->parts[DOC_PART_REQ].dig; }
 
 uint64_t doc_origin(const struct doc *self)
 {

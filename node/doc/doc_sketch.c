@@ -83,7 +83,7 @@ static void side_of(struct side *self, const struct doc *doc, const struct doc_r
                             (doc->source_room > 0 ? FLAG_SOURCES : 0));
     for (size_t i = 0; i < DOC_PART_COUNT; i++)
         self->parts[i] = doc->parts[i].dig;
-    self->parts[DOC_PART_COM] ^= doc->bases_dig; /* too rare for a place of their own */
+    self->parts[DOC_PART_COM] ^= doc->bases_dig ^ doc->conflicts; /* too rare for their own places */
     self->project_count = last > doc->plan_room ? last : doc->plan_room;
     self->projects = mem_new_array(self->project_count + 1, sizeof *self->projects);
     for (size_t p = 0; p < doc->source_room; p++)
@@ -326,6 +326,7 @@ static void split_end(const struct split *self)
     if (self->with_seal || com_differs)
         piece.com = doc->com;
     piece.degraded = doc->degraded && !(self->theirs->flags & FLAG_DEGRADED);
+    piece.conflicts = com_differs ? doc->conflicts : 0;
     piece.bases = doc->bases;
     piece.base_count = com_differs ? doc->base_count : 0;
     if (!delta_is_empty(&piece))

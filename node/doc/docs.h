@@ -26,11 +26,12 @@ struct docs_info {
     unsigned version;    /* doc_version() */
 };
 
-/* The part of a document that this node may have lost to a damaged disk. */
+/* The part of a document that this node may have lost to a damaged disk, from least to most. */
 enum docs_loss {
     DOCS_LOST_NOTHING,
     DOCS_LOST_RECORDS, /* any records from before the start of this process */
     DOCS_LOST_RESULT,  /* it was final here */
+    DOCS_LOST_FOR_GOOD, /* likewise, and the operator has acknowledged the loss */
 };
 
 typedef void docs_info_fn(void *arg, const struct docs_info *info);

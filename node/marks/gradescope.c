@@ -17,6 +17,17 @@ static void put_plain(struct json_out *out, const char *key, const char *text)
     json_out_key_str(out, key, plain);
 }
 
+/* Returns NULL if the tests speak for themselves. */
+static const char *explain_mark(const struct summary *summary,
+                                const struct summary_project *project)
+{
+    if (summary->withheld)
+        return "no mark: " RESULT_WITHHELD;
+    if (!mark_is_known(project) && !project->is_ungraded)
+        return "no mark: the tests have not ended, or the mesh failed";
+    return project->message ? sight_message(summary->grading, AUDIENCE_STUDENT, project) : NULL;
+}
+
 void gradescope_begin(struct gradescope *self, const struct summary_project *project,
                       struct buf *to)
 {
@@ -27,17 +38,12 @@ void gradescope_begin(struct gradescope *self, const struct summary_project *pro
         json_out_key_real(out, "score", (double)mark_hundredths(project, self->out_of) / 100, 2);
     }
     json_out_key_real(out, "execution_time", (double)project->ms / 1e3, 3);
-    owned_buf changes = BUF_INIT;
-    result_put_changes(project, self->out_of, "", "", &changes);
-    if (changes.len > 0)
-        put_plain(out, "output", buf_str(&changes));
-    else if (self->scores->summary->withheld)
-        json_out_key_str(out, "output", "no mark: " RESULT_WITHHELD);
-    else if (!mark_is_known(project) && !project->is_ungraded)
-        json_out_key_str(out, "output", "no mark: the tests have not ended, or the mesh failed");
-    else if (project->message)
-        put_plain(out, "output",
-                  sight_message(self->scores->summary->grading, AUDIENCE_STUDENT, project));
+    owned_buf output = BUF_INIT;
+    const char *message = project->adjustment ? NULL : explain_mark(self->scores->summary, project);
+    result_put_changes(project, self->out_of, "", message ? "\n" : "", &output);
+    buf_puts(&output, message ? message : "");
+    if (output.len > 0)
+        put_plain(out, "output", buf_str(&output));
     /* Messages quote the output of students, which must not be read as markup. */
     json_out_key_str(out, "output_format", "text");
     json_out_key_str(out, "test_output_format", "text");

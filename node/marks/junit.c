@@ -1,6 +1,7 @@
 #include "node/marks/junit.h"
 
 #include "node/marks/plain.h"
+#include "node/marks/result.h"
 #include "node/marks/told.h"
 #include "proto/base/clock.h"
 #include "proto/base/json.h"
@@ -71,6 +72,9 @@ static void begin(void *state, const struct summary_module *module)
         put_attribute(self->to, "timestamp", clock_format(module->rec->start_ms, when));
     }
     buf_puts(self->to, ">\n");
+    if (self->summary->projects[module->p].is_provisional)
+        buf_puts(self->to, "<properties><property name=\"provisional\" value=\"" RESULT_MAY_CHANGE
+                           "\"/></properties>\n");
 }
 
 /* As pytest has it: "tests.test_calc.TestMul"; of several projects with the project in front. */

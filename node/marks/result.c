@@ -31,7 +31,9 @@ bool result_put_change(const struct summary_project *project, enum result_change
 {
     const struct doc_standing *standing = &project->standing;
     size_t start = to->len;
-    if (change == RESULT_DEDUCTED && standing->deducted_e5 > 0) {
+    if (change == RESULT_PROVISIONAL && project->is_provisional) {
+        buf_printf(to, "%s" RESULT_MAY_CHANGE, before);
+    } else if (change == RESULT_DEDUCTED && standing->deducted_e5 > 0) {
         buf_printf(to, "%sHanded in %" PRIu32 " day%s late, which costs ", before,
                    standing->late_days, standing->late_days == 1 ? "" : "s");
         grade_put(grade_convert(standing->deducted_e5, project->marks.scale, out_of), '.', to);

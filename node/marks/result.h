@@ -10,6 +10,8 @@
 
 #define RESULT_NO_DETAILS "the details of some tests are not available"
 
+#define RESULT_MAY_CHANGE "This result is provisional and may be replaced."
+
 /* For students. The reason itself names the instructor's files, so it is not for them. */
 #define RESULT_WITHHELD "the instructor has to check the tests first"
 
@@ -23,14 +25,14 @@ void result_put_capped(const struct summary_project *project, uint32_t out_of_hu
 /* Appends "a worksheet caps it at 20". */
 void result_put_cap(uint32_t out_of_hundredths, struct buf *to);
 
-/* Appends why the mark is not that of the tests, between two texts: "Handed in 2 days late, which
- * costs 4.00. The mark was adjusted from 13.33: COMMENT". Nothing if it is. The text is for
- * students, and not yet plain (plain.h). */
+/* Appends why the mark is not the final one of the tests, between two texts: "Handed in 2 days
+ * late, which costs 4.00. The mark was adjusted from 13.33: COMMENT". Nothing if it is. The text is
+ * for students, and not yet plain (plain.h). */
 void result_put_changes(const struct summary_project *project, uint32_t out_of_hundredths,
                         const char *before, const char *after, struct buf *to);
 
 /* Appends `before` and one sentence of result_put_changes(). Returns false if it does not apply. */
-enum result_change { RESULT_DEDUCTED, RESULT_ADJUSTED, RESULT_CHANGES };
+enum result_change { RESULT_PROVISIONAL, RESULT_DEDUCTED, RESULT_ADJUSTED, RESULT_CHANGES };
 bool result_put_change(const struct summary_project *project, enum result_change change,
                        uint32_t out_of_hundredths, const char *before, struct buf *to);
 

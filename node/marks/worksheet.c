@@ -4,7 +4,7 @@
 #include "node/marks/mark.h"
 #include "node/marks/result.h"
 #include "node/marks/review.h"
-#include "node/score/no_sandbox.h"
+#include "node/score/caveats.h"
 #include "proto/base/mem.h"
 
 #include <assert.h>
@@ -192,8 +192,10 @@ void worksheet_fill(struct sheet *sheet, const struct columns *columns,
     for (enum gap gap = 0; gap < GAP_KINDS; gap++)
         if (spec->gaps.has[gap])
             warn(&self, gap_why(gap));
-    if (no_sandbox_find(summary))
-        warn(&self, NO_SANDBOX_WHY);
+    size_t caveat_count;
+    const struct summary_warning *caveats = caveats_find(summary, &caveat_count);
+    for (size_t i = 0; i < caveat_count; i++)
+        warn(&self, caveats[i].why);
     for (size_t i = 0; i < summary->warning_count; i++)
         if (strcmp(summary->warnings[i].kind, REVIEW_OUTDATED) == 0)
             warn(&self, summary->warnings[i].why);

@@ -125,7 +125,9 @@ bool home_asked(struct mesh *self, uint64_t token)
     if (!at)
         return false;
     const struct doc *doc = mesh_doc(self, at->eval);
-    if (doc && doc_is_gone(doc)) /* it was deleted: the id is burnt */
+    const struct docs *docs = self->config.docs;
+    bool is_lost = docs->loss && docs->loss(docs->arg, at->eval, 0) == DOCS_LOST_FOR_GOOD;
+    if (is_lost || (doc && doc_is_gone(doc))) /* the id is burnt */
         submission_refuse(self, at, WIRE_SUBMITTED_TAKEN);
     else if (doc && doc->req)
         judge_known(self, at, doc);

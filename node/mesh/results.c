@@ -15,7 +15,7 @@
 static bool is_result_of(const struct delta *delta, uint64_t eval)
 {
     return delta->id == eval && !delta->req && !delta->fence && !delta->seal && !delta->cancel &&
-           delta->com.epoch == 0 && delta->fact_count == 0 &&
+           delta->com.epoch == 0 && !delta->conflicts && delta->fact_count == 0 &&
            delta->res_count + delta->plan_count <= 1;
 }
 

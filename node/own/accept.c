@@ -30,7 +30,7 @@ static bool is_enough(const struct own *self, size_t count)
 static bool has_lost(const struct own *self, uint64_t id)
 {
     const struct docs *docs = self->config.docs;
-    return docs->loss && docs->loss(docs->arg, id, 0) == DOCS_LOST_RESULT &&
+    return docs->loss && docs->loss(docs->arg, id, 0) >= DOCS_LOST_RESULT &&
            !OWN_BREAKS(self, OWN_VOTE_AFTER_LOSS);
 }
 

@@ -20,14 +20,14 @@ bool acceptor_abstains(const struct own *self, const struct doc *doc)
     if (!docs->loss || !doc->fence || doc_is_final(doc) || OWN_BREAKS(self, OWN_VOTE_AFTER_LOSS))
         return false;
     enum docs_loss loss = docs->loss(docs->arg, doc->id, doc->req ? doc->req->created_ms : 0);
-    for (size_t i = 0; loss != DOCS_LOST_NOTHING && i < doc->fence->rep_count; i++) {
+    for (size_t i = 0; loss == DOCS_LOST_RECORDS && i < doc->fence->rep_count; i++) {
         uint64_t rep = id_node_short(&doc->fence->reps[i]);
         const struct peer *peer = peers_find(self, rep);
         /* Lost records that counted in a majority are back after a round with each replica. */
-        if (rep != self->self && (loss == DOCS_LOST_RESULT || !peer || !peer->is_synced))
+        if (rep != self->self && (!peer || !peer->is_synced))
             return true;
     }
-    return false;
+    return loss >= DOCS_LOST_RESULT;
 }
 
 static void say_ok(struct own *self, const struct append *put)
@@ -35,6 +35,10 @@ static void say_ok(struct own *self, const struct append *put)
     const struct doc *doc = find(self, put->id);
     if (doc && put->ballot.epoch > 0 && acceptor_abstains(self, doc))
         return; /* The leader asks again. */
+    /* The result has replaced any proposal that this replica accepted, so it cannot report that one
+     * to a new leader. The leader gets the result by sync. */
+    if (put->is_vote && doc && doc->seal && doc->seal->state != DOC_PROPOSED)
+        return;
     struct wire_msg *msg = own_send(self, put->peer, WIRE_PUT_OK);
     msg->put_ok = (struct wire_put_ok){.rid = put->rid, .eid = put->id};
     if (doc && doc->seal)
@@ -258,6 +262,7 @@ void acceptor_put(struct own *self, uint64_t peer, const struct wire_put *messag
     }
     if (asks_for_promise(message->kind))
         put.ballot = delta.fence->ballot;
+    put.is_vote = message->kind == WIRE_PUT_CLAIM || message->kind == WIRE_PUT_SEAL;
     /* Only a node that leaves hands a ballot over. Its gossip may come too late to keep it out of
      * the next list of replicas. */
     struct peer *sender = peers_find(self, peer);

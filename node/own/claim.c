@@ -195,7 +195,7 @@ void claim_appended(struct own *self, struct eval *eval, struct ballot ballot, e
 
 void claim_look_claiming(struct own *self, struct eval *eval, const struct doc *doc)
 {
-    uint64_t solo_ms = eval->round.begun_ms + self->config.solo_ms;
+    uint64_t solo_ms = round_solo_ms(self, eval, doc);
     if (round_has_majority(self, eval, doc)) {
         round_end_claim(eval);
         lead_activate(self, eval);

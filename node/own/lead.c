@@ -101,9 +101,9 @@ bool round_has_all(const struct own *self, const struct eval *eval, const struct
     return votes(self, eval, doc) == doc->fence->rep_count;
 }
 
-/* Of two replicas the other one is down for sure (its port is closed), and we have all that it had
- * when it was up: it cannot have decided anything without us, and will ask us before it does.
- * Not so after a leave: with the node that left it is a majority of the list before. */
+/* Of two replicas the other one's port is closed, and we have all that it had when it was up: there
+ * is no majority to wait for. Not so after a leave: with the node that left it is a majority of the
+ * list before. A firewall closes ports too, so this node alone is never a majority. */
 static bool is_last_of_two(const struct own *self, const struct doc_fence *fence)
 {
     int mine = fence_index(fence, self->self);
@@ -113,12 +113,17 @@ static bool is_last_of_two(const struct own *self, const struct doc_fence *fence
     return other && other->state == OWN_DEAD && other->is_refused && other->is_synced;
 }
 
+uint64_t round_solo_ms(const struct own *self, const struct eval *eval, const struct doc *doc)
+{
+    return eval->round.begun_ms + (is_last_of_two(self, doc->fence) ? 0 : self->config.solo_ms);
+}
+
 bool round_has_majority(const struct own *self, const struct eval *eval, const struct doc *doc)
 {
     if (ballot_compare(doc->fence->ballot, eval->mine) != 0)
         return false;
     bool abstains = fence_index(doc->fence, self->self) >= 0 && acceptor_abstains(self, doc);
-    if (OWN_BREAKS(self, OWN_NO_QUORUM) || (!abstains && is_last_of_two(self, doc->fence)))
+    if (OWN_BREAKS(self, OWN_NO_QUORUM))
         return true;
     /* A list that replaced another one, and that not all have acknowledged: a majority of it need
      * not meet one of the old list, which may have come to a result of its own. */

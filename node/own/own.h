@@ -12,7 +12,7 @@
  *                 v       cancelled          | a majority promised              SEALING
  *             (claims; only to seal          |                                      | a majority
  *              the cancellation)          CLAIMING <-- fence := epoch + 1           v accepted
- *                                            ^         once durable here      com appended: FINAL
+ *                                            ^         once durable here      committed: FINAL
  *   owner died, left, restarted --> waits -> READING: from all reps that are there
  *                                   by rank
  *   any state --> (idle) when a higher fence is heard of
@@ -91,6 +91,7 @@ enum own_mutation {
     OWN_VOTE_AFTER_LOSS,     /* votes although it may have lost earlier votes */
     OWN_FEED_UNSETTLED,      /* not here: tells the queue the results of a commit that may lose */
     OWN_KEEP_FAILURE_ALONE,  /* not here: does not share the log of a worker's failure */
+    OWN_OLD_ORDER,           /* commits with `com`, so that the highest ballot wins */
     OWN_MUTATION_COUNT
 };
 

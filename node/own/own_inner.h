@@ -132,6 +132,7 @@ struct append {
     uint32_t rid;
     struct ballot ballot;
     uint64_t ask;
+    bool is_vote; /* PUT claim or seal */
     bool is_answered;
 };
 
@@ -289,6 +290,8 @@ void round_end_claim(struct eval *eval);
 /* Sends to those that have not answered, when it is time. */
 void round_go_on(struct own *self, struct eval *eval, const struct doc *doc);
 bool round_has_all(const struct own *self, const struct eval *eval, const struct doc *doc);
+/* Returns the time from which the leader goes on without a majority. */
+uint64_t round_solo_ms(const struct own *self, const struct eval *eval, const struct doc *doc);
 bool round_has_majority(const struct own *self, const struct eval *eval, const struct doc *doc);
 
 void lead_put_ok(struct own *self, uint64_t peer, const struct wire_put_ok *ok);

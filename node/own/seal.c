@@ -17,17 +17,38 @@ static bool may_be_complete(const struct doc *doc)
     return doc->res_count >= modules;
 }
 
+static bool is_lasting(const struct own *self, const struct doc *doc)
+{
+    (void)self;
+    return doc->req->is_lasting && !OWN_BREAKS(self, OWN_OLD_ORDER);
+}
+
+/* Stores `seal`, which has this leader's ballot, as the result. */
+static void settle(struct own *self, struct eval *eval, const struct doc *doc,
+                   const struct doc_seal *seal, enum doc_seal_state state)
+{
+    struct doc_seal result = *seal;
+    struct delta delta = {.id = eval->id, .seal = &result};
+    if (is_lasting(self, doc)) {
+        result.state = state;
+    } else {
+        delta.com = eval->mine;
+        delta.degraded = state == DOC_PROVISIONAL;
+    }
+    self->stats.degraded += state == DOC_PROVISIONAL;
+    own_append(self, eval->stage == STAGE_VOTING ? APPEND_COM : APPEND_SEAL, &delta)->ballot =
+        eval->mine;
+}
+
 static void begin(struct own *self, struct eval *eval, const struct doc *doc)
 {
-    struct delta delta;
+    owned_delta delta;
     self->stats.adopted += doc->seal != NULL;
     doc_make_seal(doc, eval->mine, self->config.gen, self->wall_ms, &delta);
-    if (eval->is_solo) { /* its fence has no majority: its seal can get none either */
-        delta.com = eval->mine;
-        delta.degraded = true;
-        self->stats.degraded++;
-    }
-    own_append_owned(self, APPEND_SEAL, &delta)->ballot = eval->mine;
+    if (eval->is_solo) /* its fence has no majority: its seal can get none either */
+        settle(self, eval, doc, delta.seal, DOC_PROVISIONAL);
+    else
+        own_append_owned(self, APPEND_SEAL, &delta)->ballot = eval->mine;
     eval->stage = STAGE_SEALING;
 }
 
@@ -63,24 +84,18 @@ void seal_appended(struct own *self, struct eval *eval, struct ballot ballot, en
 
 void seal_look_voting(struct own *self, struct eval *eval, const struct doc *doc)
 {
-    uint64_t solo_ms = eval->round.begun_ms + self->config.solo_ms;
-    bool is_degraded = false;
-    if (!round_has_majority(self, eval, doc)) {
-        if (self->now_ms < solo_ms) {
-            own_arm(self, solo_ms);
-            round_go_on(self, eval, doc);
-            return;
-        }
-        is_degraded = true;
-        self->stats.degraded++;
+    uint64_t solo_ms = round_solo_ms(self, eval, doc);
+    bool has_majority = round_has_majority(self, eval, doc);
+    if (!has_majority && self->now_ms < solo_ms) {
+        own_arm(self, solo_ms);
+        round_go_on(self, eval, doc);
+        return;
     }
-    own_append(self, APPEND_COM,
-               &(struct delta){.id = eval->id, .com = eval->mine, .degraded = is_degraded})
-        ->ballot = eval->mine;
+    settle(self, eval, doc, doc->seal, has_majority ? DOC_COMMITTED : DOC_PROVISIONAL);
     eval->stage = STAGE_COMMITTING;
 }
 
-/* To those that hold this very seal; the others get both with the news, or by sync. */
+/* To the replicas that have voted; the others get the result with the news, or by sync. */
 static void tell(struct own *self, const struct eval *eval)
 {
     const struct doc *doc = self->config.docs->find(self->config.docs->arg, eval->id);
@@ -88,12 +103,17 @@ static void tell(struct own *self, const struct eval *eval)
         uint64_t rep = id_node_short(&doc->fence->reps[i]);
         if (!(eval->round.acked >> i & 1) || rep == self->self || !peers_reachable(self, rep))
             continue;
-        struct delta delta = {.id = eval->id, .com = eval->mine, .degraded = doc->degraded};
+        struct delta delta = {
+            .id = eval->id, .seal = doc->seal, .com = doc->com, .degraded = doc->degraded};
+        struct wire_bytes bytes =
+            hold_encoded(&self->out->hold, &delta, peers_find(self, rep)->version);
+        if (bytes.len > WIRE_DELTA_MAX)
+            continue;
         struct wire_msg *msg = own_send(self, rep, WIRE_PUT);
         msg->put = (struct wire_put){.rid = own_rid(self),
                                      .eid = eval->id,
                                      .kind = WIRE_PUT_DATA,
-                                     .delta = hold_encoded(&self->out->hold, &delta, 1)};
+                                     .delta = bytes};
     }
 }
 

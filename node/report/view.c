@@ -6,8 +6,8 @@
 #include "node/marks/result.h"
 #include "node/marks/second.h"
 #include "node/marks/told.h"
+#include "node/score/caveats.h"
 #include "node/score/doubts.h"
-#include "node/score/no_sandbox.h"
 #include "proto/base/mem.h"
 
 #include <assert.h>
@@ -239,8 +239,8 @@ void view_init(struct view *out, const struct doc *doc, const struct doc *review
     if (!out->is_student)
         return;
     shown->control_count = shown->control_module_count = 0;
-    shown->warnings = no_sandbox_find(&out->full); /* the others may name hidden tests */
-    shown->warning_count = shown->warnings != NULL;
+    /* The other warnings may name hidden tests. */
+    shown->warnings = caveats_find(&out->full, &shown->warning_count);
     shown->late_count = 0;
     shown->withheld = shown->withheld ? RESULT_WITHHELD : NULL;
     shown->grading = NULL;

@@ -1,6 +1,6 @@
 #include "node/score/doubts.h"
 
-#include "node/score/no_sandbox.h"
+#include "node/score/caveats.h"
 #include "proto/base/mem.h"
 
 #include <string.h>
@@ -378,11 +378,13 @@ void doubts_find_disturbed(struct summary *summary)
     }
 }
 
-void doubts_find_no_sandbox(struct summary *summary, const struct doc *doc)
+void doubts_find_caveats(struct summary *summary, const struct doc *doc)
 {
     struct doubts self = {.summary = summary, .capacity = summary->warning_count};
-    if (no_sandbox_in(doc))
-        add(&self, NO_SANDBOX_KIND, "", mem_strdup(NO_SANDBOX_WHY));
+    unsigned set = caveats_of(doc);
+    for (enum caveat caveat = 0; caveat < CAVEAT_COUNT; caveat++)
+        if (set & CAVEAT_BIT(caveat))
+            add(&self, caveat_kind(caveat), "", mem_strdup(caveat_why(caveat)));
 }
 
 void doubts_find(struct summary *summary, const struct doc *doc, const struct weights *weights)

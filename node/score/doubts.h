@@ -14,8 +14,8 @@ void doubts_find(struct summary *summary, const struct doc *doc, const struct we
  */
 void doubts_find_disturbed(struct summary *summary);
 
-/* Adds the warning of no_sandbox.h where it applies, however many others there are. */
-void doubts_find_no_sandbox(struct summary *summary, const struct doc *doc);
+/* Adds the warnings of caveats.h that apply, however many others there are. */
+void doubts_find_caveats(struct summary *summary, const struct doc *doc);
 
 /* Takes the mark from the complete summary of an attempt whose class has its marks withheld. */
 void doubts_withhold_attempt(struct summary *summary);

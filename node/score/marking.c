@@ -2,6 +2,7 @@
 
 #include "node/doc/put.h"
 #include "node/doc/take.h"
+#include "node/score/caveats.h"
 
 static enum marking_state state_of(const struct doc *doc, const struct summary *summary,
                                    bool has_files)
@@ -45,6 +46,7 @@ struct marking marking_of(const struct doc *doc, const struct summary *summary)
     self.state = state_of(doc, summary, doc_hash_is_set(&project.bundle));
     self.nota_e5 = self.state == MARKING_MARKED ? summary->projects[0].marks.nota_e5 : 0;
     self.scale = summary->scale;
+    self.caveats = caveats_of(doc) & ~CAVEAT_BIT(CAVEAT_NO_SANDBOX);
     self.tree = project.tree;
     if (self.state == MARKING_MARKED && summary->grading && !summary->grading->trusts_tests)
         self.symptoms = symptoms_of(summary, &summary->projects[0]);
@@ -86,6 +88,7 @@ void marking_encode(const struct marking *self, struct json_out *json)
     put_count(json, "state", self->state);
     put_count(json, "nota_e5", self->nota_e5);
     put_count(json, "scale", self->scale);
+    put_count(json, "caveats", self->caveats);
     put_flag(json, "hidden", self->has_hidden);
     put_hash(json, "tree", &self->tree);
     put_symptoms(json, &self->symptoms);
@@ -103,6 +106,7 @@ struct marking marking_decode(const json_t *entry)
         .state = (enum marking_state)take_uint(&in, from, "state", MARKING_STATES - 1),
         .nota_e5 = (uint32_t)take_uint(&in, from, "nota_e5", UINT32_MAX),
         .scale = (uint32_t)take_uint(&in, from, "scale", DOC_SCALE_MAX),
+        .caveats = (unsigned)take_uint(&in, from, "caveats", CAVEAT_BIT(CAVEAT_COUNT) - 1),
         .has_hidden = take_flag(&in, from, "hidden"),
         .symptoms = take_symptoms(&in, from),
         .tree = take_hash(&in, from, "tree")};

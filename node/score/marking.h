@@ -28,6 +28,7 @@ struct marking {
     enum marking_state state; /* this and the next fields need `of.student` */
     uint32_t nota_e5;         /* if MARKING_MARKED; without a deduction */
     uint32_t scale;
+    unsigned caveats;         /* as in caveats.h, without CAVEAT_NO_SANDBOX */
     struct hash tree;         /* of the student's files; none while they are not cloned */
     struct symptoms symptoms; /* if MARKING_MARKED, and the tests are not trusted */
 };

@@ -387,6 +387,8 @@ static void take_standings(struct summary *self)
 {
     for (size_t p = 0; p < self->project_count; p++) {
         struct summary_project *project = &self->projects[p];
+        project->is_provisional =
+            project->standing.is_set ? project->standing.is_provisional : self->degraded;
         if (!project->standing.is_set)
             continue;
         project->has_nota = project->has_nota && project->standing.has_nota;
@@ -476,7 +478,7 @@ static uint64_t end_of(const struct summary *self, const struct doc *doc,
 void summary_init(struct summary *out, const struct doc *doc, const struct summary_live *live)
 {
     *out = (struct summary){
-        .id = doc->id, .name = "", .degraded = doc->degraded, .scale = DOC_SCALE_DEFAULT};
+        .id = doc->id, .name = "", .degraded = doc_is_provisional(doc), .scale = DOC_SCALE_DEFAULT};
     if (doc->req) {
         out->scale = doc_scale(doc->req->grading);
         out->grading = doc->req->grading;
@@ -502,7 +504,7 @@ void summary_init(struct summary *out, const struct doc *doc, const struct summa
         doubts_find(out, doc, &weights);
     }
     doubts_find_disturbed(out);
-    doubts_find_no_sandbox(out, doc);
+    doubts_find_caveats(out, doc);
     take_standings(out);
     fill_whole(out);
     out->status = status_of(out, doc, live);

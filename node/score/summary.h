@@ -168,6 +168,7 @@ struct summary_project {
     int64_t earned;     /* of `whole`; may be more, or negative */
     bool has_score;     /* the instructor's tests have a format, so reports show these two */
     bool is_ungraded;   /* their format could not grade it, so it has no mark */
+    bool is_provisional; /* another result may replace this one */
     bool is_outdated;                    /* the automatic mark has changed since the adjustment */
     char suggested_date[DOC_DATE_TEXT];  /* for as_of_put_note(); may be empty */
     const struct adjustment *adjustment; /* NULL, unless review_apply() has set it */
@@ -207,8 +208,7 @@ struct summary {
     uint32_t scale;     /* the best mark */
     bool has_mean_nota; /* false: no project has a mark */
     bool incomplete;
-    bool degraded;      /* doc_is_provisional() */
-    unsigned conflicts; /* or of enum doc_conflict */
+    bool degraded; /* doc_is_provisional() */
     uint64_t executed, executing, pending; /* modules */
     uint64_t eval_ms;
     struct summary_project *projects; /* the controls follow, and are in no sum */

@@ -175,7 +175,8 @@ static void report_losses(struct audit *self)
     (void)!file_read(path, INDEX_MAX_BYTES, &text, NULL);
     line_scan_init(&scan, text.data, text.len);
     while (line_scan_next(&scan, &json, &len))
-        if (loss_decode(json, len, &loss) && loss.assignment == LOSS_ANY_ASSIGNMENT)
+        if (loss_decode(json, len, &loss) && !loss.is_acknowledged &&
+            loss.assignment == LOSS_ANY_ASSIGNMENT)
             report_gap(self, loss.file);
 }
 

@@ -150,6 +150,7 @@ void entry_derive(struct entry *self)
         self->is_gone = false;
     }
     self->version = doc_version(self->doc);
+    self->has_two_requests = self->doc->conflicts & DOC_TWO_REQUESTS;
     self->derived = true;
 }
 
@@ -246,6 +247,7 @@ void entry_encode(const struct entry *self, struct buf *out)
         json_out_key_uint(&json, "version", self->version);
     if (shown.is_search)
         json_out_key_bool(&json, "search", true);
+    put_flag(&json, "two_requests", self->has_two_requests);
     if (shown.by)
         json_out_key_str(&json, "by", shown.by);
     put_user(&json, &shown.user);
@@ -297,6 +299,7 @@ static void take_shown(struct entry *self, const json_t *json)
     shown->is_search = json_in_bool(json, "search", false);
     shown->marking = marking_decode(json);
     self->bytes = take(json, "bytes");
+    self->has_two_requests = json_in_bool(json, "two_requests", false);
     self->is_gone = json_object_get(json, "gone") != NULL;
     self->is_purged = strcmp(json_in_str(json, "gone", ""), "purged") == 0;
 }

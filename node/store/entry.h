@@ -25,6 +25,7 @@ struct entry {
     bool is_summed;           /* its share is in the store's totals */
     bool sealing;             /* the file is being written */
     bool lost;                /* the file did not check */
+    bool has_two_requests;    /* DOC_TWO_REQUESTS; derived */
     unsigned version;         /* doc_version(); derived */
     uint64_t counted;         /* its digest, as it is in the store's buckets, */
     unsigned counted_version; /* of that version */

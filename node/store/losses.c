@@ -30,6 +30,8 @@ static void append(struct losses *losses, const struct store_loss *loss)
     struct loss_list *list = loss->is_acknowledged ? &losses->acknowledged : &losses->open;
     if (loss->kind == LOSS_OF_RECORDS && loss->found_ms > losses->records_ms)
         losses->records_ms = loss->found_ms;
+    if (loss->kind == LOSS_OF_RECORDS && loss->is_acknowledged)
+        return; /* Only its time matters. */
     list->items = mem_grow(list->items, &list->room, list->count + 1, sizeof *list->items);
     list->items[list->count++] = *loss;
 }
@@ -40,10 +42,20 @@ const struct store_loss *store_losses(const struct store *self, size_t *count)
     return self->losses.open.items;
 }
 
+static bool lists_result(const struct loss_list *list, uint64_t eval)
+{
+    const struct store_loss *loss = find(list, eval);
+    return loss && loss->kind == LOSS_OF_EVALUATION;
+}
+
 bool store_has_lost(const struct store *self, uint64_t eval)
 {
-    const struct store_loss *loss = find(&self->losses.open, eval);
-    return loss && loss->kind == LOSS_OF_EVALUATION;
+    return lists_result(&self->losses.open, eval);
+}
+
+bool store_has_lost_for_good(const struct store *self, uint64_t eval)
+{
+    return lists_result(&self->losses.acknowledged, eval);
 }
 
 bool store_repairing(const struct store *self)
@@ -69,6 +81,10 @@ static void encode(struct losses *losses, struct buf *out)
 {
     encode_list(&losses->open, out);
     encode_list(&losses->acknowledged, out);
+    /* The lost records may have held votes, so the time of the last such loss outlives it. */
+    struct store_loss last = {
+        .id = 1, .kind = LOSS_OF_RECORDS, .found_ms = losses->records_ms, .is_acknowledged = true};
+    encode_list(&(struct loss_list){.items = &last, .count = last.found_ms > 0}, out);
     losses->has_changed = false;
 }
 
@@ -161,14 +177,14 @@ int store_load_losses(struct store *self, struct err *err)
 
 /* ---- new losses ------------------------------------------------------------------------------ */
 
-/* Returns the entry, which may have been listed before; NULL if it was acknowledged. */
+/* Returns the entry, which may have been listed before; NULL for an acknowledged blob. */
 static struct store_loss *add(struct store *self, struct store_loss loss, const char *file)
 {
     struct losses *losses = &self->losses;
     if (loss.id == 0)
         loss.id = (hash_u64(file, strlen(file)) ^ loss.eval) % ID_EVAL_MAX + 1;
     struct store_loss *known = find(&losses->open, loss.id);
-    if (known || find(&losses->acknowledged, loss.id))
+    if (known || (loss.kind == LOSS_OF_BLOB && find(&losses->acknowledged, loss.id)))
         return known;
     struct entry *entry = entries_find(&self->entries, loss.eval);
     if (entry)
@@ -297,7 +313,8 @@ static bool is_acknowledged(const struct store *self, const struct store_loss *l
     return loss->is_acknowledged;
 }
 
-/* The mesh reports a blob again after each start, and the index would report an evaluation. */
+/* Acknowledged losses are remembered: the mesh reports a blob again after each start, and the node
+ * must never vote on a lost result. The index would report an evaluation again. */
 int store_acknowledge(struct store *self, uint64_t id, struct err *err)
 {
     struct loss_list *open = &self->losses.open;
@@ -309,9 +326,10 @@ int store_acknowledge(struct store *self, uint64_t id, struct err *err)
         struct store_loss *loss = &open->items[i];
         struct entry *entry = entries_find(&self->entries, loss->eval);
         loss->is_acknowledged = id == 0 || loss->id == id;
-        if (loss->is_acknowledged && loss->kind == LOSS_OF_BLOB) {
-            append(&self->losses, loss);
-        } else if (loss->is_acknowledged && entry && entry->lost) {
+        if (!loss->is_acknowledged)
+            continue;
+        append(&self->losses, loss);
+        if (loss->kind == LOSS_OF_EVALUATION && entry && entry->lost) {
             store_uncount(self, entry);
             store_uncache(self, entry);
             entries_remove(&self->entries, entry);

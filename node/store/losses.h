@@ -15,6 +15,9 @@ const struct store_loss *store_losses(const struct store *self, size_t *count);
 /* Says whether the result of an evaluation is listed as lost. */
 bool store_has_lost(const struct store *self, uint64_t eval);
 
+/* Says whether it was, and has not come back since the operator acknowledged that. */
+bool store_has_lost_for_good(const struct store *self, uint64_t eval);
+
 /* Lists a file of an evaluation that cannot have been evicted and that no peer has, unless it is
  * listed or acknowledged already. The entry ends when the blob is stored. */
 void store_lose_blob(struct store *self, const struct hash *blob, uint64_t eval);

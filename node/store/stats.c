@@ -27,3 +27,14 @@ void store_stats(const struct store *self, struct store_stats *out)
         if (entry_is_shown(self->entries.order[i]))
             count_entry(self->entries.order[i], out);
 }
+
+size_t store_list_conflicts(const struct store *self, uint64_t *ids, size_t max)
+{
+    size_t count = 0;
+    for (size_t i = self->entries.count; i-- > 0 && count < max;) {
+        const struct entry *entry = self->entries.order[i];
+        if (entry->doc ? entry->doc->conflicts & DOC_TWO_REQUESTS : entry->has_two_requests)
+            ids[count++] = entry->shown.id;
+    }
+    return count;
+}

@@ -178,6 +178,10 @@ struct store_stats {
 };
 void store_stats(const struct store *self, struct store_stats *out);
 
+/* Fills `ids` with the newest evaluations, at most `max`, for whose id another node has a different
+ * request. Returns how many. As cheap as store_stats(). */
+size_t store_list_conflicts(const struct store *self, uint64_t *ids, size_t max);
+
 /* Walks the documents that are not final, oldest first: what a started node must go on with. */
 typedef bool store_doc_fn(void *arg, const struct doc *doc);
 void store_each_unsealed(struct store *self, store_doc_fn *fn, void *arg);

@@ -109,6 +109,8 @@ static enum docs_loss loss(void *arg, uint64_t id, uint64_t created_ms)
     const struct store *self = arg;
     if (store_has_lost(self, id))
         return DOCS_LOST_RESULT;
+    if (store_has_lost_for_good(self, id))
+        return DOCS_LOST_FOR_GOOD;
     return created_ms < self->losses.records_ms ? DOCS_LOST_RECORDS : DOCS_LOST_NOTHING;
 }
 

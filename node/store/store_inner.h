@@ -40,7 +40,7 @@ struct loss_list {
 struct losses {
     uint64_t records_ms; /* the latest `found_ms` of lost records, even if that entry has ended */
     struct loss_list open;
-    struct loss_list acknowledged; /* blobs only */
+    struct loss_list acknowledged; /* blobs and results */
     bool has_changed;              /* since the file was last encoded */
     bool is_saving;
 };

@@ -139,6 +139,29 @@ const struct submit_stage stage_store = {store, on_stored};
 
 /* ---- the mesh -------------------------------------------------------------------------------- */
 
+#define OLD_ORDER " runs a release before 0.3.0, so a network partition may change this result"
+
+/* Selects the order of final results, and names a node that prevents the lasting one. A rerun
+ * inherits neither the order nor that remark. */
+static void choose_order(struct submit *self, const struct submit_facts *facts)
+{
+    struct doc_req *req = &self->announced_req;
+    size_t count = 0;
+    req->is_lasting = facts->version >= DOC_VERSION_LASTING;
+    self->remarks = mem_resize(self->remarks, req->remark_count + 1, sizeof *self->remarks);
+    for (size_t i = 0; i < req->remark_count; i++)
+        if (!strstr(req->remarks[i].why, OLD_ORDER))
+            self->remarks[count++] = req->remarks[i];
+    if (!req->is_lasting) {
+        free(self->old_order);
+        self->old_order = mem_printf("%s" OLD_ORDER, facts->oldest);
+        count -= count == DOC_IGNORED_MAX;
+        self->remarks[count++] = (struct doc_ignored){.path = "", .why = self->old_order};
+    }
+    req->remarks = self->remarks;
+    req->remark_count = count;
+}
+
 static int announce(struct submit *self, const struct submit_facts *facts,
                     struct submit_effect *out, struct err *err)
 {
@@ -150,7 +173,7 @@ static int announce(struct submit *self, const struct submit_facts *facts,
     self->outcome.id = self->input.key ? id_of_key(self) : facts->free_id;
     self->announced_req = *self->delta.req;
     self->announced_req.secret = self->sealed;
-    self->announced_req.is_lasting = facts->version >= DOC_VERSION_LASTING;
+    choose_order(self, facts);
     self->announced = self->delta;
     self->announced.req = &self->announced_req;
     self->announced.id = self->outcome.id;

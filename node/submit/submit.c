@@ -93,4 +93,6 @@ void submit_fini(struct submit *self)
     buf_fini(&self->question);
     free(self->top_name);
     free(self->bundles);
+    free(self->remarks);
+    free(self->old_order);
 }

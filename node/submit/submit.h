@@ -137,6 +137,8 @@ struct submit {
     struct submit_bundle *bundles;
     struct secret secret; /* borrows from the input */
     struct hash sealed;
+    struct doc_ignored *remarks; /* of `announced_req`; owns only the list */
+    char *old_order;             /* the text of one of them; or NULL */
     struct doc_req announced_req;
     struct delta announced;
 };

@@ -232,10 +232,16 @@ void pulls_doc(struct sync *self, uint64_t peer, const struct wire_doc *doc)
         end(self, read, true);
 }
 
-static void note_conflict(struct sync *self, const struct pull *pull)
+static void note_conflict(struct sync *self, struct read *read)
 {
+    const struct pull *pull = &read->pull;
     self->conflicts[self->conflict_count++ % CONFLICTS_MAX] = *pull;
     self->stats.conflicts++;
+    struct delta warning = {.id = pull->id, .conflicts = DOC_TWO_REQUESTS};
+    if (is_nothing(self, &warning))
+        return;
+    read->appends++;
+    sync_append(self, &warning)->rid = read->rid;
 }
 
 void pulls_appended(struct sync *self, const struct append *append, bool is_ok, unsigned changed)
@@ -248,7 +254,7 @@ void pulls_appended(struct sync *self, const struct append *append, bool is_ok, 
     const struct docs *docs = self->config.docs;
     const struct doc *doc = is_ok ? NULL : docs->find(docs->arg, append->id);
     if (append->has_req && doc && doc->req)
-        note_conflict(self, &read->pull); /* done with, as far as can be */
+        note_conflict(self, read); /* done with, as far as can be */
     else
         read->is_failed = read->is_failed || !is_ok;
     read->appends--;

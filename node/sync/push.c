@@ -13,7 +13,9 @@ static void add_news(struct sync *self, uint64_t id, struct wire_bytes bytes_own
         return;
     }
     self->news = mem_grow(self->news, &self->news_room, self->news_count + 1, sizeof *self->news);
-    self->news[self->news_count++] = (struct news){.id = id, .bytes = bytes_owned};
+    const struct doc *doc = self->config.docs->find(self->config.docs->arg, id);
+    self->news[self->news_count++] =
+        (struct news){.id = id, .req = doc ? doc_req_digest(doc) : 0, .bytes = bytes_owned};
     self->news_bytes += bytes_owned.len;
     if (self->push_ms == NEVER)
         self->push_ms = self->now_ms + PUSH_AFTER;
@@ -67,6 +69,8 @@ void push_delta(struct sync *self, const struct wire_delta *message)
     const struct doc *doc = docs->find(docs->arg, delta.id);
     if ((doc && doc_has(doc, &delta)) || doc_would_expire(doc, &delta))
         return;
+    if (doc && doc->req && message->req && message->req != doc_req_digest(doc))
+        return; /* of another request under this id; the next round finds the conflict */
     if (self->append_count - self->append_first >= APPENDS_MAX) {
         self->stats.dropped++;
         return;
@@ -133,7 +137,7 @@ void push_tick(struct sync *self)
             if (!docs_is_known_to(self->config.docs, news->id, sync_peer(self, to[k])->version))
                 continue;
             struct wire_msg *msg = sync_send(self, to[k], WIRE_DELTA);
-            msg->delta = (struct wire_delta){.eid = news->id, .delta = news->bytes};
+            msg->delta = (struct wire_delta){.eid = news->id, .delta = news->bytes, .req = news->req};
             self->stats.pushed++;
         }
         news->bytes = (struct wire_bytes){0};

@@ -86,6 +86,7 @@ struct append {
 
 struct news {
     uint64_t id;
+    uint64_t req;            /* doc_req_digest() */
     struct wire_bytes bytes; /* owned */
 };
 

@@ -195,7 +195,7 @@ FIELDS(sync, U32(wire_sync, rid), GONE,
 FIELDS(diff, U32(wire_diff, rid), U32(wire_diff, seq), BOOL(wire_diff, more),
        BYTES(wire_diff, cover, WIRE_BUCKETS / 8),
        MANY(SHAPE_DIGESTS, wire_diff, have, have_count, WIRE_DIGESTS_MAX), U8(wire_diff, store));
-FIELDS(delta, EVAL(wire_delta), BYTES(wire_delta, delta, WIRE_DELTA_MAX));
+FIELDS(delta, EVAL(wire_delta), BYTES(wire_delta, delta, WIRE_DELTA_MAX), U64(wire_delta, req));
 
 FIELDS(get, HASH(wire_get, hash), U64(wire_get, off), U32(wire_get, len));
 FIELDS(data, HASH(wire_data, hash), U64(wire_data, off), U64(wire_data, total),

@@ -72,16 +72,14 @@ const struct doc_fence *check_newest_fence(struct sim *self, uint64_t eval)
     return newest;
 }
 
-/* Of two replicas one is enough while the other is known not to run: it did not for a moment, since
- * shortly before the ballot was made. */
+/* One of two replicas need not wait while the other is known not to run: it did not for a moment,
+ * since shortly before the ballot was made. */
 #define ALONE_US (20 * SIM_S)
-static bool is_alone(struct sim *self, const struct doc_fence *fence, uint64_t eval,
-                     struct ballot ballot)
+static bool is_last_of_two(struct sim *self, const struct check_fence *fence)
 {
-    uint64_t since_us = check_fence_of(self, eval, ballot)->first_us;
-    for (size_t i = 0; i < fence->rep_count; i++) {
+    for (size_t i = 0; fence->rep_count == 2 && i < fence->rep_count; i++) {
         const struct sim_node *node = node_by_id(self, id_node_short(&fence->reps[i]));
-        if (node && (!node->is_up || node->up_since_us + ALONE_US > since_us))
+        if (!node || !node->is_up || node->up_since_us + ALONE_US > fence->first_us)
             return true;
     }
     return false;
@@ -97,14 +95,13 @@ bool check_majority(struct sim *self, const struct doc_fence *fence, uint64_t ev
         if (!node || (doc && fn(doc, ballot)) || disk_loss(&node->disk, eval) == DOCS_LOST_RESULT)
             count++;
     }
-    if (fence->rep_count == 2 && count == 1 && is_alone(self, fence, eval, ballot))
-        return true;
     return 2 * count > fence->rep_count;
 }
 
 bool check_is_hatch_due(struct sim *self, uint64_t eval, struct ballot ballot)
 {
-    return self->now_us - check_fence_of(self, eval, ballot)->first_us >= HATCH_US;
+    const struct check_fence *fence = check_fence_of(self, eval, ballot);
+    return self->now_us - fence->first_us >= HATCH_US || is_last_of_two(self, fence);
 }
 
 /* ---- what ran -------------------------------------------------------------------------------- */

@@ -55,7 +55,7 @@ void check_caught_up(struct sim *self, const struct sim_node *node)
         if (!is_due(self, node, debt))
             continue;
         const struct doc *doc = disk_find(&node->disk, debt->eval);
-        if (!doc || (debt->is_final && !doc_is_final(doc) && !check_is_torn(self, debt->eval)))
+        if (!doc || (debt->is_final && !doc_is_final(doc) && !(doc->conflicts & DOC_TWO_REQUESTS)))
             check_violation(self, "L8", "%s has caught up without %s%" PRIu64 ", which %s had",
                             node->label, doc ? "the result of " : "", debt->eval,
                             self->nodes[debt->peer].label);

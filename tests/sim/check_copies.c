@@ -17,7 +17,8 @@ static bool can_keep(const struct sim_node *node)
 /* A node that has another request under this id (check_is_torn()) has no document for the files. */
 static bool is_other_request(const struct doc *doc, const struct doc *final)
 {
-    return doc && doc->req && doc->req->created_ms != final->req->created_ms;
+    return doc && doc->req && (doc->conflicts & DOC_TWO_REQUESTS) &&
+           doc->req->created_ms != final->req->created_ms;
 }
 
 /* A node on which the evaluation has expired counts: its copy is not restored. */

@@ -133,7 +133,7 @@ static void check_seal(struct sim *self, struct sim_node *node, const struct doc
 
 static bool has_seal(const struct doc *doc, struct ballot ballot)
 {
-    return doc_is_gone(doc) ||
+    return doc_is_final(doc) || /* a result replaces the proposal */
            (doc->seal && ballot_compare(doc->seal->ballot, ballot) >= 0);
 }
 
@@ -142,19 +142,20 @@ static bool has_seal(const struct doc *doc, struct ballot ballot)
  * long. */
 static void check_commit(struct sim *self, struct sim_node *node, const struct doc *doc)
 {
-    struct check_fence *fence = check_fence_of(self, doc->id, doc->com);
+    struct ballot ballot = doc->com.epoch > 0 ? doc->com : doc->seal->ballot;
+    struct check_fence *fence = check_fence_of(self, doc->id, ballot);
     struct sim_eval *eval = load_find(self, doc->id);
     if (fence->is_committed || !doc->fence || !eval)
         return;
     fence->is_committed = true;
     faults_tempt(self, node);
     SIM_CHART(self, "%s: eval %" PRIu64 " is committed under epoch %u", node->label, doc->id,
-              doc->com.epoch);
+              ballot.epoch);
     struct doc_fence under = {
-        .ballot = doc->com, .reps = fence->reps, .rep_count = fence->rep_count};
-    if (check_majority(self, fence->gen ? &under : doc->fence, doc->id, has_seal, doc->com))
+        .ballot = ballot, .reps = fence->reps, .rep_count = fence->rep_count};
+    if (check_majority(self, fence->gen ? &under : doc->fence, doc->id, has_seal, ballot))
         return;
-    if (doc->degraded && check_is_hatch_due(self, doc->id, doc->com))
+    if (doc_is_provisional(doc) && check_is_hatch_due(self, doc->id, ballot))
         SOMETIMES(HATCH);
     else
         check_violation(self, "I7",
@@ -162,7 +163,7 @@ static void check_commit(struct sim *self, struct sim_node *node, const struct d
                         node->label, doc->id);
 }
 
-/* Did two nodes take it as new? (docs/internals/simulation.md, "Known gaps".) */
+/* Did two nodes take it as new? */
 static bool has_twin(const struct sim *self, uint64_t eval)
 {
     const struct check *check = self->check;
@@ -178,18 +179,25 @@ static bool has_twin(const struct sim *self, uint64_t eval)
     return false;
 }
 
-/* I8: a result that was shown as done does not change any more. */
+/* I8: only a provisional result is ever replaced. Without `is_lasting`, a provisional result may also
+ * replace another one, as the remark on such a request says. */
 static void check_done(struct sim *self, struct sim_node *node, const struct doc *doc)
 {
     struct sim_eval *eval = load_find(self, doc->id);
     if (!eval || !doc_is_final(doc) || doc_is_gone(doc))
         return;
     eval->finals |= 1u << node->index;
-    eval->is_degraded |= doc->degraded;
+    if (doc_is_provisional(doc)) {
+        if ((eval->committed >> node->index & 1) && eval->req.is_lasting)
+            check_violation(self, "I8", "%s has made the result of %" PRIu64 " provisional",
+                            node->label, doc->id);
+        return;
+    }
+    eval->committed |= 1u << node->index;
     uint64_t vector = check_vector(doc->seal);
     if (eval->is_done_seen && eval->vector != vector && has_twin(self, doc->id))
-        SOMETIMES(TWINS);
-    else if (eval->is_done_seen && eval->vector != vector && !eval->is_degraded)
+        eval->has_two_results = true;
+    else if (eval->is_done_seen && eval->vector != vector)
         check_violation(self, "I8", "%s shows another result of %" PRIu64 " than was shown before",
                         node->label, doc->id);
     if (!eval->is_done_seen) {
@@ -199,6 +207,19 @@ static void check_done(struct sim *self, struct sim_node *node, const struct doc
     }
     eval->is_done_seen = true;
     eval->vector = vector;
+}
+
+/* I8 at the end: every node shows the result that a majority committed, or the warning of twins. */
+void check_lasting(struct sim *self, const struct sim_node *node, const struct doc *doc)
+{
+    const struct sim_eval *eval = load_find(self, doc->id);
+    if (!eval || !eval->is_done_seen || !eval->req.is_lasting || doc->past || !doc_is_final(doc))
+        return;
+    if (doc->conflicts && has_twin(self, doc->id))
+        SOMETIMES(TWINS);
+    else if (doc->conflicts || eval->has_two_results || check_vector(doc->seal) != eval->vector)
+        check_violation(self, "I8", "%s ends with another result of %" PRIu64 ", or a false warning",
+                        node->label, doc->id);
 }
 
 /* I21: it would drop keys of it, and never agree with others again. */
@@ -262,6 +283,8 @@ void check_forget(struct sim *self, struct sim_node *node)
         if (check->shown[i].node != node->index)
             check->shown[kept++] = check->shown[i];
     check->shown_count = kept;
-    for (size_t i = 0; i < self->eval_count; i++)
+    for (size_t i = 0; i < self->eval_count; i++) {
         self->evals[i].finals &= ~(1u << node->index);
+        self->evals[i].committed &= ~(1u << node->index);
+    }
 }

@@ -38,6 +38,8 @@ struct check_put { /* a question that is out */
     uint64_t eval;
     uint8_t kind;
     struct ballot fence, seal;
+    uint64_t confirmed_by; /* the node that has answered with PUT_OK; or 0 */
+    uint64_t sender;
 };
 
 struct check_shown { /* finished modules of a project, as a node showed last */
@@ -140,7 +142,9 @@ bool check_all_serve(const struct sim *self, struct buf *why);
 bool check_copies(const struct sim *self, struct buf *why);
 
 /* Two nodes took one key at the same time, and gave the request two dates: the documents cannot be
- * joined, and stay two. (docs/internals/simulation.md, "Known gaps".) */
+ * joined, and stay two. True only when every node that has one of them shows the warning. */
 bool check_is_torn(const struct sim *self, uint64_t eval);
+
+void check_lasting(struct sim *self, const struct sim_node *node, const struct doc *doc);
 
 #endif

@@ -115,16 +115,16 @@ static bool is_lost(const struct sim *self, const struct sim_eval *eval)
 
 bool check_is_torn(const struct sim *self, uint64_t eval)
 {
-    const struct doc *first = NULL;
+    bool has_warning = false;
     for (unsigned i = 0; i < self->node_count; i++) {
         const struct doc *doc = disk_find(&self->nodes[i].disk, eval);
-        if (!doc || !doc->req)
+        if (!self->nodes[i].is_up || !doc || !doc->req)
             continue;
-        if (first && first->req->created_ms != doc->req->created_ms)
-            return true;
-        first = doc;
+        if (!(doc->conflicts & DOC_TWO_REQUESTS))
+            return false;
+        has_warning = true;
     }
-    return false;
+    return has_warning;
 }
 
 /* I23: what was deleted is nowhere, unless the only node that knew of it is lost. */
@@ -136,8 +136,7 @@ static bool deleted_are_gone(struct sim *self, struct buf *why)
         for (unsigned n = 0; eval->purge_acked && n < self->node_count; n++) {
             const struct sim_node *node = &self->nodes[n];
             const struct doc *doc = disk_find(&node->disk, eval->id);
-            if (!node->is_up || !said || said->is_gone || !doc || doc_is_purged(doc) ||
-                check_is_torn(self, eval->id))
+            if (!node->is_up || !said || said->is_gone || !doc || doc_is_purged(doc))
                 continue;
             buf_printf(why, "%s still has %" PRIu64 ", which was deleted", node->label, eval->id);
             return false;
@@ -367,6 +366,7 @@ void check_end(struct sim *self)
         for (size_t d = 0; node->is_up && d < node->disk.doc_count; d++) {
             sim_mix(self, node->disk.docs[d]->digest);
             check_counts(self, node, node->disk.docs[d]);
+            check_lasting(self, node, node->disk.docs[d]);
             check_evidence_end(self, node, node->disk.docs[d]);
         }
     }

@@ -92,7 +92,8 @@ static bool may_have_promised(const struct doc *doc, struct ballot ballot)
 
 static bool has_seal_of(const struct doc *doc, struct ballot ballot)
 {
-    return doc->seal && ballot_compare(doc->seal->ballot, ballot) >= 0;
+    return doc->seal && doc->seal->state == DOC_PROPOSED &&
+           ballot_compare(doc->seal->ballot, ballot) >= 0;
 }
 
 /* A replica that replaces another one gets what the remaining work needs. */
@@ -192,13 +193,25 @@ static void note_replicas(struct sim *self, uint64_t eval, const struct doc_fenc
 
 /* ---- acknowledgements ------------------------------------------------------------------------ */
 
+/* A replica confirms with PUT_OK. A leader confirms its own copy by sending PUT. */
+static bool has_confirmed(const struct sim *self, uint64_t node, uint64_t eval)
+{
+    for (size_t i = 0; i < self->check->put_count; i++) {
+        const struct check_put *put = &self->check->puts[i];
+        if (put->eval == eval && put->kind == WIRE_PUT_SUBMIT &&
+            (put->sender == node || put->confirmed_by == node))
+            return true;
+    }
+    return false;
+}
+
 /* A replica may leave in order, and forget the secret, while its answer is being forwarded. */
 static bool has_handed_over(struct sim *self, const struct sim_node *node, const struct doc *doc)
 {
     for (size_t i = 0; i < doc->fence->rep_count; i++)
         if (id_node_short(&doc->fence->reps[i]) == node->id)
             return false;
-    return own_is_relisted(doc->fence->ballot) && may_hold(self, node->id, doc->id) &&
+    return own_is_relisted(doc->fence->ballot) && has_confirmed(self, node->id, doc->id) &&
            doc_hash_is_set(&doc->req->secret);
 }
 
@@ -207,7 +220,7 @@ static bool has_lost_copy(const struct sim *self, const struct sim_node *node, u
 {
     for (size_t i = 0; i < self->check->loss_count; i++)
         if (self->check->losses[i].node == node->index && self->check->losses[i].eval == eval)
-            return may_hold(self, node->id, eval);
+            return has_confirmed(self, node->id, eval);
     return false;
 }
 
@@ -244,7 +257,7 @@ static void check_accepted(struct sim *self, struct sim_node *node,
         mine && mine->fence ? mine->fence : newest; /* at another node */
     for (size_t i = 0; fence && i < fence->rep_count; i++) {
         uint64_t rep = id_node_short(&fence->reps[i]);
-        if (!node_by_id(self, rep)) /* it has lost its disk since it said so */
+        if (!node_by_id(self, rep) && has_confirmed(self, rep, eval->id)) /* and lost its disk */
             eval->holders[eval->holder_count++] = rep;
     }
     if (eval->holder_count + damaged < effect->replicas)
@@ -252,7 +265,7 @@ static void check_accepted(struct sim *self, struct sim_node *node,
                         node->label, eval->id, effect->replicas, eval->holder_count);
     /* Sent again, it was known: finished, or taken in by a node that was alone. */
     bool is_degraded =
-        (mine && mine->degraded) || (eval->req.key && newest && newest->rep_count == 1);
+        (mine && doc_is_provisional(mine)) || (eval->req.key && newest && newest->rep_count == 1);
     if (effect->replicas < 2 && !eval->is_alone && check_knows_others(node) && !is_degraded)
         check_violation(self, "I1", "%s acknowledges %" PRIu64 " with one copy", node->label,
                         eval->id);
@@ -295,6 +308,7 @@ static void note_put(struct sim *self, unsigned from, unsigned to, const struct 
     }
     if (delta.seal)
         note.seal = delta.seal->ballot;
+    note.sender = self->nodes[from].id;
     CHECK_ADD(self->check, puts, put_count, put_room, note);
 }
 
@@ -302,7 +316,7 @@ static void note_put(struct sim *self, unsigned from, unsigned to, const struct 
 static void check_put_ok(struct sim *self, struct sim_node *node, unsigned to,
                          const struct wire_put_ok *ok)
 {
-    const struct check_put *put = NULL;
+    struct check_put *put = NULL;
     struct check *check = self->check;
     for (size_t i = check->put_count; i > 0 && !put; i--)
         if (check->puts[i - 1].from == to && check->puts[i - 1].to == node->index &&
@@ -311,6 +325,7 @@ static void check_put_ok(struct sim *self, struct sim_node *node, unsigned to,
     const struct doc *doc = disk_find(&node->disk, ok->eid);
     if (!put)
         return;
+    put->confirmed_by = node->id;
     if (put->kind == WIRE_PUT_SUBMIT && (!doc || !doc->req || !has_blobs(self, node, doc)))
         check_violation(self, "I1", "%s says that it has %" PRIu64 ", and has not", node->label,
                         ok->eid);

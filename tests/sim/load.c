@@ -112,6 +112,7 @@ struct sim_eval *load_make(struct sim *self, unsigned projects)
             list[p].bundle = hash_of(&chance, sizeof chance);
     }
     eval->req = (struct doc_req){
+        .is_lasting = self->options.mode != SIM_UPGRADE || eval->id % 6 == 0,
         .kind = DOC_ZIP,
         .name = "projects.zip",
         .options = {.timeout_s = 10,

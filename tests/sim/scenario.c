@@ -11,6 +11,7 @@ const struct scenario scenarios[] = {
     {"resend", 3, play_resend},   {"unsent", 8, play_unsent},     {"cloner", 4, play_cloner},
     {"bundle", 4, play_bundle},   {"commits", 4, play_commits},   {"unwanted", 4, play_unwanted},
     {"past", 4, play_past},
+    {"minority", 3, play_minority},
     {"rolling", 3, play_rolling},
     {"rolling-5", 5, play_rolling},
     {"repair", 3, play_repair},

@@ -91,6 +91,7 @@ void play_late_upload(struct sim *sim);
 void play_lost_result(struct sim *sim);
 void play_lost_and_repeated(struct sim *sim);
 void play_lost_seal(struct sim *sim);
+void play_minority(struct sim *sim);
 void play_lost_log(struct sim *sim);
 void play_quarantined(struct sim *sim);
 void play_vanished_down(struct sim *sim);

@@ -124,6 +124,26 @@ void play_lost_seal(struct sim *sim) { lose_votes(sim, damage_records); }
 
 void play_lost_log(struct sim *sim) { lose_votes(sim, damage_log); }
 
+/* ---- a provisional result --------------------------------------------------------------------- */
+
+static bool is_final_at_n2(struct sim *sim, void *arg)
+{
+    const struct doc *doc = scenario_doc(sim, 2, arg);
+    return doc && doc_is_final(doc);
+}
+
+/* n0 and n1 commit. n2 is cut off, and ends the evaluation alone under a higher ballot (I8). */
+void play_minority(struct sim *sim)
+{
+    struct sim_eval *eval = scenario_begin(sim, 0);
+    if (!scenario_until(sim, is_running, eval, 60 * SIM_S, "something runs"))
+        return;
+    scenario_cut_off(sim, 2);
+    if (scenario_until(sim, is_final_at_n1, eval, 120 * SIM_S, "n0 and n1 commit") &&
+        scenario_until(sim, is_final_at_n2, eval, 180 * SIM_S, "n2 ends it alone"))
+        scenario_end(sim);
+}
+
 /* ---- reading before claiming ----------------------------------------------------------------- */
 
 /* n0 owns an evaluation and is away while others take it over. Back again it must ask before it

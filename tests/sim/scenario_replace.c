@@ -79,7 +79,7 @@ static void check_whole(struct sim *sim, unsigned at, bool may_be_degraded)
         const struct doc *doc = scenario_doc(sim, at, &sim->evals[e]);
         if (!sim->evals[e].is_acked)
             continue;
-        if (!doc->seal || (doc->degraded && !may_be_degraded)) {
+        if (!doc->seal || (doc_is_provisional(doc) && !may_be_degraded)) {
             check_violation(sim, "I28", "%" PRIu64 " is lost or degraded", doc->id);
             continue;
         }

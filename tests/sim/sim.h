@@ -284,9 +284,10 @@ struct sim_eval {
     bool purge_wanted, purge_acked; /* deleted everywhere */
     uint64_t purged_at;             /* the node that said so */
     unsigned finals, let_go;        /* bits of nodes that have had its result, that let it go */
-    bool is_done_seen; /* some node showed it as final: */
+    bool is_done_seen; /* some node showed a result that is not provisional: */
     uint64_t vector;   /* this one */
-    bool is_degraded;  /* committed without a majority, as the hatch allows */
+    unsigned committed; /* bits of nodes that have shown a result that is not provisional */
+    bool has_two_results; /* of majorities: it needs a warning by the end */
     uint64_t fence_us; /* when its newest fence was first durable anywhere */
     struct ballot fence;
     struct doc_req req; /* owned, by `arena` */

@@ -12,6 +12,7 @@ from testmesh.plugin.evaluation import MeshFault
 Record = dict[str, Any]
 
 FINE = ("passed", "skipped", "no_tests", "cancelled")  # outcomes of a module
+CAVEATS = {"no-sandbox", "provisional", "two-results", "two-requests"}  # the other warnings are about marks
 LISTED = {"alone": "failed with other modules and passed alone",
           "together": "failed without the modules before it and passed after them"}
 
@@ -72,7 +73,7 @@ def notes(document: Record, tests: list[Record], is_python_named: bool) -> list[
     found += [f"{record['test']} {LISTED[record['passes_only']]}" for record in tests if "passes_only" in record]
     found += [project["message"] for project in document["projects"].values()
               if project.get("message") and not tests and not project.get("faults")]
-    found += [f"warning: {each['why']}" for each in document.get("warnings", ()) if each["kind"] == "no-sandbox"]
+    found += [f"warning: {each['why']}" for each in document.get("warnings", ()) if each["kind"] in CAVEATS]
     own = "%d.%d" % sys.version_info[:2]
     others = sorted({module["python"] for module in modules(document).values()
                      if module.get("python") and not (module["python"] + ".").startswith(own + ".")})

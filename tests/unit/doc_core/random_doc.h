@@ -243,6 +243,7 @@ static inline void random_step(struct rand *rand, struct doc *doc)
     struct doc_rec rec = random_rec(rand);
     struct doc_base base = {0};
     owned_delta seal = {0};
+    struct doc_seal settled;
     switch (rand_below(rand, 14)) {
     case 0:
         delta.req = &random_req;
@@ -260,16 +261,19 @@ static inline void random_step(struct rand *rand, struct doc *doc)
     case 4:
         delta.cancel = rand_below(rand, 4) == 0;
         delta.degraded = rand_below(rand, 8) == 0;
+        delta.conflicts = rand_below(rand, 8) == 0 ? DOC_TWO_REQUESTS : 0;
         base.bundle.bytes[0] = (uint8_t)(1 + rand_below(rand, 2));
         base.gen = (uint32_t)rand_below(rand, 3);
         delta.bases = &base;
         delta.base_count = rand_below(rand, 2);
         break;
     case 5:
-        if (rand_below(rand, 3) > 0)
+        if (rand_below(rand, 3) > 0 || (doc->seal && doc->seal->state != DOC_PROPOSED))
             break;
         doc_make_seal(doc, random_ballot(rand), 100, 1790000009000, &seal);
-        delta.seal = seal.seal;
+        settled = *seal.seal;
+        settled.state = (enum doc_seal_state)rand_below(rand, DOC_COMMITTED + 1);
+        delta.seal = &settled;
         break;
     case 6:
         if (rand_below(rand, 3) == 0)

@@ -113,6 +113,10 @@ static const struct {
     {"plans", "compared", 5},
     {"plans", "unanswered", 5},
     {"res", "skips", 5},
+    {"req", "lasting", 6},
+    {"req", "order_ms", 6},
+    {"seal", "state", 6},
+    {"", "conflicts", 6},
 };
 
 static unsigned version_of(const char *under, const char *key)

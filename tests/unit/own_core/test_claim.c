@@ -225,7 +225,7 @@ static bool decides_as_the_last_of_two(bool was_synced)
     all_durable(one);
     learn_results(one, 1);
     all_durable(one);
-    assert_false(the_doc(one)->degraded);
+    assert_int_equal(doc_is_provisional(the_doc(one)), doc_is_final(the_doc(one)));
     return doc_is_final(the_doc(one));
 }
 

@@ -333,6 +333,22 @@ static void a_promise_that_is_not_kept_is_noticed(void **unused)
     assert_false(delayed_seal_is_low(OWN_NO_PROMISE));
 }
 
+static void a_provisional_result_is_no_vote(void **unused)
+{
+    (void)unused;
+    on_disk(one, 1, A, 1);
+    start_with_peers(B, OWN_SOUND);
+    struct doc_seal seal = {.state = DOC_PROVISIONAL, .ballot = {2, short_k(C)}, .gen = 1};
+    learn(one, &(struct delta){.id = ID, .seal = &seal});
+    seal = (struct doc_seal){.ballot = {3, short_k(A)}, .gen = 1};
+    says_put(one, A, WIRE_PUT_CLAIM, &(struct delta){.id = ID, .fence = one_fence(3, A, 1)});
+    all_durable(one);
+    says_put(one, A, WIRE_PUT_SEAL,
+             &(struct delta){.id = ID, .fence = one_fence(3, A, 1), .seal = &seal});
+    all_durable(one);
+    assert_null(sent_to(one, A, WIRE_PUT_OK));
+}
+
 /* Which of two came first is decided by the disk. */
 static void a_promise_counts_from_when_it_is_durable(void **unused)
 {
@@ -443,6 +459,7 @@ int main(void)
         STORY(what_is_kept_of_an_earlier_run_goes_to_every_replica),
         STORY(what_is_kept_whole_needs_no_bundle),
         STORY(a_promise_is_kept),
+        STORY(a_provisional_result_is_no_vote),
         STORY(a_promise_that_is_not_kept_is_noticed),
         STORY(a_promise_counts_from_when_it_is_durable),
         STORY(what_is_asked_is_read_from_the_owner),

@@ -375,8 +375,7 @@ static void two_requests_under_one_id_stay_apart(void **unused)
     add(0, 1, "one");
     add(1, 1, "other");
     add(0, 2, "x");
-    uint64_t one = fake_find(&nodes[0].docs, 1)->digest,
-             other = fake_find(&nodes[1].docs, 1)->digest;
+    uint64_t sealed = fake_find(&nodes[1].docs, 1)->seal->dig;
     meet(0, 1);
     for (int i = 0; i < 100; i++) {
         now += 100;
@@ -384,10 +383,20 @@ static void two_requests_under_one_id_stay_apart(void **unused)
         step(1, (struct sync_event){.kind = SYNC_DIFFERS, .peer = id_of(0)});
         deliver_all();
     }
-    assert_true(fake_find(&nodes[0].docs, 1)->digest == one);
-    assert_true(fake_find(&nodes[1].docs, 1)->digest == other);
+    const struct doc_seal result = {.state = DOC_COMMITTED, .ballot = {1, 1}};
+    step(0, (struct sync_event){.kind = SYNC_LEARNED,
+                                .delta = &(struct delta){.id = 1, .seal = &result}});
+    now += 200;
+    step(0, (struct sync_event){.kind = SYNC_TICK});
+    deliver_all();
+    assert_int_equal(sent[WIRE_DELTA], 1);
+    assert_true(fake_find(&nodes[1].docs, 1)->seal->dig == sealed);
+    for (unsigned n = 0; n < 2; n++) {
+        assert_string_equal(fake_find(&nodes[n].docs, 1)->req->name, n ? "other" : "one");
+        assert_int_equal(fake_find(&nodes[n].docs, 1)->conflicts, DOC_TWO_REQUESTS);
+    }
     assert_non_null(fake_find(&nodes[1].docs, 2));
-    assert_true(sent[WIRE_READ] <= 4); /* once is enough */
+    assert_true(sent[WIRE_READ] <= 6); /* once without the warning, and once with it */
     assert_true(sync_stats(nodes[0].sync).conflicts >= 1);
     assert_true(nodes[0].whole == 1 && nodes[1].whole == 1);
 }

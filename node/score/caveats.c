@@ -1,0 +1,95 @@
+#include "node/score/caveats.h"
+
+#include <assert.h>
+#include <string.h>
+
+static const struct {
+    const char *kind, *why;
+} warnings[CAVEAT_COUNT] = {
+    [CAVEAT_NO_SANDBOX] = {"no-sandbox",
+                           "Code ran on a node that has no sandbox, so the results may be wrong."},
+    [CAVEAT_PROVISIONAL] =
+        {"provisional",
+         "This result is provisional and may be replaced: too few nodes could be reached to "
+         "confirm it. If this warning stays after they are back, run the tests again."},
+    [CAVEAT_TWO_RESULTS] =
+        {"two-results",
+         "The nodes reached two final results, as happens when a data folder is rolled back. "
+         "This one counts, but the other one may have been shown or exported."},
+    [CAVEAT_TWO_REQUESTS] =
+        {"two-requests",
+         "Nodes that could not reach each other took two requests under this id, so another node "
+         "may show another result. Send the work again, with a new Idempotency-Key."},
+};
+
+static bool ran_without_sandbox(const struct doc *doc)
+{
+    for (uint32_t p = 0; doc->req != NULL && p < doc->req->project_count; p++) {
+        const struct doc_plan *plan = doc_plan(doc, p);
+        for (uint32_t m = 0; plan != NULL && m < plan->module_count; m++) {
+            const struct doc_rec *rec = doc_counted(doc, p, m);
+            if (rec != NULL && rec->real && rec->tier == 0)
+                return true;
+        }
+    }
+    return false;
+}
+
+unsigned caveats_of(const struct doc *doc)
+{
+    return (ran_without_sandbox(doc) ? CAVEAT_BIT(CAVEAT_NO_SANDBOX) : 0) |
+           (doc_is_provisional(doc) ? CAVEAT_BIT(CAVEAT_PROVISIONAL) : 0) |
+           (doc->conflicts & DOC_TWO_RESULTS ? CAVEAT_BIT(CAVEAT_TWO_RESULTS) : 0) |
+           (doc->conflicts & DOC_TWO_REQUESTS ? CAVEAT_BIT(CAVEAT_TWO_REQUESTS) : 0);
+}
+
+const char *caveat_kind(enum caveat caveat)
+{
+    assert(caveat < CAVEAT_COUNT);
+    return warnings[caveat].kind;
+}
+
+const char *caveat_why(enum caveat caveat)
+{
+    assert(caveat < CAVEAT_COUNT);
+    return warnings[caveat].why;
+}
+
+static bool is_caveat(const struct summary_warning *warning)
+{
+    for (enum caveat caveat = 0; caveat < CAVEAT_COUNT; caveat++)
+        if (strcmp(warning->kind, warnings[caveat].kind) == 0)
+            return true;
+    return false;
+}
+
+/* doubts_find_caveats() adds them in a row. */
+struct summary_warning *caveats_find(const struct summary *summary, size_t *count)
+{
+    size_t first = 0;
+    while (first < summary->warning_count && !is_caveat(&summary->warnings[first]))
+        first++;
+    size_t end = first;
+    while (end < summary->warning_count && is_caveat(&summary->warnings[end]))
+        end++;
+    *count = end - first;
+    return *count > 0 ? &summary->warnings[first] : NULL;
+}
+
+void caveats_put(unsigned set, struct json_out *out)
+{
+    if (set == 0)
+        return;
+    json_out_key(out, "warnings");
+    json_out_open_array(out);
+    for (enum caveat caveat = 0; caveat < CAVEAT_COUNT; caveat++) {
+        if (!(set & CAVEAT_BIT(caveat)))
+            continue;
+        json_out_open_object(out);
+        json_out_key_str(out, "kind", warnings[caveat].kind);
+        json_out_key_str(out, "path", "");
+        json_out_key_str(out, "why", warnings[caveat].why);
+        json_out_close_object(out);
+    }
+    json_out_close_array(out);
+}

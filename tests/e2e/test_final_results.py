@@ -1,0 +1,205 @@
+"""A result that a majority has committed stays, and every other result says what it is."""
+
+from __future__ import annotations
+
+import shutil
+import subprocess
+from pathlib import Path
+from typing import Any
+
+import pytest
+import released
+import zips
+from course import STAFF, Course, mesh_with_tokens
+from described import check, described
+from gate import Gate
+from mesh import AGREE_S, Mesh
+from node import PROGRAM, Node, environment
+
+pytestmark = pytest.mark.ci
+
+COINS = ("import os, pytest\n@pytest.mark.parametrize('n', range(48))\n"
+         "def test_coin(n):\n    if os.urandom(1)[0] % 2:\n        pytest.skip()\n")
+REPLACED = "provisional and may be replaced"
+KEY = {"Idempotency-Key": "once"}
+
+
+def coins(script: str = "") -> bytes:
+    """Returns a project of which no two runs have the same outcomes."""
+    return zips.of_files(zips.project("coin", test_coin=f"{COINS}def test_wait():\n    exec({script!r})\n"))
+
+
+def outcomes(node: Node, id: str) -> list[str]:
+    found = [test["outcome"] for test in node.tests(id)]
+    assert len(found) == 49
+    return found
+
+
+def kinds(node: Node, id: str) -> list[str]:
+    document = node.evaluation(id)
+    check(described(), {"$ref": "#/Evaluation"}, document)
+    found = [warning["kind"] for warning in document["warnings"] if warning["kind"] != "stale"]
+    assert ("provisional" in found) == ("degraded" in document)
+    return found
+
+
+def client(node: Node, *words: str) -> str:
+    env = {**environment(), "TESTMESH_NODE": node.address, "TESTMESH_DATA": node.data}
+    done = subprocess.run([PROGRAM, *words], env=env, capture_output=True, text=True, timeout=120, check=False)
+    assert done.returncode in (0, 1), done
+    return done.stdout + done.stderr
+
+
+def result_files(node: Node) -> list[Path]:
+    return list(Path(node.data).glob("evals/2*/*.json"))
+
+
+def lose_result(node: Node) -> None:
+    """The stopped node loses its only result, and its operator acknowledges that."""
+    node.start().stop()  # The start removes the result from the log.
+    [file] = result_files(node)
+    file.unlink()
+    client(node.start(), "acknowledge", "all")
+    node.stop()
+
+
+class Committed:
+    """Nodes 0 and 1 have committed a result that node 2 does not know. All are down."""
+
+    def __init__(self, mesh: Mesh) -> None:
+        self.mesh, self.gate = mesh, Gate()
+        self.id = mesh[0].submit(coins(self.gate.script))
+        self.earlier = Path(mesh.folder, "earlier")  # the folder of node 1 before the end
+        mesh[2].kill()
+        mesh[1].kill()
+        subprocess.run(["cp", "-a", mesh[1].data, self.earlier], check=True)
+        self.finish(0, 1)
+        self.outcomes = outcomes(mesh[0], self.id)
+        assert kinds(mesh[0], self.id) == []
+        mesh.wait(lambda: result_files(mesh[1]), "the file of the result", AGREE_S)
+        mesh.kill_all()
+
+    def finish(self, *numbers: int) -> None:
+        self.mesh.start(*(self.mesh[number] for number in numbers))
+        self.gate.open(*self.mesh.alive())
+        assert all(node.wait_done(self.id)["status"] == "done" for node in self.mesh.alive())
+
+    def check_that_it_stays(self, warnings: list[str]) -> None:
+        assert outcomes(self.mesh[2], self.id) != self.outcomes
+        self.mesh.start()
+        for node in self.mesh.nodes:
+            node.wait_until(lambda node=node: kinds(node, self.id) == warnings, "the results to meet", AGREE_S)
+            assert outcomes(node, self.id) == self.outcomes
+
+
+def test_a_minority_says_so_and_gives_way(tmp_path: Path) -> None:
+    with Mesh(tmp_path, 3) as mesh:
+        committed = Committed(mesh)
+        committed.finish(2)
+        assert kinds(mesh[2], committed.id) == ["provisional"]
+        assert REPLACED in client(mesh[2], "show", committed.id)
+        exports = [f"/evaluation/{committed.id}/{name}"
+                   for name in ("results.csv", "junit.xml", "moodle.csv", "gradescope.json?project=coin")]
+        assert [path for path in exports if REPLACED.encode() in mesh[2].get(path).body] == exports
+        committed.check_that_it_stays([])
+        assert [path for path in exports if REPLACED.encode() in mesh[2].get(path).body] == []
+
+
+def test_after_a_rollback_the_first_result_stays_with_a_warning(tmp_path: Path) -> None:
+    with Mesh(tmp_path, 3) as mesh:
+        committed = Committed(mesh)
+        shutil.rmtree(mesh[1].data)
+        committed.earlier.rename(mesh[1].data)
+        committed.finish(1, 2)
+        committed.check_that_it_stays(["two-results"])
+
+
+def test_a_node_never_votes_on_a_result_that_it_has_lost(tmp_path: Path) -> None:
+    with Mesh(tmp_path, 3) as mesh:
+        committed = Committed(mesh)
+        lose_result(mesh[1])
+        committed.finish(1, 2)
+        assert kinds(mesh[2], committed.id) == ["provisional"]
+        committed.check_that_it_stays([])
+
+
+def test_the_key_of_a_lost_result_gets_another_id(own_node: Node) -> None:
+    upload = coins()
+    first = own_node.submit(upload, headers=KEY)
+    own_node.wait_until(lambda: result_files(own_node), "the file of the result")
+    own_node.stop()
+    lose_result(own_node)
+    second = own_node.start().submit(upload, headers=KEY)
+    assert second != first and own_node.wait_done(second)["warnings"] == []
+
+
+def test_an_assignment_names_the_provisional_marks(tmp_path: Path) -> None:
+    gate = Gate()
+    with mesh_with_tokens(tmp_path, 2) as mesh:
+        course = Course.create(mesh[0], STAFF, {"test_a.py": "def test_a():\n    import work\n"}, "Ana\nCy\n")
+        course.hand_in("Ana", {"work.py": "pass\n"})
+        course.wait_marked()
+        assert course.send("Cy", {"work.py": gate.script}).status == 202
+        mesh[1].kill()
+        gate.open(mesh[0])
+        assert course.wait_marked() == {"Ana": 20, "Cy": 20}
+        assert [why.rpartition(": ")[2] for why in course.read()["warnings"] if REPLACED in why] == ["Cy"]
+        rows = course.ask("GET", f"/evaluation/{course.id}/results.csv").body.decode().splitlines()
+        assert [row.partition(",")[0] for row in rows if REPLACED in row] == ["Cy"]
+        assert REPLACED in str(course.get("/attempts", "Cy")) and REPLACED not in str(course.get("/attempts", "Ana"))
+
+
+def own_row(node: Node) -> Any:
+    nodes = node.get_json("/nodes")
+    check(described(), {"$ref": "#/Nodes"}, nodes)
+    return next(row for row in nodes["nodes"] if "counters" in row)
+
+
+def test_two_requests_under_one_id_both_stay_with_a_warning(tmp_path: Path) -> None:
+    upload, sides = coins(), []
+    with Mesh(tmp_path, 4) as mesh:
+        mesh.wait_same(mesh[0].submit(upload))  # An empty node would wait for the others.
+        for side in mesh.nodes[:2], mesh.nodes[2:]:
+            mesh.kill_all()
+            id = mesh.start(*side).alive()[0].submit(upload, headers=KEY)
+            sides += [(id, outcomes(node, node.wait_done(id)["id"])) for node in side]
+        assert sides[0] != sides[2]
+        mesh.start()
+        mesh.wait(lambda: all(kinds(node, id) == ["two-requests"] for node in mesh.nodes), "the warnings", AGREE_S)
+        assert [(id, outcomes(node, id)) for node in mesh.nodes] == sides
+        assert f"two requests under the id {id}" in client(mesh[0], "mesh")
+
+        before = own_row(mesh[0])["counters"]["sync"]
+        mesh.wait(lambda: own_row(mesh[0])["counters"]["sync"]["rounds"] >= before["rounds"] + 6, "rounds", AGREE_S)
+        assert own_row(mesh[0])["counters"]["sync"]["reads"] <= before["reads"] + 2  # one may wait for each peer
+
+        client(mesh[0], "rm", id)
+        mesh.wait(lambda: all("conflicts" not in own_row(node) for node in mesh.nodes), "the deletion", AGREE_S)
+
+
+def test_the_previous_release_shares_a_mesh_and_keeps_its_marks(tmp_path: Path) -> None:
+    try:
+        previous = released.program(released.RECIPES)
+    except released.NoHistory as why:
+        pytest.skip(str(why))
+    students = zips.of_files({"eva/fare.py": "CHILD = 1\n", "rui/fare.py": "CHILD = 2\n"})
+    tests = zips.of_files({"test_fare.py": "import fare\ndef test_a(): pass\ndef test_b(): assert fare.CHILD == 1\n"})
+    with Mesh(tmp_path, 3, start=False) as mesh:
+        def grade(node: Node) -> Any:
+            document = mesh.wait_same(node.submit(students, fields=[("tests", "tests.zip", "application/zip", tests)]))
+            assert {name: row["nota"] for name, row in document["projects"].items()} == {"eva": 20, "rui": 10}
+            return document
+
+        def older(document: Any) -> list[str]:
+            return [row["why"].split()[0] for row in document.get("remarks", ()) if "before 0.3.0" in row["why"]]
+
+        mesh[0].program = previous
+        stored = [grade(node) for node in mesh.start().nodes[:2]]
+        assert [older(document) for document in stored] == [[], [mesh[0].home]]
+        mesh.stop()
+        mesh[0].program = PROGRAM
+        mesh.start(mesh[0])
+        assert [mesh[0].evaluation(each["id"])["projects"] for each in stored] == [each["projects"] for each in stored]
+        assert older(grade(mesh.start()[0])) == []
+        again = mesh[0].request("POST", f"/evaluation/{stored[1]['id']}/rerun").json()
+        assert older(mesh.wait_same(again["id"])) == []
