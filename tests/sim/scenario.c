@@ -12,6 +12,7 @@ const struct scenario scenarios[] = {
     {"bundle", 4, play_bundle},   {"commits", 4, play_commits},   {"unwanted", 4, play_unwanted},
     {"past", 4, play_past},
     {"minority", 3, play_minority},
+    {"twins", 4, play_twins},
     {"rolling", 3, play_rolling},
     {"rolling-5", 5, play_rolling},
     {"repair", 3, play_repair},

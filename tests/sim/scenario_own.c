@@ -124,7 +124,7 @@ void play_lost_seal(struct sim *sim) { lose_votes(sim, damage_records); }
 
 void play_lost_log(struct sim *sim) { lose_votes(sim, damage_log); }
 
-/* ---- a provisional result --------------------------------------------------------------------- */
+/* ---- two results ------------------------------------------------------------------------------ */
 
 static bool is_final_at_n2(struct sim *sim, void *arg)
 {
@@ -142,6 +142,28 @@ void play_minority(struct sim *sim)
     if (scenario_until(sim, is_final_at_n1, eval, 120 * SIM_S, "n0 and n1 commit") &&
         scenario_until(sim, is_final_at_n2, eval, 180 * SIM_S, "n2 ends it alone"))
         scenario_end(sim);
+}
+
+/* Two halves of the mesh finish one request, each while the other is down. With two dates these are
+ * two requests, else two results. Either way all nodes must warn (I8, L1). */
+void play_twins(struct sim *sim)
+{
+    scenario_wait(sim, 3 * SIM_S);
+    struct sim_eval *eval = load_make(sim, 1);
+    sim->swarm.has_dates = sim->options.seed % 2;
+    for (unsigned half = 0; half <= 2; half += 2) {
+        for (unsigned n = 0; n < sim->node_count; n++)
+            if (sim->nodes[n].is_up)
+                node_crash(sim, n, NODE_KILLED);
+        node_boot(sim, half);
+        node_boot(sim, half + 1);
+        scenario_wait(sim, 20 * SIM_S);
+        load_submit(sim, eval, half);
+        if (!scenario_until(sim, half ? is_final_at_n2 : is_final_at_n1, eval, 120 * SIM_S,
+                            "a half commits"))
+            return;
+    }
+    scenario_end(sim);
 }
 
 /* ---- reading before claiming ----------------------------------------------------------------- */
