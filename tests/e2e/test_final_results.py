@@ -50,14 +50,14 @@ def client(node: Node, *words: str) -> str:
     return done.stdout + done.stderr
 
 
-def result_files(node: Node) -> list[Path]:
-    return list(Path(node.data).glob("evals/2*/*.json"))
+def result_files(node: Node, id: str) -> list[Path]:
+    return list(Path(node.data).glob(f"evals/2*/{id}.*.json"))
 
 
-def lose_result(node: Node) -> None:
-    """The stopped node loses its only result, and its operator acknowledges that."""
+def lose_result(node: Node, id: str) -> None:
+    """The stopped node loses a result, and its operator acknowledges that."""
     node.start().stop()  # The start removes the result from the log.
-    [file] = result_files(node)
+    [file] = result_files(node, id)
     file.unlink()
     client(node.start(), "acknowledge", "all")
     node.stop()
@@ -76,7 +76,7 @@ class Committed:
         self.finish(0, 1)
         self.outcomes = outcomes(mesh[0], self.id)
         assert kinds(mesh[0], self.id) == []
-        mesh.wait(lambda: result_files(mesh[1]), "the file of the result", AGREE_S)
+        mesh.wait(lambda: result_files(mesh[1], self.id), "the file of the result", AGREE_S)
         mesh.kill_all()
 
     def finish(self, *numbers: int) -> None:
@@ -116,8 +116,9 @@ def test_after_a_rollback_the_first_result_stays_with_a_warning(tmp_path: Path) 
 
 def test_a_node_never_votes_on_a_result_that_it_has_lost(tmp_path: Path) -> None:
     with Mesh(tmp_path, 3) as mesh:
+        mesh.wait_same(mesh[0].submit(coins()))  # An empty node would wait for the others.
         committed = Committed(mesh)
-        lose_result(mesh[1])
+        lose_result(mesh[1], committed.id)
         committed.finish(1, 2)
         assert kinds(mesh[2], committed.id) == ["provisional"]
         committed.check_that_it_stays([])
@@ -126,9 +127,9 @@ def test_a_node_never_votes_on_a_result_that_it_has_lost(tmp_path: Path) -> None
 def test_the_key_of_a_lost_result_gets_another_id(own_node: Node) -> None:
     upload = coins()
     first = own_node.submit(upload, headers=KEY)
-    own_node.wait_until(lambda: result_files(own_node), "the file of the result")
+    own_node.wait_until(lambda: result_files(own_node, first), "the file of the result")
     own_node.stop()
-    lose_result(own_node)
+    lose_result(own_node, first)
     second = own_node.start().submit(upload, headers=KEY)
     assert second != first and own_node.wait_done(second)["warnings"] == []
 
@@ -136,7 +137,7 @@ def test_the_key_of_a_lost_result_gets_another_id(own_node: Node) -> None:
 def test_an_assignment_names_the_provisional_marks(tmp_path: Path) -> None:
     gate = Gate()
     with mesh_with_tokens(tmp_path, 2) as mesh:
-        course = Course.create(mesh[0], STAFF, {"test_a.py": "def test_a():\n    import work\n"}, "Ana\nCy\n")
+        course = Course.create(mesh.start()[0], STAFF, {"test_a.py": "def test_a():\n    import work\n"}, "Ana\nCy\n")
         course.hand_in("Ana", {"work.py": "pass\n"})
         course.wait_marked()
         assert course.send("Cy", {"work.py": gate.script}).status == 202
