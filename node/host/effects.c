@@ -135,6 +135,14 @@ static void on_member(struct host *self, const struct mesh_effect *effect)
         host_write_peers(self);
 }
 
+static void on_stranger(const struct mesh_effect *effect)
+{
+    char addr[WIRE_ADDR_TEXT];
+    log_warn("stranger_ignored",
+             "address=%s node=%016" PRIx64 " is no member, and expects another node here",
+             wire_addr_format(&effect->addr, addr), effect->peer);
+}
+
 static void on_left(void *arg)
 {
     struct host *self = arg;
@@ -245,6 +253,9 @@ void host_do(struct host *self, const struct mesh_effect *effect)
         break;
     case MESH_MEMBER:
         on_member(self, effect);
+        break;
+    case MESH_STRANGER:
+        on_stranger(effect);
         break;
     case MESH_DRAINED:
         self->is_drained = true;

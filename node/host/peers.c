@@ -5,7 +5,9 @@
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
 
+#include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define PEERS_FILE_MAX 65536
@@ -18,14 +20,17 @@ void host_read_peers(const struct host *self, struct buf *out)
         buf_clear(out);
 }
 
+/* A line is "ADDRESS NODE". Earlier releases wrote only the address, which accepts any node. */
 void host_join_peers(struct host *self, const struct buf *peers)
 {
     owned_mem char *text = mem_strdup(buf_str(peers));
     char *rest = NULL;
     for (char *line = strtok_r(text, "\n", &rest); line; line = strtok_r(NULL, "\n", &rest)) {
         struct wire_addr addr;
-        if (wire_addr_parse(line, &addr))
-            host_feed(self, (struct mesh_event){.kind = MESH_JOIN, .addr = addr});
+        const char *address = strsep(&line, " ");
+        uint64_t node = line ? strtoull(line, NULL, 16) : 0;
+        if (wire_addr_parse(address, &addr))
+            host_feed(self, (struct mesh_event){.kind = MESH_JOIN, .addr = addr, .peer = node});
     }
 }
 
@@ -40,7 +45,8 @@ void host_write_peers(struct host *self)
         swim_at(swim, i, &view);
         if (!view.is_self && view.member.st != WIRE_STATE_LEFT &&
             !wire_member_is_worker(&view.member))
-            buf_printf(&text, "%s\n", wire_addr_format(&view.member.addr, addr));
+            buf_printf(&text, "%s %016" PRIx64 "\n", wire_addr_format(&view.member.addr, addr),
+                       id_node_short(&view.member.node));
     }
     if (self->peers && strcmp(self->peers, buf_str(&text)) == 0)
         return;

@@ -75,6 +75,20 @@ static enum catch_up_joins answer_of(const struct mesh *self, const struct join_
     return answer == CATCH_UP_JOINS_SILENT ? answer_in_family(self, name, 6) : answer;
 }
 
+static enum catch_up_joins answer_of_all(const struct mesh *self)
+{
+    enum catch_up_joins answer = CATCH_UP_JOINS_SELF;
+    for (size_t i = 0; i < self->config.join_count; i++)
+        answer = worse(answer, answer_of(self, &self->join_names[i]));
+    return answer;
+}
+
+bool joining_is_unused(const struct mesh *self)
+{
+    return swim_count(self->swim) == 1 && docs_root(self->config.docs, DOC_VERSION) == 0 &&
+           answer_of_all(self) == CATCH_UP_JOINS_SELF;
+}
+
 /* ---- the machine ----------------------------------------------------------------------------- */
 
 static void retry(struct mesh *self)
@@ -104,10 +118,8 @@ void joining_tell(struct mesh *self, struct catch_up_event event)
 
 void joining_tick(struct mesh *self)
 {
-    struct catch_up_event event = {.kind = CATCH_UP_TICK, .joins = CATCH_UP_JOINS_SELF};
     if (catch_up_state(self->catch_up) == CATCH_UP_DONE)
         return;
-    for (size_t i = 0; i < self->config.join_count; i++)
-        event.joins = worse(event.joins, answer_of(self, &self->join_names[i]));
-    joining_tell(self, event);
+    joining_tell(self,
+                 (struct catch_up_event){.kind = CATCH_UP_TICK, .joins = answer_of_all(self)});
 }

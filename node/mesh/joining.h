@@ -10,6 +10,10 @@ void joining_free(struct mesh *self);
 /* Takes MESH_RESOLVED. */
 void joining_resolved(struct mesh *self, const struct mesh_event *event);
 
+/* Says whether any mesh may adopt this node: it has no member and no document, and --join names no
+ * other node. A node that is still waiting for its --join would connect two meshes. */
+bool joining_is_unused(const struct mesh *self);
+
 /* Steps the machine; the time is filled in. */
 void joining_tell(struct mesh *self, struct catch_up_event event);
 

@@ -190,6 +190,11 @@ static void act(struct mesh *self, const struct swim_effect *effect)
     case SWIM_SHASH_DIFFERS:
         step_sync(self, (struct sync_event){.kind = SYNC_DIFFERS, .peer = effect->node});
         break;
+    case SWIM_STRANGER:
+        out = step_effect(self, MESH_STRANGER);
+        out->peer = effect->node;
+        out->addr = effect->addr;
+        break;
     case SWIM_LEFT_DONE:
         step_effect(self, MESH_GONE);
         break;

@@ -204,7 +204,8 @@ static void take(struct mesh *self, const struct mesh_event *event)
                                             .node = event->peer,
                                             .boot = event->boot,
                                             .addr = event->addr,
-                                            .bytes = bytes});
+                                            .bytes = bytes,
+                                            .is_unused = joining_is_unused(self)});
         break;
     case MESH_SEND_FAILED:
         step_swim(self, (struct swim_event){.kind = SWIM_SEND_FAILED, .addr = event->addr});
@@ -226,7 +227,8 @@ static void take(struct mesh *self, const struct mesh_event *event)
                                             .seq = (uint32_t)event->token});
         break;
     case MESH_JOIN:
-        step_swim(self, (struct swim_event){.kind = SWIM_JOIN_ADDRESS, .addr = event->addr});
+        step_swim(self, (struct swim_event){
+                            .kind = SWIM_JOIN_ADDRESS, .addr = event->addr, .node = event->peer});
         break;
     case MESH_RESOLVED:
         joining_resolved(self, event);

@@ -91,7 +91,7 @@ enum mesh_event_kind {
                          another node answers: say nothing. (Who only sees that something listens
                          would keep a member alive whose address a stranger has now) */
     MESH_UNREACHABLE, /* addr: the kernel says that nothing listens there */
-    MESH_JOIN,        /* addr: where others may be */
+    MESH_JOIN,        /* addr: where others may be; peer: the node to expect, 0 for any */
     MESH_RESOLVED,    /* addrs: MESH_JOIN for all addresses of the name number `token`; at least
                          one. The numbers below `join_count` are the values of --join */
 
@@ -214,6 +214,7 @@ enum mesh_effect_kind {
     MESH_WHOLE,   /* this store has all that any member has */
     MESH_CATCH_UP, /* mesh_catch_up() has changed */
     MESH_MEMBER,  /* peer, what: for logs and for remembering addresses */
+    MESH_STRANGER, /* peer, addr: as SWIM_STRANGER; for the log */
     MESH_DRAINED, /* nothing runs here, and other nodes have its roles and files */
     MESH_GONE,    /* the leave has been told: the process may end */
     MESH_EXIT,    /* reason: go at once, and do not come back without a person */

@@ -110,6 +110,7 @@ struct probe {
     uint64_t gen;
     struct wire_addr addr;
     struct wire_addr asker; /* RELAY */
+    uint64_t asker_node;
     uint64_t sent_ms;
     uint64_t sent_wall_ms; /* unlike `sent_ms`, not shifted after a pause */
     uint64_t next_ms; /* of the next stage */
@@ -127,6 +128,8 @@ struct probe {
 struct bootstrap {
     struct wire_addr addr;
     uint64_t node; /* who answered there last; 0 unknown */
+    uint64_t remembered; /* the same, but also from an earlier process */
+    bool accepts_any; /* an explicit join; otherwise pings name `remembered` */
     bool is_self;
 };
 
@@ -206,6 +209,7 @@ struct swim {
     uint64_t leave_end_ms; /* NEVER unless leaving */
     uint64_t pending_gen;  /* asked to be on disk; 0 none */
     uint64_t copy_told_ms;
+    uint64_t stranger_due_ms; /* no SWIM_STRANGER before this time */
     bool has_begun; /* nobody can be late for the first step */
     bool is_over;
 
@@ -332,7 +336,7 @@ void probe_order_add(struct swim *self, uint64_t node);
 void probe_eager(struct swim *self, struct member *member, uint32_t delay_ms, bool connects_first);
 void probe_candidate(struct swim *self, uint64_t node, const struct wire_addr *addr);
 void probe_contact(struct swim *self, uint64_t node, const struct wire_addr *addr);
-void probe_relay(struct swim *self, const struct wire_preq *preq, const struct wire_addr *asker);
+void probe_relay(struct swim *self, const struct wire_preq *preq, const struct swim_event *packet);
 void probe_ack(struct swim *self, const struct wire_ack *ack, uint64_t from);
 void probe_nack(struct swim *self, uint32_t seq);
 void probe_connected(struct swim *self, uint32_t seq);
@@ -354,9 +358,9 @@ void rumor_queue(struct swim *self, struct rumor *rumor); /* anew, if it was que
 void rumor_drop(struct swim *self, struct rumor *rumor);
 uint8_t rumor_limit(const struct swim *self);
 
-/* Sends a packet: `first` messages, what is said of the addressee (NULL: unknown), rumors, loads.
+/* Sends a packet: `first` messages, what is said of the addressee (0: any node), rumors, loads.
  * With nothing first, and nothing to tell, nothing is sent, and false is returned. */
-bool rumor_send(struct swim *self, const struct wire_addr *addr, const struct member *to,
+bool rumor_send(struct swim *self, const struct wire_addr *addr, uint64_t node,
                 const struct wire_msg *first, size_t first_count);
 void rumor_gossip(struct swim *self);
 
@@ -372,7 +376,13 @@ void exchange_frame(struct swim *self, uint64_t from, const struct wire_msg *msg
 
 /* ---- join.c ---------------------------------------------------------------------------------- */
 
-void join_address(struct swim *self, const struct wire_addr *addr);
+/* Says whether `node` is in the table, in any state, or is remembered at an address. */
+bool join_knows(const struct swim *self, uint64_t node);
+
+/* Says whether this node has or remembers any other member. */
+bool join_has_mesh(const struct swim *self);
+
+void join_address(struct swim *self, const struct wire_addr *addr, uint64_t node);
 void join_contact(struct swim *self);
 void join_is_self(struct swim *self, const struct wire_addr *addr);
 void join_answered(struct swim *self, const struct wire_addr *addr, uint64_t node);

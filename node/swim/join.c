@@ -12,9 +12,35 @@ static struct bootstrap *find(struct swim *self, const struct wire_addr *addr)
     return NULL;
 }
 
-void join_address(struct swim *self, const struct wire_addr *addr)
+bool join_knows(const struct swim *self, uint64_t node)
 {
-    if (!wire_addr_is_set(addr) || find(self, addr))
+    for (size_t i = 0; i < self->bootstrap_count; i++)
+        if (self->bootstraps[i].remembered == node)
+            return true;
+    return table_find(self, node) != NULL;
+}
+
+bool join_has_mesh(const struct swim *self)
+{
+    for (size_t i = 0; i < self->bootstrap_count; i++)
+        if (self->bootstraps[i].remembered != 0)
+            return true;
+    return self->member_count > 1;
+}
+
+static void contact(struct swim *self, const struct bootstrap *bootstrap)
+{
+    probe_contact(self, bootstrap->accepts_any ? 0 : bootstrap->remembered, &bootstrap->addr);
+}
+
+void join_address(struct swim *self, const struct wire_addr *addr, uint64_t node)
+{
+    struct bootstrap *known = find(self, addr);
+    if (known && node == 0)
+        known->accepts_any = true;
+    else if (known)
+        known->remembered = node;
+    if (!wire_addr_is_set(addr) || known)
         return;
     if (self->bootstrap_count == SWIM_ADDRESSES_MAX) {
         self->stats.dropped++;
@@ -22,7 +48,10 @@ void join_address(struct swim *self, const struct wire_addr *addr)
     }
     bool is_self = wire_addr_compare(addr, &self->me->record.addr) == 0;
     self->bootstraps[self->bootstrap_count++] =
-        (struct bootstrap){.addr = *addr, .is_self = is_self};
+        (struct bootstrap){.addr = *addr,
+                           .remembered = node,
+                           .accepts_any = node == 0,
+                           .is_self = is_self};
     join_alone(self);
     if (self->join_ms != NEVER && !is_self) { /* do not wait for what an earlier one waits for */
         self->join_ms = self->now_ms;
@@ -41,7 +70,7 @@ void join_answered(struct swim *self, const struct wire_addr *addr, uint64_t nod
 {
     struct bootstrap *bootstrap = find(self, addr);
     if (bootstrap)
-        bootstrap->node = node;
+        bootstrap->node = bootstrap->remembered = node;
     for (size_t i = 0; i < self->ghost_count; i++)
         if (wire_addr_compare(&self->ghosts[i].addr, addr) == 0)
             self->ghosts[i--] = self->ghosts[--self->ghost_count];
@@ -78,7 +107,7 @@ void join_contact(struct swim *self)
 {
     for (size_t i = 0; i < self->bootstrap_count; i++)
         if (is_missing(self, &self->bootstraps[i]))
-            probe_contact(self, 0, &self->bootstraps[i].addr);
+            contact(self, &self->bootstraps[i]);
 }
 
 /* ---- joining --------------------------------------------------------------------------------- */
@@ -103,7 +132,7 @@ static void join(struct swim *self)
         self->bootstrap_at = (self->bootstrap_at + 1) % self->bootstrap_count;
         if (bootstrap->is_self)
             continue;
-        probe_contact(self, 0, &bootstrap->addr);
+        contact(self, bootstrap);
         asked++;
     }
     self->join_ms = self->now_ms + self->join_wait_ms;
@@ -140,7 +169,7 @@ static void heal_nth(struct swim *self, size_t n)
     }
     for (size_t i = 0; i < self->bootstrap_count; i++) {
         if (is_missing(self, &self->bootstraps[i]) && n-- == 0) {
-            probe_contact(self, 0, &self->bootstraps[i].addr);
+            contact(self, &self->bootstraps[i]);
             return;
         }
     }

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #define REPLIES_MAX 8 /* of one packet: ACKs */
+#define STRANGER_MS 60000
 
 /* What one packet asks of us; answered when all of it was heard, so that the answer knows it. */
 struct heard {
@@ -21,7 +22,7 @@ static void tell_copy(struct swim *self, const struct swim_event *event, const s
     self->copy_told_ms = self->now_ms ? self->now_ms : 1;
     struct wire_msg alive = {.kind = WIRE_ALIVE, .alive = newer->record};
     alive.alive.st = WIRE_STATE_ALIVE;
-    rumor_send(self, &event->addr, NULL, &alive, 1);
+    rumor_send(self, &event->addr, 0, &alive, 1);
 }
 
 static void hear_news(struct swim *self, uint64_t node, const struct wire_msg *msg)
@@ -56,7 +57,7 @@ static void hear_message(struct swim *self, struct heard *heard, struct wire_msg
         break;
     case WIRE_PREQ:
         if (msg->preq.target != self->me->node && !swim_leaving(self))
-            probe_relay(self, &msg->preq, &event->addr);
+            probe_relay(self, &msg->preq, event);
         break;
     case WIRE_ALIVE:
         merge_alive(self, &msg->alive,
@@ -103,7 +104,7 @@ static bool hear_messages(struct swim *self, struct heard *heard, struct wire_pa
     return true;
 }
 
-static void answer_pings(struct swim *self, const struct heard *heard, const struct member *from)
+static void answer_pings(struct swim *self, const struct heard *heard)
 {
     for (size_t i = 0; i < heard->ping_count; i++) {
         struct wire_msg answer[2] = {
@@ -112,7 +113,7 @@ static void answer_pings(struct swim *self, const struct heard *heard, const str
         };
         answer[1].alive.st = WIRE_STATE_ALIVE;
         bool asks = heard->pings[i].target == 0 && !swim_leaving(self);
-        rumor_send(self, &heard->event->addr, from, answer, asks ? 2 : 1);
+        rumor_send(self, &heard->event->addr, heard->event->node, answer, asks ? 2 : 1);
     }
 }
 
@@ -172,6 +173,36 @@ static void hear_echo(struct swim *self, struct wire_packet_reader *reader)
     }
 }
 
+/* Returns the node that the first message of a packet names as its receiver, or 0. */
+static uint64_t addressee_of(struct wire_packet_reader reader)
+{
+    owned_wire_msg msg = {0};
+    if (wire_packet_next(&reader, &msg, NULL) <= 0)
+        return 0;
+    return msg.kind == WIRE_TO ? msg.to.node : msg.kind == WIRE_PING ? msg.ping.target : 0;
+}
+
+/* Hearing such a packet would merge two meshes. A node without a mesh has nothing to merge, and is
+ * probably the replacement of the expected one. */
+static bool is_from_stranger(const struct swim *self, const struct swim_event *event,
+                             const struct wire_packet_reader *reader)
+{
+    if (join_knows(self, event->node) || (event->is_unused && !join_has_mesh(self)))
+        return false;
+    uint64_t expected = addressee_of(*reader);
+    return expected != 0 && expected != self->me->node;
+}
+
+static void report_stranger(struct swim *self, const struct swim_event *event)
+{
+    if (self->now_ms < self->stranger_due_ms)
+        return;
+    self->stranger_due_ms = self->now_ms + STRANGER_MS;
+    struct swim_effect *effect = swim_effect_add(self, SWIM_STRANGER);
+    effect->node = event->node;
+    effect->addr = event->addr;
+}
+
 void packet_hear(struct swim *self, const struct swim_event *event)
 {
     struct heard heard = {.event = event};
@@ -191,10 +222,14 @@ void packet_hear(struct swim *self, const struct swim_event *event)
         hear_messages(self, &heard, &reader);
         return;
     }
+    if (is_from_stranger(self, event, &reader)) {
+        report_stranger(self, event);
+        return;
+    }
     if (!hear_messages(self, &heard, &reader))
         return;
     struct member *from = table_find(self, event->node);
-    answer_pings(self, &heard, from);
+    answer_pings(self, &heard);
     if (from)
         note_sender(self, from, &heard);
     else if (!heard.is_answer) /* one whose answer tells nothing is not asked in circles */

@@ -61,8 +61,7 @@ static void send_ping(struct swim *self, struct probe *probe)
     };
     probe->sent_ms = self->now_ms;
     probe->sent_wall_ms = self->wall_ms;
-    const struct member *to = probe->node ? table_find(self, probe->node) : NULL;
-    rumor_send(self, &probe->addr, to, first, probe->kind == PROBE_CONTACT ? 2 : 1);
+    rumor_send(self, &probe->addr, probe->node, first, probe->kind == PROBE_CONTACT ? 2 : 1);
 }
 
 static void send_connect(struct swim *self, const struct probe *probe)
@@ -93,7 +92,7 @@ static void go_indirect(struct swim *self, struct probe *probe)
     struct wire_msg preq = {
         .kind = WIRE_PREQ, .preq = {.seq = probe->seq, .target = probe->node, .addr = probe->addr}};
     for (size_t i = 0; i < count; i++)
-        rumor_send(self, &relays[i]->record.addr, relays[i], &preq, 1);
+        rumor_send(self, &relays[i]->record.addr, relays[i]->node, &preq, 1);
     probe->relays = (uint8_t)count;
     if (!probe->connects_first)
         send_connect(self, probe);
@@ -186,7 +185,8 @@ static struct probe *ask(struct swim *self, enum probe_kind kind, uint64_t node,
     for (size_t i = 0; i < self->probe_count; i++) {
         const struct probe *other = &self->probes[i];
         asks += other->kind == kind;
-        if (other->kind == kind && wire_addr_compare(&other->addr, addr) == 0)
+        if (other->kind == kind && other->node == node &&
+            wire_addr_compare(&other->addr, addr) == 0)
             return NULL;
     }
     struct probe *probe = asks < ASKS_MAX ? add(self, kind, node, addr) : NULL;
@@ -217,12 +217,13 @@ void probe_buddy(struct swim *self, struct member *member)
     probe_candidate(self, member->node, &member->record.addr);
 }
 
-void probe_relay(struct swim *self, const struct wire_preq *preq, const struct wire_addr *asker)
+void probe_relay(struct swim *self, const struct wire_preq *preq, const struct swim_event *packet)
 {
     struct probe *probe = add(self, PROBE_RELAY, preq->target, &preq->addr);
     if (!probe)
         return;
-    probe->asker = *asker;
+    probe->asker = packet->addr;
+    probe->asker_node = packet->node;
     probe->asker_seq = preq->seq;
     probe->end_ms = self->now_ms + 4 * self->timing.rto_max_ms;
     go_direct(self, probe);
@@ -234,7 +235,7 @@ void probe_relay(struct swim *self, const struct wire_preq *preq, const struct w
 static void answer_asker(struct swim *self, const struct probe *probe, enum wire_kind kind)
 {
     struct wire_msg answer = {.kind = kind, .ack = {.seq = probe->asker_seq}};
-    rumor_send(self, &probe->asker, NULL, &answer, 1);
+    rumor_send(self, &probe->asker, probe->asker_node, &answer, 1);
 }
 
 static void succeed(struct swim *self, struct probe *probe)

@@ -179,16 +179,30 @@ static struct wire_packet_head head_of(const struct swim *self, const struct mem
     return head;
 }
 
-bool rumor_send(struct swim *self, const struct wire_addr *addr, const struct member *to,
+/* Any packet could introduce us to a node of another mesh that has taken over the address. The two
+ * packets of an idle mesh need no TO: a probe has its target, and a bare ACK introduces no node. */
+static bool needs_to(const struct swim *self, const struct wire_msg *first, size_t first_count)
+{
+    if (first_count != 1)
+        return true;
+    if (first->kind == WIRE_PING)
+        return first->ping.target == 0;
+    return first->kind != WIRE_ACK || self->rumors.count > 0;
+}
+
+bool rumor_send(struct swim *self, const struct wire_addr *addr, uint64_t node,
                 const struct wire_msg *first, size_t first_count)
 {
     if (first_count == 0 && self->rumors.count == 0)
         return false;
+    const struct member *to = node ? table_find(self, node) : NULL;
     self->packets = mem_grow(self->packets, &self->packet_capacity, self->packet_count + 1,
                              sizeof(*self->packets));
     struct wire_packet *packet = &self->packets[self->packet_count];
     struct wire_packet_head head = head_of(self, to);
     wire_packet_init(packet, &head, WIRE_PACKET_BODY);
+    if (node && needs_to(self, first, first_count))
+        wire_packet_add(packet, &(struct wire_msg){.kind = WIRE_TO, .to = {node}});
     for (size_t i = 0; i < first_count; i++)
         wire_packet_add(packet, &first[i]);
     pack_buddy(packet, to);
@@ -222,7 +236,7 @@ void rumor_gossip(struct swim *self)
     for (size_t i = 0; i < count; i++) {
         self->burst = ++self->bursts;
         uint32_t packets = self->rumors.count > BACKLOG_COUNT / 3 ? self->timing.burst : 1;
-        while (packets-- > 0 && rumor_send(self, &peers[i]->record.addr, peers[i], NULL, 0))
+        while (packets-- > 0 && rumor_send(self, &peers[i]->record.addr, peers[i]->node, NULL, 0))
             continue;
     }
     self->burst = 0;

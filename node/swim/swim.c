@@ -235,7 +235,7 @@ static void take(struct swim *self, const struct swim_event *event)
         on_link_lost(self, event->node);
         break;
     case SWIM_JOIN_ADDRESS:
-        join_address(self, &event->addr);
+        join_address(self, &event->addr, event->node);
         break;
     case SWIM_CONTACT:
         join_contact(self);

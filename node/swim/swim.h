@@ -128,7 +128,8 @@ enum swim_event_kind {
     SWIM_UNREACHABLE, /* ICMP says that nothing takes datagrams at `addr`: a stream is tried now */
     SWIM_SEND_FAILED, /* a datagram to `addr` could not be sent: counted, it is an unanswered one */
     SWIM_LINK_LOST,   /* the stream of `node` ended without a BYE */
-    SWIM_JOIN_ADDRESS,  /* `addr` is one of those to join through; may come again */
+    SWIM_JOIN_ADDRESS,  /* `addr` is one of those to join through; may come again. `node`: the
+                           member that an earlier process knew there; 0 accepts any node */
     SWIM_CONTACT,       /* ping now each of those addresses that has no live member */
     SWIM_LEAVE,         /* begin to leave; SWIM_LEFT_DONE when told */
     SWIM_GEN_PERSISTED, /* `gen` of SWIM_PERSIST_GEN is on disk */
@@ -153,6 +154,7 @@ struct swim_event {
     const struct wire_msg *msg;
     const struct wire_member *member;
     struct wire_load load;
+    bool is_unused; /* SWIM_PACKET: this node stores nothing, and was told to join no other */
 };
 
 /* ---- what to do ------------------------------------------------------------------------------ */
@@ -167,6 +169,8 @@ enum swim_effect_kind {
     SWIM_TOLD,        /* `msg` (WORK or FENCE) came as news: once for each */
     SWIM_SHASH_DIFFERS, /* the store of `node` differs from ours since `since_ms`; at most once a
                            second for each node, while packets come */
+    SWIM_STRANGER,      /* a packet of `node` at `addr` was ignored: it is no member, and expects
+                           another node here. At most once a minute */
     SWIM_LEFT_DONE,     /* all were told, or time is up: close streams with BYE and exit */
     SWIM_EXIT,          /* this node must not go on: end with code 78 and the words of `exit` */
 };

@@ -59,6 +59,7 @@ enum wire_kind {
     WIRE_LOAD = 9,
     WIRE_WORK = 10,
     WIRE_FENCE = 11,
+    WIRE_TO = 12,
 
     /* On streams. */
     WIRE_HELLO = 40,
@@ -175,9 +176,13 @@ struct wire_tag { /* one member */
 
 /* ---- datagrams ------------------------------------------------------------------------------- */
 
+struct wire_to { /* the first message of a datagram */
+    uint64_t node; /* that the sender expects at this address */
+};
+
 struct wire_ping {
     uint32_t seq;
-    uint64_t target; /* 0: whoever listens there (heal, join) */
+    uint64_t target; /* 0: the receiver also replies with its ALIVE (heal, join) */
 };
 
 struct wire_ack { /* also NACK */
@@ -619,6 +624,7 @@ struct wire_msg {
         struct wire_load load;
         struct wire_work work;
         struct wire_fence_news fence;
+        struct wire_to to;
         struct wire_hello hello;
         struct wire_bye bye;
         struct wire_error error; /* ERR */

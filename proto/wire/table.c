@@ -131,6 +131,7 @@ PART_SHAPE(attempt, wire_attempt, WORK_IDS(wire_attempt), ID(wire_attempt, node)
 PART_SHAPE(clone, wire_clone, U32(wire_clone, p), U8(wire_clone, phase), U64(wire_clone, bytes),
            U32(wire_clone, objects), U16(wire_clone, tries));
 
+FIELDS(to, ID(wire_to, node));
 FIELDS(ping, U32(wire_ping, seq), TARGET(wire_ping, target));
 FIELDS(ack, U32(wire_ack, seq), U64(wire_ack, wall_ms));
 FIELDS(preq, U32(wire_preq, seq), ID(wire_preq, target), ADDR(wire_preq, addr));
@@ -253,6 +254,7 @@ static const struct shape shapes[] = {
     MESSAGE(LOAD, wire_load, load, 3),
     MESSAGE(WORK, wire_work, work, 3),
     MESSAGE(FENCE, wire_fence_news, fence_news, 3),
+    MESSAGE(TO, wire_to, to, 1),
     MESSAGE(HELLO, wire_hello, hello, 4),
     MESSAGE(BYE, wire_bye, bye, 0),
     MESSAGE(ERR, wire_error, error, 2),

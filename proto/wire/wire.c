@@ -6,7 +6,7 @@
 
 bool wire_kind_is_datagram(enum wire_kind kind)
 {
-    return kind != WIRE_UNKNOWN && kind <= WIRE_FENCE;
+    return kind != WIRE_UNKNOWN && kind <= WIRE_TO;
 }
 
 void wire_encode(const struct wire_msg *msg, struct buf *out)

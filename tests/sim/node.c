@@ -363,6 +363,8 @@ static void do_effect(struct sim *self, struct sim_node *node, const struct mesh
     case MESH_MEMBER:
         member_effect(self, node, effect);
         return;
+    case MESH_STRANGER:
+        return;
     case MESH_EXIT:
         check_violation(self, "I13", "%s was told to go: %s", node->label,
                         effect->reason ? effect->reason : "-");

@@ -49,6 +49,7 @@ static size_t change_count, change_capacity;
 static struct swim_effect last; /* of the kinds that come alone */
 static size_t kinds[SWIM_EXIT + 1];
 static uint64_t packets;
+static size_t named[256]; /* packets to a member that begin with a TO for it; not in `said` */
 static size_t longest;    /* body of a datagram */
 static bool answers[256]; /* member ACKs what it is pinged with */
 static bool refuses[256]; /* connections to it are refused at once */
@@ -149,7 +150,10 @@ static inline void keep_packet(const struct swim_effect *effect)
     packets++;
     longest = effect->bytes.len > longest ? effect->bytes.len : longest;
     while (wire_packet_next(&reader, &msg, NULL) > 0) {
-        keep_message(&msg, to);
+        if (msg.kind == WIRE_TO)
+            named[to & 255] += msg.to.node == id_of(to);
+        else
+            keep_message(&msg, to);
         wire_msg_fini(&msg);
     }
 }
@@ -271,6 +275,7 @@ static inline void forget(void)
 {
     said_count = 0;
     change_count = 0;
+    memset(named, 0, sizeof(named));
     memset(kinds, 0, sizeof(kinds));
 }
 

@@ -339,6 +339,58 @@ static void the_dead_are_pinged_for_ever(void **unused)
             break;
         }
     assert_true(count_said(WIRE_DEAD, 3) >= 110);
+    assert_int_equal(named[3], pings_to(3));
+}
+
+static void only_an_explicit_join_accepts_any_node(void **unused)
+{
+    (void)unused;
+    start(SWIM_TIMING, 1, 0);
+    step((struct swim_event){.kind = SWIM_JOIN_ADDRESS, .addr = addr_of(1), .node = id_of(1)});
+    assert_int_equal(named[1], 1);
+    join_through(1);
+    forget();
+    wait_ms(20000);
+    assert_true(pings_to(1) > 0);
+    assert_int_equal(named[1], 0);
+}
+
+static void gossip_names_its_receiver(void **unused)
+{
+    (void)unused;
+    given_members(3);
+    tell_alive(1, 1, 100, 1);
+    wait_ms(200);
+    assert_true(named[2] > 0);
+}
+
+static void introduce(uint32_t from, uint32_t expected)
+{
+    struct wire_packet packet = packet_from(from);
+    wire_packet_add(&packet, &(struct wire_msg){.kind = WIRE_TO, .to = {id_of(expected)}});
+    wire_packet_add(&packet,
+                    &(struct wire_msg){.kind = WIRE_ALIVE, .alive = record_of(from, 100, 0)});
+    deliver(from, &packet);
+}
+
+static void a_stranger_that_expects_another_node_is_ignored(void **unused)
+{
+    (void)unused;
+    given_members(2);
+    step((struct swim_event){.kind = SWIM_JOIN_ADDRESS, .addr = addr_of(5), .node = id_of(6)});
+    introduce(1, 7); /* a member looks for our predecessor */
+    introduce(6, 7); /* so does a remembered one, from a new address */
+    assert_int_equal(state_of(6), WIRE_STATE_ALIVE);
+    assert_int_equal(kinds[SWIM_STRANGER], 0);
+
+    introduce(9, 7);
+    tell(9, (struct wire_msg){.kind = WIRE_PING, .ping = {.seq = 1, .target = id_of(7)}});
+    assert_int_equal(state_of(9), -1);
+    assert_int_equal(pings_to(9), 0);
+    assert_int_equal(kinds[SWIM_STRANGER], 1);
+    assert_int_equal(last.node, id_of(9));
+    introduce(9, 0);
+    assert_int_equal(state_of(9), WIRE_STATE_ALIVE);
 }
 
 static void a_large_mesh_pings_its_dead_no_more_often(void **unused)
@@ -462,6 +514,9 @@ int main(void)
         row(an_older_record_is_answered_with_ours_and_a_need_is_met),
         row(stores_that_differ_are_told_at_a_measured_pace),
         row(the_dead_are_pinged_for_ever),
+        row(only_an_explicit_join_accepts_any_node),
+        row(gossip_names_its_receiver),
+        row(a_stranger_that_expects_another_node_is_ignored),
         row(a_large_mesh_pings_its_dead_no_more_often),
         row(missing_addresses_are_pinged_for_ever),
         row(a_revenant_is_given_the_table_at_once),
