@@ -1,6 +1,7 @@
 #include "node/store/backup.h"
 
 #include "node/store/ext.h"
+#include "node/store/needed_bases.h"
 #include "node/store/records.h"
 #include "node/store/segments.h"
 #include "proto/base/file.h"
@@ -22,6 +23,8 @@ struct copy {
     struct audit audit; /* of the source */
     const char *to;
     struct records records;
+    struct needed_bases bases;
+    struct id_set results, expired; /* the evaluations with such a file in the source */
     size_t files;
     uint64_t bytes;
 };
@@ -30,6 +33,9 @@ static void copy_fini(struct copy *self)
 {
     audit_fini(&self->audit);
     records_fini(&self->records);
+    needed_bases_fini(&self->bases);
+    id_set_fini(&self->results);
+    id_set_fini(&self->expired);
 }
 #define owned_copy __attribute__((cleanup(copy_fini))) struct copy
 
@@ -77,7 +83,23 @@ static bool is_left_out(const char *ext)
     return ext && (strcmp(ext, STORE_EXT_SECRET) == 0 || strcmp(ext, STORE_EXT_PARCEL) == 0);
 }
 
-/* The tombstone of an expired evaluation has the name of the result, but another size. */
+static bool is_expiry(const struct walk_content *content)
+{
+    return content->doc && doc_is_gone(content->doc) && !doc_is_purged(content->doc);
+}
+
+/* A file is named by its content, so different results of one evaluation are saved side by side,
+ * and the restored node merges them as a mesh does. Only the tombstone of an expired result has the
+ * name of another file, that result. A damaged file that is larger than the tombstone may be the
+ * last copy of the marks. */
+static bool replaces(const struct walk_content *ours, const struct walk_content *saved,
+                     bool is_saved_sound)
+{
+    if (is_expiry(ours))
+        return !is_saved_sound && saved->bytes <= ours->bytes;
+    return !is_saved_sound || is_expiry(saved);
+}
+
 static int on_file(void *arg, const struct walk_file *file, const struct walk_content *content,
                    struct err *err)
 {
@@ -88,14 +110,21 @@ static int on_file(void *arg, const struct walk_file *file, const struct walk_co
     }
     if (is_left_out(file->ext))
         return 0;
+    if (content->doc) {
+        needed_bases_add(&self->bases, content->doc);
+        id_set_add(is_expiry(content) ? &self->expired : &self->results, file->id);
+    }
     owned_mem char *path = mem_printf("%s/%s", self->to, file->name);
     owned_walk_content there = {0};
     struct err why = ERR_INIT;
     struct walk_file target = *file;
     target.path = path;
     int rc = walk_verify(&target, &there, &why);
-    if (rc == 0 && there.bytes == content->bytes)
+    if (!replaces(content, &there, rc == 0)) {
+        if (rc)
+            audit_fault(&self->audit, &why);
         return 0;
+    }
     if (copy_file(file->path, path, err))
         return err->code;
     if (rc == ERR_CORRUPT)
@@ -221,10 +250,34 @@ int backup_save(const char *data, const char *folder, audit_progress_fn *progres
     if (file_make_dirs(folder, 0700, err) || write_format(folder, err) || copy_files(&copy, err) ||
         update_records(&copy, records, err))
         return err->code;
+    for (size_t i = 0; i < copy.records.count; i++)
+        needed_bases_add(&copy.bases, copy.records.docs[i]);
+    needed_bases_check(&copy.bases, &copy.audit, folder);
     return conclude(&copy, "saved", err);
 }
 
 /* ---- restoring ------------------------------------------------------------------------------- */
+
+/* A document may have changed between its backup and its expiry. Its tombstone then has another
+ * name than the saved result, and would still replace it when the node merges the two. */
+static int remove_expiries(struct copy *self, struct err *err)
+{
+    owned_walk walk = {.root = self->to, .first = WALK_RESULT, .last = WALK_RESULT};
+    struct walk_file file;
+    int rc;
+    id_set_sort(&self->results);
+    id_set_sort(&self->expired);
+    while ((rc = walk_next(&walk, &file, err)) > 0) {
+        if (!id_set_has(&self->expired, file.id) || !id_set_has(&self->results, file.id))
+            continue;
+        owned_walk_content content = {0};
+        if (walk_verify(&file, &content, err))
+            return err->code;
+        if (is_expiry(&content) && unlink(file.path))
+            return err_set(err, ERR_IO, "remove %s: %m", file.path);
+    }
+    return rc;
+}
 
 int backup_restore(const char *data, const char *folder, audit_progress_fn *progress,
                    struct buf *said, struct err *err)
@@ -239,7 +292,7 @@ int backup_restore(const char *data, const char *folder, audit_progress_fn *prog
     if (node)
         return err_set(err, ERR_CONFLICT,
                        "%s has the data of a node: restore into a new folder with --data", data);
-    if (copy_files(&copy, err) || write_records(&copy, log, err))
+    if (copy_files(&copy, err) || remove_expiries(&copy, err) || write_records(&copy, log, err))
         return err->code;
     return conclude(&copy, "restored", err);
 }

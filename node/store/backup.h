@@ -14,6 +14,7 @@
 #include "node/store/audit.h"
 
 /* Adds the sound files and records of a node's data folder, and replaces damaged copies of them.
+ * A saved result stays when it expires. A patch without its base is a fault (needed_bases.h).
  * Appends a line for each fault and a summary to `said`. Errors: ERR_CORRUPT there were faults, but
  * the rest is copied; ERR_NOT_FOUND no node has been there, ERR_IO, ERR_BUSY it changes all the
  * time. */

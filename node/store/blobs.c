@@ -9,12 +9,17 @@
 #include <string.h>
 #include <sys/stat.h>
 
-char *store_blob_path(const struct store *self, const struct hash *hash, const char *ext)
+char *store_blob_path_in(const char *dir, const struct hash *hash, const char *ext)
 {
     char hex[HASH_HEX];
     assert(strlen(ext) <= STORE_EXT_MAX && !strchr(ext, '/'));
     hash_hex(hash, hex);
-    return mem_printf("%s/blobs/%.2s/%s%s%s", self->dir, hex, hex, *ext ? "." : "", ext);
+    return mem_printf("%s/blobs/%.2s/%s%s%s", dir, hex, hex, *ext ? "." : "", ext);
+}
+
+char *store_blob_path(const struct store *self, const struct hash *hash, const char *ext)
+{
+    return store_blob_path_in(self->dir, hash, ext);
 }
 
 bool store_has_blob(const struct store *self, const struct hash *hash, const char *ext)

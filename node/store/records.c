@@ -20,8 +20,7 @@ void records_fini(struct records *self)
     buf_fini(&self->text);
 }
 
-/* Returns whether the delta has changed its document. */
-static bool join(struct records *self, const struct delta *delta)
+bool records_join(struct records *self, const struct delta *delta)
 {
     struct err err = ERR_INIT;
     unsigned changed = 0;
@@ -31,6 +30,13 @@ static bool join(struct records *self, const struct delta *delta)
         self->docs = byid_add(self->docs, &self->count, &self->room, doc);
     }
     return doc_apply(doc, delta, &changed, &err) == 0 && changed;
+}
+
+static bool is_expiry(struct delta delta)
+{
+    const struct doc_past *past = delta.past;
+    delta.past = NULL;
+    return past && past->digest != DOC_PURGED && delta_is_empty(&delta);
 }
 
 static bool is_wanted(struct records *self, const char *json, size_t len,
@@ -48,7 +54,7 @@ static bool is_wanted(struct records *self, const char *json, size_t len,
     } else if (delta_decode(json, len, &delta, &err) == 0) {
         bool is_deletion = delta.past && delta.past->digest == DOC_PURGED;
         bool is_filed = filed && !is_deletion && id_set_has(filed->results, delta.id);
-        return !is_filed && join(self, &delta);
+        return !is_filed && !is_expiry(delta) && records_join(self, &delta);
     }
     return !memmem(buf_str(&self->text), self->text.len, json, len);
 }

@@ -15,13 +15,17 @@ struct records {
 
 void records_fini(struct records *self);
 
+/* Joins a delta into `docs`, and leaves `text` alone. Returns whether its document has changed. */
+bool records_join(struct records *self, const struct delta *delta);
+
 /* The content that has files of its own, and needs no records. Both sets are sorted. */
 struct records_filed {
     const struct id_set *results, *blobs;
 };
 
 /* Adds each sound line of `text` that says something new, or that this release cannot read. Leaves
- * out the content of `filed`, which may be NULL, but never a deletion. */
+ * out the content of `filed`, which may be NULL, but never a deletion. Also leaves out records of
+ * expiry, which are the decision of one node and would apply to the results of all. */
 void records_add(struct records *self, const struct buf *text, const struct records_filed *filed);
 
 #endif

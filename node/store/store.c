@@ -105,7 +105,7 @@ static int open_store(struct store *self, const struct store_options *options, s
     if (compact)
         compact_at_start(self);
     durations_load(self);
-    store_load_evicted(self);
+    self->evicted_s = store_read_evicted(self->dir);
     self->disk = disk_start(options->base, &self->log, err);
     return self->disk ? store_start_checks(self, options->base, err) : err->code;
 }

@@ -97,11 +97,9 @@ bool store_has_any_blob(const struct store *self, const struct hash *blob)
 
 static bool has_blob(void *arg, const struct hash *blob) { return store_has_any_blob(arg, blob); }
 
-/* A request is dated a moment after its sources were stored, and files have whole seconds. */
 static uint64_t evicted_ms(void *arg)
 {
-    int64_t used_s = ((const struct store *)arg)->evicted_s;
-    return used_s > 0 ? (uint64_t)(used_s + 2) * 1000 : 0;
+    return store_evicted_before_ms(((const struct store *)arg)->evicted_s);
 }
 
 static enum docs_loss loss(void *arg, uint64_t id, uint64_t created_ms)

@@ -100,9 +100,17 @@ int store_join(struct store *self, const struct delta *delta, unsigned *changed,
 bool store_is_going(const struct store *self, const struct hash *hash);
 
 /* survey.c: reads `evicted_s` from the date of DIR/EVICTED. */
-void store_load_evicted(struct store *self);
+int64_t store_read_evicted(const char *dir);
+
+/* Evaluations created before this time may lack evicted files. A request is dated a moment after
+ * its sources were stored, and files have whole seconds. */
+static inline uint64_t store_evicted_before_ms(int64_t evicted_s)
+{
+    return evicted_s > 0 ? (uint64_t)(evicted_s + 2) * 1000 : 0;
+}
 
 /* blobs.c: returns the path where the blob is or would be. Owned text. */
+char *store_blob_path_in(const char *dir, const struct hash *hash, const char *ext);
 char *store_blob_path(const struct store *self, const struct hash *hash, const char *ext);
 
 /* blob_check.c: starts and stops the threads that verify blobs, while the disk thread runs. */

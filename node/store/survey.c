@@ -249,19 +249,19 @@ struct drop_job {
 };
 
 /* The file is empty and says it by its date, so that a full disk can store it. */
-static char *evicted_path(const struct store *self) { return mem_printf("%s/EVICTED", self->dir); }
+static char *evicted_path(const char *dir) { return mem_printf("%s/EVICTED", dir); }
 
-void store_load_evicted(struct store *self)
+int64_t store_read_evicted(const char *dir)
 {
-    owned_mem char *path = evicted_path(self);
+    owned_mem char *path = evicted_path(dir);
     struct stat st;
-    self->evicted_s = stat(path, &st) == 0 ? st.st_mtime : 0;
+    return stat(path, &st) == 0 ? st.st_mtime : 0;
 }
 
 /* If this fails, files may be copied here again after a restart, and evicted again. */
 static void save_evicted(const struct store *store, int64_t used_s)
 {
-    owned_mem char *path = evicted_path(store);
+    owned_mem char *path = evicted_path(store->dir);
     owned_fd int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd >= 0)
         (void)futimens(fd, (const struct timespec[]){{.tv_sec = used_s}, {.tv_sec = used_s}});

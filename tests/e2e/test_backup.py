@@ -64,6 +64,19 @@ def test_a_mesh_from_its_backup(tmp_path: Path) -> None:
             newer.wait_until(lambda: newer.get(f"/evaluation/{done}").status == 200, "the result to come")
 
 
+def test_a_saved_result_outlasts_its_expiry(tmp_path: Path) -> None:
+    folder = tmp_path / "backup"
+    with Node(tmp_path / "old", is_warm=True) as node:
+        before = node.wait_done(node.submit(a_class()))
+    save(node, folder)
+    with Node(tmp_path / "old", "--keep", "1s") as node:
+        node.wait_until(lambda: "eval_let_go" in node.tail(), "the result to expire")
+    save(node, folder)
+    assert command("restore", "--data", str(tmp_path / "new/data"), str(folder)).returncode == 0
+    with Node(tmp_path / "new", is_warm=True) as node:
+        assert node.evaluation(before["id"])["projects"] == before["projects"]
+
+
 def test_what_is_refused(tmp_path: Path) -> None:
     with Node(tmp_path / "a", is_warm=True) as node:
         nothing = command("backup", "--data", str(tmp_path), str(tmp_path / "b"))

@@ -292,6 +292,20 @@ def test_intake_checks_the_whole_tree_without_the_content_of_the_base(tmp_path: 
     assert "damaged" in take("new", {f"data/{n}": b"" for n in range(9)}, "--listed-base", base)
 
 
+@pytest.mark.ci
+def test_a_backup_fails_without_the_base_of_a_patch(tmp_path: Path) -> None:
+    with Node(tmp_path, is_warm=True) as node:
+        patched = edit(node, send(node, project("")), EDIT)
+    command("backup", tmp_path / "earlier", "--data", node.data)
+    max(Path(node.data).glob("blobs/*/*.zst"), key=os.path.getsize).unlink()
+    command("backup", tmp_path / "earlier", "--data", node.data)
+    failed = subprocess.run([PROGRAM, "backup", tmp_path / "new", "--data", node.data], capture_output=True,
+                            text=True, check=False, env=environment())
+    assert failed.returncode == 3 and f"the base of the sources of evaluation {patched}" in failed.stdout, failed
+    Path(node.data, "EVICTED").touch()
+    command("backup", tmp_path / "new", "--data", node.data)
+
+
 @pytest.mark.soak
 def test_a_backup_has_both_parts_and_a_stop_finishes_a_repack(tmp_path: Path) -> None:
     files = project("")
