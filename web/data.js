@@ -103,11 +103,12 @@ export function latest(show) {
   };
 }
 
-/** The last five runs of the same name before this one. */
-export const earlier = async ({ name, submitted_at }) =>
-  (await ask('/evaluation?' + new URLSearchParams({ name, limit: 50 }))).items
-    .filter(item => item.submitted_at < submitted_at)
-    .slice(0, 5);
+/** The last five runs of the same name before this one. A run that the node does not list has only its time. */
+export async function earlier({ id, name, submitted_at }) {
+  const { items } = await ask('/evaluation?' + new URLSearchParams({ name, limit: 50 }));
+  const at = items.findIndex(item => item.id === id);
+  return (at < 0 ? items.filter(item => item.submitted_at < submitted_at) : items.slice(at + 1)).slice(0, 5);
+}
 
 export const live = (word, look = 'running') =>
   byId('live').replaceChildren(

@@ -70,14 +70,14 @@ static bool list_entry(void *arg, const struct store_entry *stored)
         return false;
     }
     listing->left--;
-    listing->last_ms = entry->created_ms;
+    listing->last_ms = entry->order_ms;
     listing->last_id = entry->id;
     json_out_str(&listing->ids, id_eval_format(entry->id, id));
     put_entry(&listing->items, entry);
     return true;
 }
 
-/* The cursor is "<created_ms>-<id>" of the last entry that was shown. */
+/* The cursor is "<order_ms>-<id>" of the last entry that was shown. */
 static int read_listing(const struct http_exchange *x, struct listing *listing, uint64_t before[2],
                         struct err *err)
 {

@@ -48,6 +48,7 @@ static void show(struct entry *self, const struct summary *summary)
                                        .rerun_of = summary->rerun_of,
                                        .origin = doc_origin(self->doc),
                                        .created_ms = summary->created_ms,
+                                       .order_ms = entry_order_ms(self->doc->req),
                                        .final = self->final,
                                        .is_search = self->doc->req && self->doc->req->search,
                                        .status = summary->status,
@@ -114,12 +115,14 @@ static void derive_past(struct entry *self)
     const struct doc_past *past = self->doc->past;
     owned_json *json = *past->summary ? json_in_parse(past->summary, strlen(past->summary), NULL) : NULL;
     uint64_t created_ms = past->created_ms ? past->created_ms : self->shown.created_ms;
+    uint64_t order_ms = self->shown.order_ms ? self->shown.order_ms : created_ms;
     mem_free_at(&self->name);
     mem_free_at(&self->by);
     mem_free_at(&self->user_name);
     self->shown = (struct store_entry){.id = self->doc->id,
                                        .name = "",
                                        .created_ms = created_ms,
+                                       .order_ms = order_ms,
                                        .final = self->final,
                                        .is_search = json_in_bool(json, "search", false),
                                        .status = SUMMARY_DONE,
@@ -229,6 +232,8 @@ void entry_encode(const struct entry *self, struct buf *out)
     json_out_key_str(&json, "file", self->file);
     json_out_key_str(&json, "name", shown.name);
     json_out_key_uint(&json, "created_ms", shown.created_ms);
+    if (shown.order_ms != shown.created_ms)
+        json_out_key_uint(&json, "order_ms", shown.order_ms);
     json_out_key_str(&json, "status", summary_status_name(shown.status));
     json_out_key_uint(&json, "project_count", shown.projects);
     json_out_key_uint(&json, "modules", shown.modules);
@@ -285,6 +290,9 @@ static void take_shown(struct entry *self, const json_t *json)
     if (!shown->origin)
         shown->origin = shown->rerun_of ? shown->rerun_of : take(json, "id");
     shown->created_ms = take(json, "created_ms");
+    shown->order_ms = take(json, "order_ms");
+    if (!shown->order_ms)
+        shown->order_ms = shown->created_ms;
     shown->projects = (size_t)take(json, "project_count");
     shown->modules = (size_t)take(json, "modules");
     for (size_t i = 0; i < countof(tally_keys); i++)
@@ -355,13 +363,13 @@ struct entry *entries_find(const struct entries *self, uint64_t id)
     return self->room ? self->slots[slot_of(self, id)] : NULL;
 }
 
-size_t entries_place(const struct entries *self, uint64_t created_ms, uint64_t id)
+size_t entries_place(const struct entries *self, uint64_t order_ms, uint64_t id)
 {
     size_t low = 0, high = self->count;
     while (low < high) {
         size_t mid = low + (high - low) / 2;
         const struct store_entry *at = &self->order[mid]->shown;
-        if (at->created_ms < created_ms || (at->created_ms == created_ms && at->id < id))
+        if (at->order_ms < order_ms || (at->order_ms == order_ms && at->id < id))
             low = mid + 1;
         else
             high = mid;
@@ -372,7 +380,7 @@ size_t entries_place(const struct entries *self, uint64_t created_ms, uint64_t i
 static void put_in_order(struct entries *self, struct entry *entry)
 {
     self->order = mem_grow(self->order, &self->order_room, self->count + 1, sizeof *self->order);
-    size_t at = entries_place(self, entry->shown.created_ms, entry->shown.id);
+    size_t at = entries_place(self, entry->shown.order_ms, entry->shown.id);
     memmove(&self->order[at + 1], &self->order[at], (self->count - at) * sizeof *self->order);
     self->order[at] = entry;
     self->count++;
@@ -393,7 +401,7 @@ void entries_add(struct entries *self, struct entry *entry)
 
 static void take_from_order(struct entries *self, const struct entry *entry)
 {
-    size_t at = entries_place(self, entry->shown.created_ms, entry->shown.id);
+    size_t at = entries_place(self, entry->shown.order_ms, entry->shown.id);
     self->count--;
     memmove(&self->order[at], &self->order[at + 1], (self->count - at) * sizeof *self->order);
 }
@@ -410,9 +418,9 @@ void entries_remove(struct entries *self, struct entry *entry)
     entry_free(entry);
 }
 
-void entries_move(struct entries *self, struct entry *entry, uint64_t created_ms)
+void entries_move(struct entries *self, struct entry *entry, uint64_t order_ms)
 {
     take_from_order(self, entry);
-    entry->shown.created_ms = created_ms;
+    entry->shown.order_ms = order_ms;
     put_in_order(self, entry);
 }

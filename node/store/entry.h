@@ -53,6 +53,12 @@ static inline bool entry_is_kept(const struct entry *self)
     return self->shown.marking.of.assignment != 0;
 }
 
+/* Returns `store_entry.order_ms` for a request; 0 for NULL. */
+static inline uint64_t entry_order_ms(const struct doc_req *req)
+{
+    return !req ? 0 : req->order_ms ? req->order_ms : req->created_ms;
+}
+
 /* What an evaluation leaves when it is let go (doc_past.h). Appends text. */
 void entry_summarize(const struct entry *self, struct buf *out);
 
@@ -74,7 +80,7 @@ struct entry *entry_decode(const char *json, size_t len);
 struct entries {
     struct entry **slots; /* hash table by id */
     size_t room;
-    struct entry **order; /* by (created_ms, id), ascending; owns */
+    struct entry **order; /* by (order_ms, id), ascending; owns */
     size_t order_room;
     size_t count;
 };
@@ -88,10 +94,10 @@ void entries_add(struct entries *self, struct entry *entry_owned);
 /* Takes an entry out of the table, and frees it. */
 void entries_remove(struct entries *self, struct entry *entry);
 
-/* Puts an entry where its new created_ms belongs. */
-void entries_move(struct entries *self, struct entry *entry, uint64_t created_ms);
+/* Puts an entry where its new order_ms belongs. */
+void entries_move(struct entries *self, struct entry *entry, uint64_t order_ms);
 
-/* Returns the index in `order` of the first entry that is not older than (created_ms, id). */
-size_t entries_place(const struct entries *self, uint64_t created_ms, uint64_t id);
+/* Returns the index in `order` of the first entry that is not older than (order_ms, id). */
+size_t entries_place(const struct entries *self, uint64_t order_ms, uint64_t id);
 
 #endif

@@ -63,7 +63,7 @@ static int latest_first(const void *a, const void *b)
     const struct keep_run *x = *(struct keep_run *const *)a;
     const struct keep_run *y = *(struct keep_run *const *)b;
     int order = strcmp(x->name, y->name);
-    return order ? order : (x->created_ms < y->created_ms) - (x->created_ms > y->created_ms);
+    return order ? order : (x->order_ms < y->order_ms) - (x->order_ms > y->order_ms);
 }
 
 void keep_mark_latest(struct keep_run *runs, size_t count)

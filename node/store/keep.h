@@ -46,10 +46,11 @@ uint64_t keep_choose(struct keep_thing **things, size_t count, const struct keep
 struct keep_run {
     const char *name; /* borrowed */
     uint64_t created_ms;
-    uint64_t bytes; /* of its document */
-    bool is_open;   /* not over */
-    bool is_latest; /* filled by keep_mark_latest() */
-    bool goes;      /* filled by keep_choose_runs() */
+    uint64_t order_ms; /* the largest of a name is its latest */
+    uint64_t bytes;    /* of its document */
+    bool is_open;      /* not over */
+    bool is_latest;    /* filled by keep_mark_latest() */
+    bool goes;         /* filled by keep_choose_runs() */
 };
 
 /* Marks the latest evaluation of each name. */

@@ -153,11 +153,11 @@ static size_t read_index(const struct store *self, struct entries *indexed)
         struct entry *old = entry ? entries_find(indexed, entry->shown.id) : NULL;
         if (old) {
             struct entry was = *old;
-            uint64_t created_ms = entry->shown.created_ms;
+            uint64_t order_ms = entry->shown.order_ms;
             *old = *entry; /* a later line is about a later file */
             *entry = was;
-            old->shown.created_ms = was.shown.created_ms;
-            entries_move(indexed, old, created_ms);
+            old->shown.order_ms = was.shown.order_ms;
+            entries_move(indexed, old, order_ms);
             entry_free(entry);
         } else if (entry) {
             entries_add(indexed, entry);
@@ -221,12 +221,12 @@ static void recover_sealed(struct store *self)
 /* The order of entries goes by what this may change. */
 static void derive_in_place(struct store *self, struct entry *entry)
 {
-    uint64_t before_ms = entry->shown.created_ms;
+    uint64_t before_ms = entry->shown.order_ms;
     entry_derive(entry);
-    uint64_t created_ms = entry->shown.created_ms;
-    entry->shown.created_ms = before_ms;
-    if (created_ms != before_ms)
-        entries_move(&self->entries, entry, created_ms);
+    uint64_t order_ms = entry->shown.order_ms;
+    entry->shown.order_ms = before_ms;
+    if (order_ms != before_ms)
+        entries_move(&self->entries, entry, order_ms);
 }
 
 int store_join(struct store *self, const struct delta *delta, unsigned *changed, struct entry **out,
@@ -259,8 +259,11 @@ int store_join(struct store *self, const struct delta *delta, unsigned *changed,
     }
     if (entry->doc->past)
         derive_in_place(self, entry);
-    if (entry->doc->req && entry->shown.created_ms != entry->doc->req->created_ms)
-        entries_move(&self->entries, entry, entry->doc->req->created_ms);
+    const struct doc_req *req = entry->doc->req;
+    if (req)
+        entry->shown.created_ms = req->created_ms;
+    if (req && entry->shown.order_ms != entry_order_ms(req))
+        entries_move(&self->entries, entry, entry_order_ms(req));
     store_count_digest(self, entry);
     return rc;
 }

@@ -56,6 +56,7 @@ size_t store_let_go(struct store *self, const struct keep_run_rules *rules)
             continue;
         runs[count] = (struct keep_run){.name = entry->shown.name,
                                         .created_ms = entry->shown.created_ms,
+                                        .order_ms = entry->shown.order_ms,
                                         .bytes = entry->bytes,
                                         .is_open = !entry->final};
         entries[count++] = entry;

@@ -111,6 +111,7 @@ struct store_entry {
     uint64_t rerun_of; /* the evaluation that it runs again; 0: none */
     uint64_t origin;   /* doc_origin() */
     uint64_t created_ms;
+    uint64_t order_ms;          /* its place in lists: that of its request, or else created_ms */
     bool final;                 /* in a file of its own */
     bool is_search;             /* no evaluation of tests */
     enum summary_status status; /* without knowledge of what runs now */
@@ -151,7 +152,7 @@ void store_take_document(struct store *self, const char *path, struct doc *doc_o
 /* Fills `out`, borrowing from the store as above. False if there is no such evaluation. */
 bool store_entry(struct store *self, uint64_t id, struct store_entry *out);
 
-/* Walks evaluations, newest first (created_ms, then id, descending): starts at the first one that
+/* Walks evaluations, newest first (order_ms, then id, descending): starts at the first one that
  * is older than (before_ms, before_id); UINT64_MAX twice for the newest. Stops when `fn` returns
  * false. `fn` must not call into the store, but may look for a document with facts. */
 typedef bool store_each_fn(void *arg, const struct store_entry *entry);

@@ -147,8 +147,7 @@ static void find_latest(const struct store *store, struct id_set *out)
         struct entry *entry = store->entries.order[i];
         if (entry_is_shown(entry))
             entry_derive(entry);
-        runs[i] =
-            (struct keep_run){.name = entry->shown.name, .created_ms = entry->shown.created_ms};
+        runs[i] = (struct keep_run){.name = entry->shown.name, .order_ms = entry->shown.order_ms};
     }
     keep_mark_latest(runs, store->entries.count);
     for (size_t i = 0; i < store->entries.count; i++)

@@ -7,5 +7,5 @@ testmesh_room(submit_core
 
 testmesh_room(submit
     SOURCES admit.c hand_ins.c remarker.c
-            receiver.c response.c stress_bundle.c submit_job.c submitter.c survey.c upload.c
+            order.c receiver.c response.c stress_bundle.c submit_job.c submitter.c survey.c upload.c
     USES submit_core report git)

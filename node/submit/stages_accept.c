@@ -162,6 +162,13 @@ static void choose_order(struct submit *self, const struct submit_facts *facts)
     req->remark_count = count;
 }
 
+/* The evaluations of an assignment are in no list, and have their order in `hand_in`. */
+static uint64_t place_in_lists(const struct doc_req *req, const struct submit_facts *facts)
+{
+    bool is_ordered = req->is_lasting && !req->hand_in.assignment && facts->find_order;
+    return is_ordered ? facts->find_order(facts->order_arg, req) : 0;
+}
+
 static int announce(struct submit *self, const struct submit_facts *facts,
                     struct submit_effect *out, struct err *err)
 {
@@ -174,6 +181,7 @@ static int announce(struct submit *self, const struct submit_facts *facts,
     self->announced_req = *self->delta.req;
     self->announced_req.secret = self->sealed;
     choose_order(self, facts);
+    self->announced_req.order_ms = place_in_lists(&self->announced_req, facts);
     self->announced = self->delta;
     self->announced.req = &self->announced_req;
     self->announced.id = self->outcome.id;

@@ -25,6 +25,9 @@ struct submit_facts {
     uint32_t services;        /* likewise */
     uint64_t module_timeout_ms;
     struct git_hosts git_hosts;
+    /* Returns `order_ms` for a new request (order.h), and changes nothing. May be NULL. */
+    uint64_t (*find_order)(const void *arg, const struct doc_req *req);
+    const void *order_arg;
 };
 
 enum submit_effect_kind {

@@ -2,6 +2,7 @@
 
 #include "node/doc/doc_view.h"
 #include "node/pool.h"
+#include "node/submit/order.h"
 #include "node/submit/stress_bundle.h"
 #include "node/submit/survey.h"
 #include "node/submit/unpack_queue.h"
@@ -433,7 +434,9 @@ static struct submit_effect decide(struct submit_job *self, const struct submit_
                                  .pythons = doc_words_of(&pythons),
                                  .services = host_find_services(config->host),
                                  .module_timeout_ms = host_module_timeout_ms(config->host),
-                                 .git_hosts = config->git_hosts};
+                                 .git_hosts = config->git_hosts,
+                                 .find_order = order_find,
+                                 .order_arg = self->backend};
     rand_system(&facts.random, sizeof facts.random);
     while (facts.version < DOC_VERSION && !host_find_older(config->host, facts.version + 1, &older))
         facts.version++;

@@ -38,6 +38,16 @@ def settle(page: Any) -> None:
     page.evaluate("fetch('/healthz').then(answer => answer.text())")
 
 
+def test_earlier_runs_follow_the_list_and_not_their_times(chromium: Browser, node: Node, runs: tuple[str, str]) -> None:
+    first, second = runs
+    page = chromium.open(f"http://{node.address}/")
+    found = page.evaluate("""async doc => {
+        const { earlier } = await import(new URL('data.js', document.querySelector('script').src));
+        return (await earlier(doc)).map(item => item.id);
+    }""", {**node.evaluation(second), "submitted_at": "2001-01-01T00:00:00.000Z"})
+    assert found == [first]
+
+
 def test_earlier_marks_and_what_has_changed(chromium: Browser, node: Node, runs: tuple[str, str]) -> None:
     first, second = runs
     page = chromium.open(f"http://{node.address}/run/{second}/Ana%20Silva")

@@ -106,11 +106,11 @@ static void old_files_go_however_useful(void **unused)
 static void each_name_has_one_latest_run(void **unused)
 {
     (void)unused;
-    struct keep_run runs[] = {{.name = "week-1", .created_ms = 10},
-                              {.name = "week-2", .created_ms = 20, .is_latest = true},
-                              {.name = "week-1", .created_ms = 30},
-                              {.name = "", .created_ms = 5},
-                              {.name = "week-1", .created_ms = 15, .is_latest = true}};
+    struct keep_run runs[] = {{.name = "week-1", .order_ms = 10, .created_ms = 99},
+                              {.name = "week-2", .order_ms = 20, .is_latest = true},
+                              {.name = "week-1", .order_ms = 30},
+                              {.name = "", .order_ms = 5},
+                              {.name = "week-1", .order_ms = 15, .is_latest = true}};
     keep_mark_latest(runs, countof(runs));
     static const bool expected[] = {false, true, true, true, false};
     for (size_t i = 0; i < countof(runs); i++)
@@ -121,11 +121,12 @@ static void each_name_has_one_latest_run(void **unused)
 static void old_results_go_and_then_the_oldest(void **unused)
 {
     (void)unused;
-    struct keep_run runs[] = {{.name = "a", .created_ms = 10, .bytes = MB},
-                              {.name = "b", .created_ms = 20, .bytes = MB, .is_open = true},
-                              {.name = "a", .created_ms = 30, .bytes = MB},
-                              {.name = "c", .created_ms = 40, .bytes = MB},
-                              {.name = "c", .created_ms = 50, .bytes = MB}};
+    struct keep_run runs[] = {
+        {.name = "a", .created_ms = 10, .order_ms = 10, .bytes = MB},
+        {.name = "b", .created_ms = 20, .order_ms = 20, .bytes = MB, .is_open = true},
+        {.name = "a", .created_ms = 30, .order_ms = 30, .bytes = MB},
+        {.name = "c", .created_ms = 40, .order_ms = 40, .bytes = MB},
+        {.name = "c", .created_ms = 50, .order_ms = 50, .bytes = MB}};
     static const struct {
         struct keep_run_rules rules;
         const char *gone;

@@ -1,0 +1,12 @@
+/* order: places a new evaluation after the known evaluations of its name, whatever the clocks of
+ * their nodes said. Attempts have the same rule in node/assignments/ledger.h. */
+#ifndef NODE_SUBMIT_ORDER_H
+#define NODE_SUBMIT_ORDER_H
+
+#include "node/doc/doc.h"
+
+/* Returns `order_ms` for a new request: 0 if its `created_ms` already puts it last. Compares names
+ * as lists show them, after renaming. `backend` is a struct backend; for the loop's thread. */
+uint64_t order_find(const void *backend, const struct doc_req *req);
+
+#endif
