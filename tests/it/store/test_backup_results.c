@@ -4,7 +4,7 @@
 
 #define ID 1
 
-enum version { RESULT, EXPIRED, CHANGED_AND_EXPIRED, DELETED };
+enum version { RESULT, PROVISIONAL, EXPIRED, CHANGED_AND_EXPIRED, DELETED };
 
 static void no_progress(size_t done, size_t total) { assert_true(done <= total); }
 
@@ -23,11 +23,24 @@ static void open_at(const char *data)
     assert_non_null(store);
 }
 
+static void finish(bool has_majority)
+{
+    struct statement statement;
+    for (unsigned step = 0; step < WORLD_STEPS; step++) {
+        say(&statement, ID, step);
+        statement.req.is_lasting = true;
+        statement.delta.com = (struct ballot){0};
+        statement.seal.state = has_majority ? DOC_COMMITTED : DOC_PROVISIONAL;
+        statement.seal.ballot.epoch = has_majority ? 1 : 2;
+        apply(&statement.delta);
+    }
+}
+
 static void fill(enum version version)
 {
     struct delta purge;
     doc_purge(ID, &purge);
-    said_up_to(ID, WORLD_STEPS);
+    finish(version != PROVISIONAL);
     if (version == CHANGED_AND_EXPIRED)
         apply(&(struct delta){.id = ID, .cancel = true});
     if (version == EXPIRED || version == CHANGED_AND_EXPIRED)
@@ -66,17 +79,16 @@ static void restore_after(enum version first, enum version second)
     open_at(data);
 }
 
-static void an_expiry_replaces_no_result(void **unused)
+static void the_result_of_a_majority_stays(void **unused)
 {
     (void)unused;
-    const enum version pairs[][2] = {{RESULT, EXPIRED},
-                                     {EXPIRED, RESULT},
-                                     {RESULT, CHANGED_AND_EXPIRED},
-                                     {CHANGED_AND_EXPIRED, RESULT}};
+    const enum version pairs[][2] = {
+        {RESULT, PROVISIONAL}, {PROVISIONAL, RESULT},         {RESULT, EXPIRED},
+        {EXPIRED, RESULT},     {RESULT, CHANGED_AND_EXPIRED}, {CHANGED_AND_EXPIRED, RESULT}};
     for (size_t i = 0; i < countof(pairs); i++) {
         restore_after(pairs[i][0], pairs[i][1]);
         const struct doc *doc = store_find(store, ID, NULL);
-        assert_true(doc && doc->seal && !doc->past);
+        assert_true(doc && doc->seal && doc->seal->state == DOC_COMMITTED && !doc->past);
     }
 }
 
@@ -105,7 +117,7 @@ static void an_expiry_does_not_repair_a_result(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(an_expiry_replaces_no_result, fresh_dir, remove_dir),
+        cmocka_unit_test_setup_teardown(the_result_of_a_majority_stays, fresh_dir, remove_dir),
         cmocka_unit_test_setup_teardown(other_tombstones_are_restored, fresh_dir, remove_dir),
         cmocka_unit_test_setup_teardown(an_expiry_does_not_repair_a_result, fresh_dir, remove_dir),
     };
