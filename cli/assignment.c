@@ -556,6 +556,8 @@ static int change_student(struct call *self, const json_t *change, outcome_fn *p
     verb_print(&line);
     if (json_object_get(change, "revoke") == NULL) /* scripts read the link from the last line */
         print_changes(response);
+    else
+        client_warn_notes(response);
     return 0;
 }
 
@@ -655,6 +657,7 @@ static int delete_all(struct call *self, struct err *err)
     if (done == NULL)
         return err->code;
     printf("deleted %s with all of its hand-ins\n", id);
+    client_warn_notes(done);
     return 0;
 }
 

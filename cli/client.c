@@ -54,13 +54,35 @@ json_t *client_ask_json(struct http_client *http, const struct http_request *req
     return value;
 }
 
+void client_put_notes(const json_t *response, struct buf *out)
+{
+    enum { SHOWN_BYTES = 4000 };
+    const json_t *notes = json_object_get(response, "notes");
+    for (size_t i = 0; i < json_array_size(notes); i++) {
+        const char *text = json_string_value(json_array_get(notes, i));
+        buf_puts(out, "note: ");
+        text_safe(text != NULL ? text : "", SHOWN_BYTES, out);
+        buf_putc(out, '\n');
+    }
+}
+
+void client_warn_notes(const json_t *response)
+{
+    owned_buf out = BUF_INIT;
+    client_put_notes(response, &out);
+    (void)fputs(buf_str(&out), stderr);
+}
+
 static int delete_one(struct http_client *http, const char *kind, const char *id, bool purge,
                       struct err *err)
 {
     owned_mem char *path = mem_printf("/%s/%s%s", kind, id, purge ? "?purge=1" : "");
     owned_answer answer = {0};
     const struct http_request request = {.method = "DELETE", .path = path};
-    return http_expect(http, &request, &answer, err);
+    int rc = http_expect(http, &request, &answer, err);
+    owned_json *response = json_in_parse(buf_str(&answer.body), answer.body.len, NULL);
+    client_warn_notes(response);
+    return rc;
 }
 
 /* Ids are drawn from one set: it is the one or the other. */

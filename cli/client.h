@@ -27,8 +27,14 @@ json_t *client_ask_json(struct http_client *http, const struct http_request *req
  * nothing for a short evaluation, or if the node gives no sentence, as earlier releases do. */
 void client_put_bottleneck(struct http_client *http, const struct result *result, struct buf *out);
 
+/* Appends one line for each of the `notes` of a response, which may be any JSON value or NULL. */
+void client_put_notes(const json_t *response, struct buf *out);
+
+/* Prints the same lines on standard error, for commands whose output is read by scripts. */
+void client_warn_notes(const json_t *response);
+
 /* Stops an evaluation or a search, whichever has this id, or deletes it from all nodes. Returns
- * "evaluation" or "stress test", or NULL. */
+ * "evaluation" or "stress test", or NULL. Calls client_warn_notes(). */
 const char *client_delete(struct http_client *http, const char *id, bool purge,
                           struct err *err) ERR_CHECKED;
 

@@ -6,8 +6,6 @@
 
 #include <string.h>
 
-#define NOTE_SHOWN 4000 /* bytes */
-
 static void add_mark(struct tabular *table, const json_t *mark, const char *absent)
 {
     owned_buf text = BUF_INIT;
@@ -51,14 +49,8 @@ void edit_print(const json_t *response)
 
 void edit_print_notes(const json_t *response)
 {
-    const json_t *notes = json_object_get(response, "notes");
     owned_buf out = BUF_INIT;
-    for (size_t i = 0; i < json_array_size(notes); i++) {
-        const char *text = json_string_value(json_array_get(notes, i));
-        buf_puts(&out, "note: ");
-        text_safe(text != NULL ? text : "", NOTE_SHOWN, &out);
-        buf_putc(&out, '\n');
-    }
+    client_put_notes(response, &out);
     verb_say(&out);
 }
 

@@ -25,6 +25,13 @@ const row = change =>
 
 export const notesOf = (notes = []) => notes.map(note => make('p', { className: 'said' }, isolated(note)));
 
+/** Sends a DELETE, lets the user read its notes, and goes to the page `next`. */
+export async function deleteAndLeave(url, next) {
+  const { notes } = await ask(url, { method: 'DELETE' });
+  if (notes?.length) await dialog('Deleted', notesOf(notes));
+  location.href = next;
+}
+
 /** The changes and the notes of an edit or its dry run. `verb`: "changed" or "will change". */
 export function effects({ changes = [], notes }, verb) {
   const pending = changes.filter(change => change.pending).length;
@@ -65,7 +72,9 @@ export class Edits {
   }
 
   async apply({ path, send, url = this.base + path }) {
-    await this.took(await send(url));
+    const response = await send(url);
+    this.notes = response.notes; // of the last edit
+    await this.took(response);
   }
 
   /** Shows the effects of an edit, or its refusal, and asks. Resolves to whether it was applied. */

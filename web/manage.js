@@ -3,6 +3,7 @@ import { address, button, fill, isolated, make, quiet } from './text.js';
 import { ask } from './data.js';
 import { may } from './account.js';
 import { dialog, explain, input } from './form.js';
+import { deleteAndLeave } from './edit.js';
 import { submissionsDrop } from './drop.js';
 import { gradebook, menu } from './gradebook.js';
 import { finished } from './attention.js';
@@ -46,10 +47,7 @@ const remove = (base, doc) =>
       ' are deleted on all nodes. This cannot be undone.',
     ),
     'Delete',
-    async () => {
-      await ask(base + '?purge=1', { method: 'DELETE' });
-      location.href = '/';
-    },
+    () => deleteAndLeave(base + '?purge=1', '/'),
   );
 
 /** Returns the element, and a function that takes each new document of the run. Calls `changed` after a change. */

@@ -6,7 +6,7 @@ import { submissionsDrop } from './drop.js';
 import { menu } from './gradebook.js';
 import { scaleField, trustField } from './submit.js';
 import { rosterFields, testFields } from './assignments.js';
-import { put } from './edit.js';
+import { deleteAndLeave, put } from './edit.js';
 import { ruleFields, settingsOf } from './rules.js';
 
 function publishMarks(edits, it) {
@@ -117,10 +117,7 @@ export function commands(edits) {
           ' are deleted on all nodes. This cannot be undone.',
         ),
         'Delete',
-        async () => {
-          await ask(base, { method: 'DELETE' });
-          location.href = '/assignment';
-        },
+        () => deleteAndLeave(base, '/assignment'),
       ),
     ),
   ]);

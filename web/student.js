@@ -5,7 +5,7 @@ import { may } from './account.js';
 import { dialog, explain } from './form.js';
 import { fromWallClock, knownZone, writer } from './deadline.js';
 import { adjust } from './adjust.js';
-import { put } from './edit.js';
+import { notesOf, put } from './edit.js';
 import { lacksFiles, standing, timeField } from './rules.js';
 
 /** `edits`: the Edits of the assignment. */
@@ -32,13 +32,14 @@ export async function manageStudent(assignment, id, edits) {
       { ariaLabel: title },
     );
   };
-  const showLink = async () =>
+  const showLink = async notes =>
     fill(
       shown,
       await ask(base + path, { method: 'PUT', json: {} }).then(
         ({ link }) => copied(`${location.origin}/hand-in#${link}`),
         explain,
       ),
+      notesOf(notes),
     );
   const revoke = async () =>
     (await edits.confirm(
@@ -46,7 +47,7 @@ export async function manageStudent(assignment, id, edits) {
       'The link stops working, and you get a new one to send.',
       'Revoke',
       put({ revoke: true }, path),
-    )) && showLink();
+    )) && showLink(edits.notes);
   const attempts = student.history.length
     ? table(
         ['Attempt', 'Received', 'Mark', 'State'],
@@ -89,7 +90,7 @@ export async function manageStudent(assignment, id, edits) {
       make(
         'p',
         { className: 'actions' },
-        button('Show the personal link', showLink),
+        button('Show the personal link', () => showLink()),
         button('Revoke it and make a new one …', revoke),
         !student.counted &&
           !student.adjusted &&

@@ -1,6 +1,6 @@
 testmesh_room(api
     SOURCES assignment_download.c assignment_json.c assignment_request.c assignment_uploads.c assignments.c student_page.c
-            account_request.c api.c cancel.c eval.c execute.c login.c network.c operator.c page.c review.c rooms.c
+            account_request.c api.c cancel.c edit_request.c eval.c execute.c login.c network.c operator.c page.c review.c rooms.c
             routes.c sign_in.c users.c
     USES request report submit metrics calls accounts)
 testmesh_embed(api openapi_json ${PROJECT_SOURCE_DIR}/docs/openapi.json)

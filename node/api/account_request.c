@@ -1,5 +1,6 @@
 #include "node/api/account_request.h"
 
+#include "node/api/edit_request.h"
 #include "node/request/auth.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
@@ -120,24 +121,23 @@ void account_request_hash(struct account_request *self, const char *password, co
         account_request_refuse(self, &err);
 }
 
-static void on_stored(void *arg, bool is_stored)
+static void on_stored(void *arg, const struct err *err, const char *note)
 {
-    struct err err = ERR_INIT;
-    if (is_stored) {
-        account_request_respond(arg);
-        return;
-    }
-    err_refuse(&err, ERR_UNAVAILABLE, "store-not-writable",
-               "the store of this node is not writable");
-    account_request_refuse(arg, &err);
+    struct account_request *self = arg;
+    edit_request_add_note(&self->answer, note);
+    if (err)
+        account_request_refuse(self, err);
+    else
+        account_request_respond(self);
 }
 
 void account_request_store(struct account_request *self, const struct doc_fact *facts, size_t count)
 {
     assert(self->id && !self->job);
-    host_note(self->pending.request.backend->config.host,
-              &(struct delta){.id = self->id, .facts = facts, .fact_count = count}, on_stored,
-              self);
+    const struct mesh_edit edit = {
+        .deltas = {{.id = self->id, .facts = facts, .fact_count = count}},
+        .is_removal = self->is_removal};
+    host_edit(self->pending.request.backend->config.host, &edit, on_stored, self);
 }
 
 const struct doc *account_request_load(struct account_request *self, struct err *err)

@@ -34,6 +34,7 @@ struct account_request {
     uint64_t id;
     struct account is; /* the account as it is to be, or only its name; owned */
     bool is_signing_up;
+    bool is_removal;   /* as in struct mesh_edit */
     json_t *body;      /* owned; or NULL */
     struct buf answer; /* JSON, for when the facts are durable */
 

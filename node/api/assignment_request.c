@@ -11,8 +11,7 @@
 
 #include <string.h>
 
-#define FACTS_AT_ONCE 128 /* larger deltas would not be gossiped, but wait for a comparison */
-#define DISK_COPIES   2   /* the body, and the bundles that are made of it */
+#define DISK_COPIES 2 /* the body, and the bundles that are made of it */
 
 static const struct {
     const char *name;
@@ -193,7 +192,7 @@ bool assignment_request_forecast(const struct assignment_request *self, struct f
     return forecast_init(out, assignment_request_doc(self), &self->edits, runs, count);
 }
 
-/* An assignment that is being created or deleted has none. */
+/* An assignment that is being created has none. */
 static void find_changes(struct assignment_request *self)
 {
     const struct backend *backend = self->pending.request.backend;
@@ -206,40 +205,38 @@ static void find_changes(struct assignment_request *self)
                 (struct impact_side){&after.ledger, review});
 }
 
-static void on_stored(void *arg, bool is_stored)
+static void on_stored(void *arg, const struct err *err, const char *note)
 {
     struct assignment_request *self = arg;
-    struct err err = ERR_INIT;
-    self->has_failed = self->has_failed || !is_stored;
-    if (--self->storing > 0)
-        return;
-    if (!self->has_failed) {
+    if (note)
+        edits_note(&self->edits, mem_strdup(note));
+    if (err)
+        assignment_request_refuse(self, err);
+    else
         self->then(self);
-        return;
-    }
-    err_refuse(&err, ERR_UNAVAILABLE, "store-not-writable", "the change could not be stored");
-    assignment_request_refuse(self, &err);
+}
+
+static void store(struct assignment_request *self, size_t fact_count, assignment_request_fn *then)
+{
+    const struct mesh_edit edit = {
+        .deltas = {{.id = self->id, .facts = self->edits.facts, .fact_count = fact_count}},
+        .is_removal = self->is_removal};
+    self->then = then;
+    host_edit(self->pending.request.backend->config.host, &edit, on_stored, self);
+}
+
+void assignment_request_confirm(struct assignment_request *self, assignment_request_fn *then)
+{
+    store(self, 0, then);
 }
 
 void assignment_request_store(struct assignment_request *self, assignment_request_fn *then)
 {
     find_changes(self);
-    if (self->is_dry_run) {
+    if (self->is_dry_run)
         show_dry_run(self);
-        return;
-    }
-    self->then = then;
-    self->storing = 1;
-    for (size_t at = 0; at < self->edits.count; at += FACTS_AT_ONCE) {
-        size_t left = self->edits.count - at;
-        self->storing++;
-        host_note(self->pending.request.backend->config.host,
-                  &(struct delta){.id = self->id,
-                                  .facts = self->edits.facts + at,
-                                  .fact_count = left < FACTS_AT_ONCE ? left : FACTS_AT_ONCE},
-                  on_stored, self);
-    }
-    on_stored(self, true);
+    else
+        store(self, self->edits.count, then);
 }
 
 /* ---- forms ----------------------------------------------------------------------------------- */

@@ -19,6 +19,7 @@ struct assignment_request {
     struct pending pending;
     uint64_t id; /* of the assignment */
     bool is_dry_run;
+    bool is_removal; /* as in struct mesh_edit */
     struct edits edits;
     struct impact changes; /* set by assignment_request_store() */
     struct hand_ins batch;
@@ -38,8 +39,6 @@ struct assignment_request {
     assignment_request_fn *then;
     submit_job_done_fn *on_submitted; /* NULL unless the job runs */
     bool is_abandoned;
-    size_t storing;
-    bool has_failed;
 
     struct receiver receiver; /* of a form; last, because of its alignment */
 };
@@ -74,8 +73,12 @@ void assignment_request_show(struct assignment_request *self_owned, int status);
 bool assignment_request_forecast(const struct assignment_request *self, struct forecast *out);
 
 /* Finds the `changes` that `edits` and `batch` make. A dry run responds with them, and ends. Any
- * other request stores the facts, and calls `then` when they are durable. */
+ * other request stores the facts, and calls `then` when host_edit() has succeeded. */
 void assignment_request_store(struct assignment_request *self_owned, assignment_request_fn *then);
+
+/* For a repeated request: ignores `edits`, and calls `then` when the stored assignment has its
+ * second copy, which the first request may have failed to get. */
+void assignment_request_confirm(struct assignment_request *self_owned, assignment_request_fn *then);
 
 /* ---- forms ----------------------------------------------------------------------------------- */
 

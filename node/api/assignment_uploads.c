@@ -71,7 +71,7 @@ static void store_tests(struct assignment_request *self, const struct submit *su
     struct err err = ERR_INIT;
     const struct ledger *ledger = assignment_of_id(self->pending.request.backend, self->id, &err);
     if (ledger && ledger->assignment->tests.id == submit->outcome.id) {
-        then(self);
+        assignment_request_confirm(self, then);
         return;
     }
     const struct doc *doc = assignment_request_doc(self);

@@ -1,10 +1,10 @@
 /* assignments: the staff's routes of an assignment that take no form. */
 #include "node/api/assignment_request.h"
+#include "node/api/edit_request.h"
 #include "node/api/handlers.h"
 #include "node/assignments/student_link.h"
 #include "node/marks/csv.h"
 #include "node/report/document.h"
-#include "node/report/reviews.h"
 #include "node/request/auth.h"
 #include "node/request/classes.h"
 #include "proto/base/clock.h"
@@ -276,18 +276,16 @@ void assignments_change_student(struct http_exchange *x, void *arg)
         assignment_request_refuse(self, &err);
         return;
     }
-    if (self->edits.count > 0 && !self->is_dry_run)
+    if (self->edits.count == 0 && !self->is_dry_run) { /* it only reads the link */
+        show_student(self);
+        return;
+    }
+    self->is_removal = self->edits.count == 1 && json_in_bool(changes, "revoke", false);
+    if (!self->is_dry_run)
         log_info("student_changed", "id=%" PRIu64 " student=%" PRIu64 " revoked=%d user=%s",
                  self->id, self->student, json_in_bool(changes, "revoke", false),
                  request.viewer.name);
     assignment_request_store(self, show_student);
-}
-
-static void show_deleted(struct assignment_request *self)
-{
-    owned_buf text = BUF_INIT;
-    buf_printf(&text, "{\"id\":\"%" PRIu64 "\",\"status\":\"deleted\"}", self->id);
-    assignment_request_respond(self, 200, &text);
 }
 
 /* node/submit/remarker.h purges the evaluations afterwards. */
@@ -300,9 +298,11 @@ void assignments_delete(struct http_exchange *x, void *arg)
         http_reply_problem(x, &err);
         return;
     }
-    struct assignment_request *self = assignment_request_new(&request, ledger->assignment->id);
-    log_info("assignment_deleted", "id=%" PRIu64 " user=%s", self->id, request.viewer.name);
-    edits_delete(&self->edits, assignment_request_doc(self));
-    reviews_erase(arg, self->id);
-    assignment_request_store(self, show_deleted);
+    uint64_t id = ledger->assignment->id;
+    struct edits edits = {0};
+    log_info("assignment_deleted", "id=%" PRIu64 " user=%s", id, request.viewer.name);
+    edits_delete(&edits, store_find(request.backend->config.store, id, NULL));
+    edit_request_delete(
+        &request, &(struct delta){.id = id, .facts = edits.facts, .fact_count = edits.count}, id);
+    edits_fini(&edits);
 }

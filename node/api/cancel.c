@@ -1,4 +1,5 @@
 /* cancel: DELETE stops an evaluation or a search. With ?purge=1 it removes it from all nodes. */
+#include "node/api/edit_request.h"
 #include "node/api/handlers.h"
 #include "node/report/reviews.h"
 #include "node/request/lookup.h"
@@ -7,23 +8,20 @@
 
 #include <inttypes.h>
 
-struct deletion {
+struct cancellation {
     struct pending pending;
     uint64_t id;
-    bool is_purge;
 };
 
 static void on_stored(void *arg, bool is_stored)
 {
-    struct deletion *self = arg;
+    struct cancellation *self = arg;
     char id[ID_EVAL_TEXT];
-    bool is_purge = self->is_purge;
     id_eval_format(self->id, id);
     struct request request = pending_end(&self->pending);
     if (!is_stored) {
         request_refuse(&request, ERR_UNAVAILABLE, "store-not-writable",
-                       is_purge ? "the deletion could not be stored"
-                                : "the cancellation could not be stored");
+                       "the cancellation could not be stored");
         return;
     }
     owned_buf text = BUF_INIT;
@@ -31,13 +29,12 @@ static void on_stored(void *arg, bool is_stored)
     json_out_init(&out, &text);
     json_out_open_object(&out);
     json_out_key_str(&out, "id", id);
-    json_out_key_str(&out, "status", is_purge ? "deleted" : "cancelling");
+    json_out_key_str(&out, "status", "cancelling");
     json_out_close_object(&out);
     buf_putc(&text, '\n');
-    if (!is_purge)
-        http_set_headerf(request.x, "Location", "/%s/%s",
-                         lookup_is_search(&request) ? "stress" : "evaluation", id);
-    http_reply_json(request.x, is_purge ? 200 : 202, &text);
+    http_set_headerf(request.x, "Location", "/%s/%s",
+                     lookup_is_search(&request) ? "stress" : "evaluation", id);
+    http_reply_json(request.x, 202, &text);
 }
 
 static int read_purge(const struct http_exchange *x, int64_t *is_purge, struct err *err)
@@ -70,14 +67,14 @@ static bool count_family(void *arg, const struct store_entry *entry)
     return true;
 }
 
-/* Comments on students are deleted with the last evaluation that shows them. */
-static void erase_review(const struct backend *backend, const struct doc *doc)
+/* Comments on students are deleted with the last evaluation that shows them. Returns the subject
+ * of their review, or 0 if it stays. */
+static uint64_t find_last_review(const struct backend *backend, const struct doc *doc)
 {
     struct family family = {.origin = doc_origin(doc)};
     if (reviews_find(backend, family.origin))
         store_each(backend->config.store, UINT64_MAX, UINT64_MAX, count_family, &family);
-    if (family.count == 1)
-        reviews_erase(backend, family.origin);
+    return family.count == 1 ? family.origin : 0;
 }
 
 void cancel_or_purge(const struct request *request, const struct doc *doc)
@@ -93,16 +90,14 @@ void cancel_or_purge(const struct request *request, const struct doc *doc)
         request_refuse(request, ERR_CONFLICT, "evaluation-over", "it has already ended");
         return;
     }
-    struct deletion *self = pending_new(request, &kind, sizeof *self);
-    self->id = doc->id;
-    self->is_purge = is_purge;
     if (is_purge) {
         log_info("eval_purged", "id=%" PRIu64 " peer=%s user=%s", doc->id, http_peer(request->x),
                  user);
-        erase_review(request->backend, doc);
-        doc_purge(self->id, &purge);
-        host_note(host, &purge, on_stored, self);
+        doc_purge(doc->id, &purge);
+        edit_request_delete(request, &purge, find_last_review(request->backend, doc));
     } else {
+        struct cancellation *self = pending_new(request, &kind, sizeof *self);
+        self->id = doc->id;
         log_info("eval_cancelled", "id=%" PRIu64 " peer=%s user=%s", doc->id, http_peer(request->x),
                  user);
         host_cancel(host, doc->id, on_stored, self);

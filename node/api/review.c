@@ -2,6 +2,7 @@
 #include "node/marks/review.h"
 
 #include "node/api/assignment_request.h"
+#include "node/api/edit_request.h"
 #include "node/api/handlers.h"
 #include "node/marks/mark.h"
 #include "node/marks/names.h"
@@ -10,7 +11,6 @@
 #include "node/report/viewing.h"
 #include "node/request/classes.h"
 #include "node/request/lookup.h"
-#include "node/request/pending.h"
 #include "proto/base/clock.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
@@ -20,38 +20,12 @@
 
 /* ---- storing a change ------------------------------------------------------------------------ */
 
-struct storing {
-    struct pending pending;
-    struct buf response;
-};
-
-static void fini(struct pending *pending) { buf_fini(&((struct storing *)pending)->response); }
-
-static void on_stored(void *arg, bool is_stored)
-{
-    struct storing *self = arg;
-    owned_buf response = self->response;
-    self->response = (struct buf)BUF_INIT;
-    struct request request = pending_end(&self->pending);
-    if (is_stored)
-        http_reply_json(request.x, 200, &response);
-    else
-        request_refuse(&request, ERR_UNAVAILABLE, "store-not-writable",
-                       "the change could not be stored");
-}
-
-/* Responds with `response` when the change is durable. */
 static void store(const struct request *request, const struct doc *doc,
                   const struct review_change *change, const struct buf *response)
 {
-    static const struct pending_kind kind = {.fini = fini};
-    struct storing *self = pending_new(request, &kind, sizeof *self);
-    buf_printf(&self->response, "%s\n", buf_str(response));
-    host_note(request->backend->config.host,
-              &(struct delta){.id = review_id(doc_origin(doc)),
-                              .facts = change->facts,
-                              .fact_count = change->count},
-              on_stored, self);
+    const struct delta delta = {
+        .id = review_id(doc_origin(doc)), .facts = change->facts, .fact_count = change->count};
+    edit_request_start(request, &(struct mesh_edit){.deltas = {delta}}, buf_str(response));
 }
 
 /* Such a node would replicate the change, and serve results without it. */

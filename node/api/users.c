@@ -140,6 +140,7 @@ void users_revoke(struct http_exchange *x, void *arg)
     struct account_request *self = account_request_new(backend, x);
     uint64_t epoch = people_next_epoch(backend, doc);
     self->id = doc->id;
+    self->is_removal = true;
     ticket_write(&(struct ticket){.account = doc->id, .epoch = (uint32_t)epoch},
                  auth_keys(backend->config.auth), text);
     json_out_init(&out, &self->answer);
@@ -209,6 +210,8 @@ static void apply_changes(void *arg, const char *hash, const struct err *why)
         account_request_refuse(self, &err);
         return;
     }
+    self->is_removal =
+        json_object_size(self->body) == 1 && json_in_bool(self->body, "disabled", false);
     if (hash) {
         free(self->is.hash);
         self->is.hash = mem_strdup(hash);
@@ -255,5 +258,6 @@ void users_delete(struct http_exchange *x, void *arg)
     owned_mem struct doc_fact *facts = account_deletion(doc, &value, &count);
     log_info("account_deleted", "id=%" PRIu64, doc->id);
     buf_puts(&self->answer, "{\"status\":\"deleted\"}\n");
+    self->is_removal = true;
     account_request_store(self, facts, count);
 }

@@ -58,6 +58,21 @@ void host_note(struct host *self, const struct delta *delta, host_note_fn *done,
              (struct mesh_event){.kind = MESH_NOTE, .token = waiter->token, .delta = delta});
 }
 
+static void explain(struct err *err, const char *reason);
+
+void host_edit(struct host *self, const struct mesh_edit *edit, host_edit_fn *done, void *arg)
+{
+    if (self->is_gone) {
+        struct err err = ERR_INIT;
+        explain(&err, "store-not-writable");
+        done(arg, &err, NULL);
+        return;
+    }
+    struct waiter *waiter = add_waiter(self, WAITER_EDIT, edit->deltas[0].id, arg);
+    waiter->edit = done;
+    host_feed(self, (struct mesh_event){.kind = MESH_EDIT, .token = waiter->token, .edit = edit});
+}
+
 void host_forget(struct host *self, const void *arg)
 {
     host_forget_blobs(self, arg);
@@ -101,7 +116,9 @@ static void explain(struct err *err, const char *reason)
 {
     static const char *const texts[][2] = {
         {"too-few-replicas",
-         "fewer than two nodes can be reached, and an evaluation must be stored on two"},
+         "fewer than two nodes can be reached, and uploads and edits must be stored on two"},
+        {"edit-unconfirmed",
+         "no second node confirmed the edit in time; it may yet take effect, or be lost"},
         {"replicas-too-late", "the other nodes did not confirm in time that they have stored it"},
         {"store-not-writable", "the store of this node is not writable"},
         {"draining", "this node is shutting down"}};
@@ -131,7 +148,8 @@ void host_note_answer(struct host *self, const struct mesh_effect *effect)
     answer->replicas = effect->replicas;
     answer->retry_s = effect->retry_s;
     answer->stale_ms = effect->stale_ms;
-    if (effect->kind == MESH_REFUSED)
+    answer->lacks_copy = effect->lacks_copy;
+    if (effect->reason)
         explain(&answer->err, effect->reason);
 }
 
@@ -146,6 +164,8 @@ void host_answer_alone(struct host *self)
         answer->stale_ms = clock_mono_ms() - self->left_ms;
         if (waiter->kind == WAITER_SUBMIT)
             explain(&answer->err, "draining");
+        else if (waiter->kind == WAITER_EDIT)
+            explain(&answer->err, "edit-unconfirmed");
     }
     host_tell_answers(self);
 }
@@ -157,6 +177,17 @@ void host_note_final(struct host *self, uint64_t eval)
     if (gone)
         byid_remove(self->revisions, &self->revision_count, eval);
     add_answer(self)->eval = eval;
+}
+
+static void tell_edit(const struct answer *answer)
+{
+    static const char one_copy[] =
+        "Only one copy of this change is confirmed. Other nodes apply it when they reach this "
+        "node; if this node is lost before that, repeat the change.";
+    if (!answer->is_ok)
+        log_warn("edit_failed", "id=%" PRIu64 " code=%s", answer->eval, err_name(&answer->err));
+    answer->waiter->edit(answer->waiter->arg, answer->is_ok ? NULL : &answer->err,
+                         answer->lacks_copy ? one_copy : NULL);
 }
 
 static void tell(struct host *self, const struct answer *answer)
@@ -178,6 +209,9 @@ static void tell(struct host *self, const struct answer *answer)
         break;
     case WAITER_ASK:
         waiter->ask(waiter->arg, answer->eval, answer->is_ok, answer->stale_ms);
+        break;
+    case WAITER_EDIT:
+        tell_edit(answer);
         break;
     case WAITER_NOTE:
         waiter->note(waiter->arg, answer->is_ok);

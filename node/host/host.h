@@ -104,9 +104,17 @@ typedef void host_ask_fn(void *arg, uint64_t id, bool is_known, uint64_t stale_m
 void host_ask(struct host *self, uint64_t id, host_ask_fn *done, void *arg);
 
 /* Keeps facts (node/doc/doc_facts.h), bases or a deletion, and tells them to all nodes.
- * Copies. `done` comes when they are durable here, or cannot be. */
+ * Copies. `done` comes when they are durable here, or cannot be. A user's request needs
+ * host_edit() instead. */
 typedef void host_note_fn(void *arg, bool is_kept);
 void host_note(struct host *self, const struct delta *delta, host_note_fn *done, void *arg);
+
+/* Stores a user's edit here and on a second full node (node/mesh/edit.h). Copies. `done` may come
+ * from within the call. Its `err` is NULL, or ERR_UNAVAILABLE: too-few-replicas (nothing has
+ * changed), edit-unconfirmed (it may yet take effect), store-not-writable. Its `note` is NULL, or
+ * static text for the response's `notes`. */
+typedef void host_edit_fn(void *arg, const struct err *err, const char *note);
+void host_edit(struct host *self, const struct mesh_edit *edit, host_edit_fn *done, void *arg);
 
 /* Calls `fn` with each document whose facts have changed, wherever that came from; NULL takes it
  * away. */

@@ -9,7 +9,7 @@
 struct blob_wish;
 struct event;
 
-enum waiter_kind { WAITER_SUBMIT, WAITER_CANCEL, WAITER_ASK, WAITER_NOTE };
+enum waiter_kind { WAITER_SUBMIT, WAITER_CANCEL, WAITER_ASK, WAITER_NOTE, WAITER_EDIT };
 
 /* Somebody of the API who waits for the mesh's word. */
 struct waiter {
@@ -21,6 +21,7 @@ struct waiter {
         host_cancel_fn *cancel;
         host_ask_fn *ask;
         host_note_fn *note;
+        host_edit_fn *edit;
     };
     void *arg; /* NULL with a NULL function: forgotten */
     struct waiter *next;
@@ -34,6 +35,7 @@ struct answer {
     unsigned replicas;
     unsigned retry_s;
     uint64_t stale_ms;
+    bool lacks_copy;
     bool is_ok;
     struct answer *next;
 };

@@ -73,7 +73,7 @@ void review_fini(struct review *self); /* a zeroed one is fine */
 
 /* ---- changing a review ----------------------------------------------------------------------- */
 
-/* Facts for host_note(). A zeroed one is empty. */
+/* Facts for host_edit(). A zeroed one is empty. */
 struct review_change {
     struct doc_fact *facts; /* owned, with their texts */
     size_t count, capacity;

@@ -3,6 +3,7 @@
 #include "node/doc/doc_copy.h"
 #include "node/mesh/clone.h"
 #include "node/mesh/copies.h"
+#include "node/mesh/edit.h"
 #include "node/mesh/ending.h"
 #include "node/mesh/failure.h"
 #include "node/mesh/home.h"
@@ -71,6 +72,9 @@ static void tell_asker(struct mesh *self, const struct pending_append *append,
         noted->is_ok = is_ok;
         break;
     }
+    case PENDING_EDIT:
+        edit_appended(self, append->inner, is_ok);
+        break;
     case PENDING_NOBODY:
         break;
     }

@@ -2,6 +2,7 @@
 
 #include "node/mesh/assigned.h"
 #include "node/mesh/copies.h"
+#include "node/mesh/edit.h"
 #include "node/mesh/excerpt.h"
 #include "node/mesh/home.h"
 #include "node/mesh/keeper.h"
@@ -118,7 +119,7 @@ static void take_talk(struct mesh *self, uint64_t peer, const struct wire_msg *m
         if (!(msg->put_ok.rid & OWN_RID_SYNC))
             to_own(self, peer, msg);
         else if (!home_put_ok(self, peer, &msg->put_ok))
-            self->counters.bad_frames++;
+            edit_put_ok(self, peer, &msg->put_ok);
         break;
     case WIRE_PUT_LOW:
         if (!(msg->put_low.rid & OWN_RID_SYNC) || !home_put_low(self, &msg->put_low))

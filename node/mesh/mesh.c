@@ -1,6 +1,7 @@
 #include "node/mesh/changes.h"
 #include "node/mesh/clone.h"
 #include "node/mesh/copies.h"
+#include "node/mesh/edit.h"
 #include "node/mesh/excerpt.h"
 #include "node/mesh/failure.h"
 #include "node/mesh/frames.h"
@@ -125,6 +126,7 @@ void mesh_free(struct mesh *self)
     refetch_free(self);
     share_forget(self, 0);
     submission_free(self);
+    edit_free(self);
     sync_free(self->sync);
     agent_free(self->agent);
     queue_free(self->queue);
@@ -151,6 +153,7 @@ static void tick(struct mesh *self)
         (self->led_count > 0 && self->loads_told_ms + MEMBERS_LOAD_MS <= self->now_ms))
         members_tell_loads(self);
     submit_tick(self);
+    edit_tick(self);
     clone_tick(self);
     excerpt_tick(self);
     copies_tick(self);
@@ -258,6 +261,9 @@ static void take(struct mesh *self, const struct mesh_event *event)
         break;
     case MESH_NOTE:
         pending_append(self, PENDING_NOTE, event->delta)->inner = event->token;
+        break;
+    case MESH_EDIT:
+        edit_begin(self, event->token, event->edit);
         break;
     case MESH_CLONED:
         clone_ended(self, event);
@@ -413,6 +419,7 @@ uint64_t mesh_deadline(const struct mesh *self)
     at = earlier(at, sync_deadline(self->sync));
     at = earlier(at, catch_up_deadline(self->catch_up));
     at = earlier(at, submit_deadline(self));
+    at = earlier(at, edit_deadline(self));
     at = earlier(at, clone_deadline(self));
     at = earlier(at, excerpt_deadline(self));
     at = earlier(at, copies_deadline(self));

@@ -107,6 +107,7 @@ enum mesh_event_kind {
     MESH_ASK,    /* eval, token: the newest that can be had of a document */
     MESH_NOTE,   /* token, delta: facts alone (doc_facts.h), or that an evaluation is deleted
                     (doc_purge()), to be kept and told to all */
+    MESH_EDIT,   /* token, edit: the same for a user, who waits for a second copy (edit.h) */
 
     MESH_CLONED,         /* work, delta: one source (or its failure), its bundle durable here */
     MESH_CLONE_PROGRESS, /* work, clone: how far it is; whenever it changes, but not too often */
@@ -148,6 +149,15 @@ struct mesh_clone {
     uint32_t tries;   /* begun, from 1; 0: none yet */
 };
 
+#define MESH_EDIT_DOCS 2
+
+struct mesh_edit {
+    /* The subject, and a document that depends on it or zeros. Each has doc_purge() or any number of
+     * facts; with no facts, the document is only copied. */
+    struct delta deltas[MESH_EDIT_DOCS];
+    bool is_removal; /* it revokes or deletes, and so succeeds without a second node */
+};
+
 struct mesh_event {
     enum mesh_event_kind kind;
     uint64_t now_ms;  /* monotonic */
@@ -163,6 +173,7 @@ struct mesh_event {
     const struct wire_addr *addrs;
     size_t addr_count;
     const struct delta *delta;
+    const struct mesh_edit *edit;
     bool is_ok;
     enum err_code code; /* of an append that failed */
     enum mesh_link_end link_end;
@@ -191,7 +202,8 @@ enum mesh_effect_kind {
     MESH_ACCEPTED,  /* eval, token, replicas: durable on so many; now say 202 */
     MESH_REFUSED,   /* eval, token, reason, retry_s */
     MESH_CANCELLED, /* token, is_ok: the wish is durable */
-    MESH_NOTED,     /* token, is_ok: the facts are durable here */
+    MESH_NOTED,     /* token, is_ok: the facts are durable here. Of MESH_EDIT: eval, token, and
+                       either reason, or is_ok and lacks_copy */
     MESH_ANSWER,    /* token, is_ok: docs.find() has what could be had; stale_ms */
 
     MESH_CLONE,         /* work: get the repository of project work.p; doc_project()'s source says
@@ -242,6 +254,7 @@ struct mesh_effect {
     const char *reason; /* a name from the table of problems */
     uint32_t retry_s;
     bool is_ok;
+    bool lacks_copy; /* NOTED: there are other full nodes, and none has confirmed this removal */
     struct work work;
     unsigned slot;
     uint32_t estimate_ms; /* START: the leader's */

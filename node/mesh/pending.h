@@ -14,13 +14,14 @@ enum pending_for {
     PENDING_CLONE,  /* a source that was found here */
     PENDING_ADOPT,  /* sources that another leader found, under our ballot */
     PENDING_NOTE,   /* facts that somebody waits for */
+    PENDING_EDIT,   /* see edit.h */
     PENDING_NOBODY, /* nothing hangs on it */
 };
 
 struct pending_append {
     uint64_t token;
     enum pending_for who;
-    uint64_t inner;     /* OWN, SYNC: the machine's token; NOTE: the event's */
+    uint64_t inner;     /* OWN, SYNC: the machine's token; NOTE, EDIT: the event's */
     struct delta delta; /* owned */
     struct hash secret; /* of an evaluation that this deletes: its document will not say it */
     uint64_t peer;      /* RESULT: who told it */

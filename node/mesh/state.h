@@ -5,6 +5,7 @@
  *   owning, members, frames       what own, sync and swim want done; messages
  *   changes                       what an append or a fetch was for, and what it makes true
  *   submit, home, submission      requests under an Idempotency-Key
+ *   edit                          a user's change, on two disks
  *   running, standing, view       what people ask about an evaluation
  *   copies, keeper                three copies of every file
  *   clone, clone_get, secret      repositories
@@ -77,6 +78,7 @@ struct mesh {
     size_t view_count;
     struct submission *submissions;
     size_t submission_count;
+    struct edit *edits;
     uint64_t loads_told_ms;
     uint64_t slots_told_ms;
     uint64_t polled_ms; /* see excerpt.h, also for the next one */

@@ -254,6 +254,9 @@ bool own_is_taking(const struct own *self, uint64_t id);
  * then the last choice as a replica, until it answers. */
 bool own_is_cut(const struct own *self, uint64_t peer);
 
+/* Says whether another full node is known, alive or not, that has not left permanently. */
+bool own_has_peers(const struct own *self);
+
 /* The numbers of questions (rid) that own asks have this bit clear, those of sync have it set. */
 #define OWN_RID_SYNC UINT32_C(0x80000000)
 

@@ -248,8 +248,6 @@ void peers_probe(struct own *self, uint64_t id); /* the same for a worker, which
 void peers_heard(struct own *self, uint64_t id);
 void peers_tick(struct own *self);
 
-/* Says whether another member was ever there that has not left for good. */
-bool peers_known(const struct own *self);
 bool peers_any_alive(const struct own *self);
 bool peers_any_synced(const struct own *self);
 

@@ -119,7 +119,7 @@ bool own_is_cut(const struct own *self, uint64_t peer)
     return doubt && self->now_ms >= doubt->cut_ms;
 }
 
-bool peers_known(const struct own *self)
+bool own_has_peers(const struct own *self)
 {
     for (size_t i = 0; i < self->peer_count; i++)
         if (self->peers[i]->state != OWN_LEFT)

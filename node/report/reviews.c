@@ -1,7 +1,6 @@
 #include "node/report/reviews.h"
 
 #include "node/doc/doc_view.h"
-#include "node/marks/review.h"
 #include "proto/base/clock.h"
 
 const struct doc *reviews_find(const struct backend *backend, uint64_t subject)
@@ -21,23 +20,10 @@ const struct doc *reviews_snapshot(const struct doc *review)
     return review ? doc_view_new(review) : NULL;
 }
 
-/* A store that cannot write refuses the deletion itself, too. */
-static void on_erased(void *arg, bool is_stored)
+struct delta reviews_erasure(const struct backend *backend, uint64_t subject,
+                             struct review_change *change)
 {
-    (void)arg;
-    (void)is_stored;
-}
-
-void reviews_erase(const struct backend *backend, uint64_t subject)
-{
-    owned_review_change change = {0};
-    review_erase(reviews_find(backend, subject), clock_wall_ms(), &change);
-    for (size_t at = 0; at < change.count; at += DOC_FACTS_MAX) {
-        size_t left = change.count - at;
-        host_note(backend->config.host,
-                  &(struct delta){.id = review_id(subject),
-                                  .facts = change.facts + at,
-                                  .fact_count = left < DOC_FACTS_MAX ? left : DOC_FACTS_MAX},
-                  on_erased, NULL);
-    }
+    review_erase(reviews_find(backend, subject), clock_wall_ms(), change);
+    return (struct delta){
+        .id = review_id(subject), .facts = change->facts, .fact_count = change->count};
 }

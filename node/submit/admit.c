@@ -64,7 +64,7 @@ static int refuse_by(enum admission_verdict verdict, const struct admission_stat
     case ADMISSION_NO_REPLICAS:
         return err_refuse(
             err, ERR_UNAVAILABLE, "too-few-replicas",
-            "this node reaches no other node, and an evaluation must be stored on two");
+            "this node reaches no other node, and uploads and edits must be stored on two");
     case ADMISSION_UPLOADS:
         return err_refuse(err, ERR_BUSY, "too-many-uploads",
                           "this node is receiving %u uploads; more would leave no connections to "

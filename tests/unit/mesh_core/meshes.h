@@ -35,6 +35,7 @@ struct seen {
     unsigned replicas;
     const char *reason;
     bool is_ok;
+    bool lacks_copy;
     struct work work;
     size_t blob_count;
     bool has_secret;
@@ -152,6 +153,7 @@ static inline void note_seen(struct node *self, const struct mesh_effect *effect
                           .replicas = effect->replicas,
                           .reason = effect->reason,
                           .is_ok = effect->is_ok,
+                          .lacks_copy = effect->lacks_copy,
                           .work = effect->work,
                           .blob_count = effect->blob_count,
                           .has_secret = effect->secret != NULL,

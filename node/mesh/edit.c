@@ -1,0 +1,236 @@
+#include "node/mesh/edit.h"
+
+#include "node/doc/doc_json.h"
+#include "node/mesh/pending.h"
+#include "node/mesh/step.h"
+#include "proto/base/mem.h"
+
+#include <assert.h>
+
+#define ROUND_MS    1000
+#define ROUNDS      10   /* together less than the 15 s that nginx waits for a PUT */
+#define PIECE_FACTS 64   /* a peer appends a whole piece if one fact in it is new */
+#define PIECE_BYTES 8192 /* of values; the last fact of a piece may exceed it */
+
+static_assert(DOC_VERSION_FACTS == DOC_VERSION_PAST, "one version decides who can store an edit");
+
+/* One transfer of the documents. Its PUTs have consecutive request ids. */
+struct transfer {
+    uint64_t peer;
+    uint32_t first_rid;
+    uint32_t sent, confirmed;
+};
+
+struct edit {
+    uint64_t token;
+    uint64_t ids[MESH_EDIT_DOCS];
+    bool is_removal;
+    size_t appends; /* that have not ended */
+    bool has_failed;
+    bool is_confirmed;
+    struct transfer transfers[ROUNDS];
+    size_t round;
+    uint64_t next_ms;
+    struct edit *next;
+};
+
+/* ---- the second node ------------------------------------------------------------------------- */
+
+static bool needs_peer(const struct mesh *self, const struct edit *edit)
+{
+    return !edit->is_removal && !self->config.allow_single && own_has_peers(self->own);
+}
+
+static bool can_store(const struct mesh *self, uint64_t node)
+{
+    struct swim_view view;
+    return node != self->self && mesh_speaks(self, node, DOC_VERSION_FACTS) &&
+           swim_member(self->swim, node, &view) &&
+           !(view.member.flags & (WIRE_FLAG_DRAINING | WIRE_FLAG_WORKER));
+}
+
+/* Prefers the peers that were asked least often, and then working links. Returns 0 for none. */
+static uint64_t choose_peer(const struct mesh *self, const struct edit *edit)
+{
+    size_t count, best_cost = SIZE_MAX;
+    const uint64_t *alive = swim_alive(self->swim, &count);
+    uint64_t best = 0;
+    for (size_t i = 0; i < count; i++) {
+        size_t cost = own_is_cut(self->own, alive[i]);
+        for (size_t r = 0; r < edit->round; r++)
+            cost += edit->transfers[r].peer == alive[i] ? 2 : 0;
+        if (cost < best_cost && can_store(self, alive[i])) {
+            best = alive[i];
+            best_cost = cost;
+        }
+    }
+    return best;
+}
+
+static void send_piece(struct mesh *self, struct transfer *transfer, const struct delta *piece)
+{
+    owned_buf text = BUF_INIT;
+    uint32_t rid = OWN_RID_SYNC | (uint32_t)++self->last_token;
+    if (transfer->sent++ == 0)
+        transfer->first_rid = rid;
+    delta_encode(piece, &text);
+    step_send(self, transfer->peer,
+              &(struct wire_msg){.kind = WIRE_PUT,
+                                 .put = {.rid = rid,
+                                         .eid = piece->id,
+                                         .kind = WIRE_PUT_DATA,
+                                         .delta = {(const uint8_t *)text.data, text.len}}});
+}
+
+static void send_doc(struct mesh *self, struct transfer *transfer, const struct doc *doc)
+{
+    if (doc->past)
+        send_piece(self, transfer, &(struct delta){.id = doc->id, .past = doc->past});
+    for (const struct doc_fact *at = doc_fact_after(doc, ""); at;) {
+        struct doc_fact facts[PIECE_FACTS];
+        size_t count = 0, bytes = 0;
+        for (; at && count < PIECE_FACTS && bytes < PIECE_BYTES;
+             at = doc_fact_after(doc, at->key)) {
+            facts[count++] = *at;
+            bytes += strlen(at->value);
+        }
+        send_piece(self, transfer,
+                   &(struct delta){.id = doc->id, .facts = facts, .fact_count = count});
+    }
+}
+
+/* A round without a peer only waits, because one may come back. */
+static void begin_round(struct mesh *self, struct edit *edit, uint64_t peer)
+{
+    assert(edit->round < ROUNDS);
+    struct transfer *transfer = &edit->transfers[edit->round++];
+    transfer->peer = peer;
+    edit->next_ms = self->now_ms + ROUND_MS;
+    for (size_t i = 0; peer && i < MESH_EDIT_DOCS && edit->ids[i]; i++) {
+        const struct doc *doc = mesh_doc(self, edit->ids[i]);
+        if (doc)
+            send_doc(self, transfer, doc);
+    }
+}
+
+void edit_put_ok(struct mesh *self, uint64_t peer, const struct wire_put_ok *ok)
+{
+    for (struct edit *edit = self->edits; edit; edit = edit->next) {
+        for (size_t r = 0; r < edit->round; r++) {
+            struct transfer *transfer = &edit->transfers[r];
+            uint32_t piece = (ok->rid - transfer->first_rid) & ~OWN_RID_SYNC;
+            if (transfer->peer == peer && piece < transfer->sent)
+                edit->is_confirmed |= ++transfer->confirmed == transfer->sent;
+        }
+    }
+}
+
+/* ---- life ------------------------------------------------------------------------------------ */
+
+/* A NULL `reason` acknowledges the edit. */
+static void respond(struct mesh *self, const struct edit *edit, const char *reason)
+{
+    struct mesh_effect *effect = step_effect(self, MESH_NOTED);
+    effect->token = edit->token;
+    effect->eval = edit->ids[0];
+    effect->reason = reason;
+    effect->is_ok = !reason;
+    effect->lacks_copy =
+        !reason && edit->is_removal && !edit->is_confirmed && own_has_peers(self->own);
+}
+
+static void append(struct mesh *self, struct edit *edit, const struct delta *delta)
+{
+    pending_append(self, PENDING_EDIT, delta)->inner = edit->token;
+    edit->appends++;
+}
+
+static void store(struct mesh *self, struct edit *edit, const struct delta *delta)
+{
+    assert(!delta->req && !(delta->past && delta->fact_count > 0));
+    if (delta->past)
+        append(self, edit, delta);
+    for (size_t at = 0; at < delta->fact_count; at += DOC_FACTS_MAX) {
+        size_t left = delta->fact_count - at;
+        append(self, edit,
+               &(struct delta){.id = delta->id,
+                               .facts = delta->facts + at,
+                               .fact_count = left < DOC_FACTS_MAX ? left : DOC_FACTS_MAX});
+    }
+}
+
+void edit_begin(struct mesh *self, uint64_t token, const struct mesh_edit *change)
+{
+    assert(change->deltas[0].id);
+    struct edit edit = {.token = token, .is_removal = change->is_removal, .next = self->edits};
+    for (size_t i = 0; i < MESH_EDIT_DOCS; i++)
+        edit.ids[i] = change->deltas[i].id;
+    if (needs_peer(self, &edit) && !choose_peer(self, &edit)) {
+        respond(self, &edit, "too-few-replicas");
+        return;
+    }
+    /* The subject comes last, so that its deletion can be repeated after a crash in between. */
+    for (size_t i = MESH_EDIT_DOCS; i-- > 0;)
+        store(self, &edit, &change->deltas[i]);
+    self->edits = mem_dup(&edit, sizeof edit);
+}
+
+void edit_appended(struct mesh *self, uint64_t token, bool is_ok)
+{
+    struct edit *edit = self->edits;
+    while (edit && edit->token != token)
+        edit = edit->next;
+    assert(edit && edit->appends > 0);
+    edit->appends--;
+    edit->has_failed |= !is_ok;
+}
+
+/* Returns whether the edit has ended. */
+static bool advance(struct mesh *self, struct edit *edit)
+{
+    if (edit->appends > 0)
+        return false;
+    if (edit->has_failed || edit->is_confirmed) {
+        respond(self, edit, edit->has_failed ? "store-not-writable" : NULL);
+        return true;
+    }
+    if (self->now_ms < edit->next_ms)
+        return false;
+    uint64_t peer = choose_peer(self, edit);
+    if (edit->round < ROUNDS && (peer || needs_peer(self, edit))) {
+        begin_round(self, edit, peer);
+        return false;
+    }
+    respond(self, edit, needs_peer(self, edit) ? "edit-unconfirmed" : NULL);
+    return true;
+}
+
+void edit_tick(struct mesh *self)
+{
+    for (struct edit **at = &self->edits; *at;) {
+        struct edit *edit = *at;
+        if (advance(self, edit)) {
+            *at = edit->next;
+            free(edit);
+        } else {
+            at = &edit->next;
+        }
+    }
+}
+
+uint64_t edit_deadline(const struct mesh *self)
+{
+    uint64_t first = UINT64_MAX;
+    for (const struct edit *edit = self->edits; edit; edit = edit->next)
+        if (edit->appends == 0 && edit->next_ms < first)
+            first = edit->next_ms;
+    return first;
+}
+
+void edit_free(struct mesh *self)
+{
+    for (struct edit *at = self->edits, *next; at; at = next) {
+        next = at->next;
+        free(at);
+    }
+}
