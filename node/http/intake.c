@@ -7,6 +7,8 @@
 #include "proto/base/mem.h"
 
 #include <event2/buffer.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <string.h>
 
 #define GATE_RETRY_MS 25
@@ -233,11 +235,33 @@ void intake_data(struct conn *conn, const char *data, size_t len)
         intake_refuse(conn, &err);
 }
 
+/* Says whether the client gave up while this process was frozen. It or its proxy may have repeated
+ * the request at another node, and here it would undo later edits. A POST without a key is never
+ * repeated, so it still counts. */
+static bool is_outdated(const struct conn *conn)
+{
+    enum { UNREAD_MS = 5000 };
+    struct tcp_info info;
+    socklen_t len = sizeof info;
+    const char *method = conn->x->match.route->method;
+    if (strcmp(method, "GET") == 0 ||
+        (strcmp(method, "POST") == 0 && !http_header(conn->x, "Idempotency-Key")))
+        return false;
+    return getsockopt(bufferevent_getfd(conn->bev), IPPROTO_TCP, TCP_INFO, &info, &len) == 0 &&
+           info.tcpi_state != TCP_ESTABLISHED && info.tcpi_last_data_recv >= UNREAD_MS;
+}
+
 void intake_end(struct conn *conn)
 {
     struct http_exchange *x = conn->x;
     struct err err = ERR_INIT;
     conn_set_deadline(conn, 0);
+    if (is_outdated(conn)) {
+        err_refuse(&err, ERR_UNAVAILABLE, "unavailable",
+                   "the connection was closed before this node could read the request");
+        intake_refuse(conn, &err);
+        return;
+    }
     if (x->sink) {
         if (x->sink->finish(x->sink_state, &err)) {
             intake_refuse(conn, &err);

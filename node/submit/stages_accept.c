@@ -67,6 +67,10 @@ static int on_key(struct submit *self, const struct submit_event *event,
     if (doc && doc->req && memcmp(&doc->req->body, &self->input.digest, sizeof(struct hash)) != 0)
         return err_refuse(err, ERR_UNPROCESSABLE, "idempotency-key-reused",
                           "this Idempotency-Key belongs to another request");
+    /* The first request may have met the deadline, or used the last attempt itself. */
+    if (event->standing == MESH_UNSURE && self->input.refusal.code)
+        return err_refuse(err, ERR_UNAVAILABLE, "unavailable",
+                          "this hand-in has arrived before, and is not confirmed yet");
     if (doc && event->standing == MESH_ACKNOWLEDGED)
         self->outcome = (struct submit_outcome){
             .kind = SUBMIT_ACCEPTED, .id = doc->id, .replicas = event->replicas};

@@ -387,11 +387,28 @@ static void a_limited_user_owns_what_they_submit_and_nothing_else(void **unused)
     assert_int_equal(run_limited(&lowered, ANA), ERR_NONE);
 }
 
+static void a_repeated_hand_in_is_not_refused_while_the_first_is_unconfirmed(void **unused)
+{
+    (void)unused;
+    const struct submit_facts facts = {.version = DOC_VERSION};
+    for (enum mesh_standing standing = MESH_UNKNOWN; standing <= MESH_UNSURE; standing++) {
+        struct submit submit = {.input = {.kind = SUBMIT_HAND_IN, .key = mem_strdup("key")}};
+        err_refuse(&submit.input.refusal, ERR_CONFLICT, "deadline-passed", "too late");
+        (void)submit_step(&submit, &(struct submit_event){.kind = SUBMIT_START}, &facts);
+        (void)submit_step(
+            &submit, &(struct submit_event){.kind = SUBMIT_RETURN, .standing = standing}, &facts);
+        assert_int_equal(submit.outcome.err.code,
+                         standing == MESH_UNSURE ? ERR_UNAVAILABLE : ERR_CONFLICT);
+        submit_fini(&submit);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_kind_takes_its_steps),
         cmocka_unit_test(every_fault_at_every_step_ends_it),
+        cmocka_unit_test(a_repeated_hand_in_is_not_refused_while_the_first_is_unconfirmed),
         cmocka_unit_test(a_refusal_by_a_check_stores_nothing),
         cmocka_unit_test(a_taken_id_is_drawn_again_a_few_times),
         cmocka_unit_test(a_format_keeps_an_evaluation_from_earlier_releases),
