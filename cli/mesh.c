@@ -70,8 +70,12 @@ static void warn(json_t *warnings, const char *who, const char *what)
 static void warn_of_node(json_t *warnings, const json_t *node)
 {
     const char *state = json_in_str(node, "state", "");
-    bool is_there =
-        strcmp(state, "alive") == 0 || strcmp(state, "draining") == 0 || strcmp(state, "full") == 0;
+    bool is_there = strcmp(state, "alive") == 0 || strcmp(state, "draining") == 0 ||
+                    strcmp(state, "full") == 0 || strcmp(state, "sick") == 0;
+    if (strcmp(state, "sick") == 0)
+        warn(warnings, name_of(node),
+             " has failed its self-check, and runs no tests until it has rebuilt its files: if that "
+             "lasts, see its log");
     if (strcmp(state, "incompatible") == 0)
         warn(warnings, name_of(node),
              " uses another version of the protocol: it gets no work until one of the two nodes is "

@@ -68,11 +68,13 @@
  * installer on the same node would only say the same again.
  *
  * A project is prepared only on nodes that meet its needs. If there is none, it waits for
- * QUEUE_LACK_MS and is then given up (blame cluster).
+ * QUEUE_LACK_MS and is then given up (blame cluster). If no node has slots, it waits without a
+ * limit, unless a sick node meets its needs.
  *
  * An attempt may be passed on (enum work_turn) if another node could take it. It then waits for such
  * a node, which is given the project's chore if need be. It goes back to the first node only if
- * there is none any more, or after QUEUE_PASS_MS.
+ * there is none any more, or after QUEUE_PASS_MS. A module that its node reports as lost waits for
+ * another node in the same way.
  *
  * A module counts once however often it ran: an attempt is only a way to get its record, and who
  * brings the record does not matter.
@@ -160,6 +162,7 @@ struct queue_load {
     uint64_t pythons; /* a bit for each minor version; 0: not known */
     uint32_t services; /* a bit for each; known with `pythons` */
     bool is_draining;
+    bool is_sick;      /* has no slots, and has lost the projects that it had ready */
     bool has_sessions; /* runs several modules in one slot */
 };
 

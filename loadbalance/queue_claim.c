@@ -42,7 +42,7 @@ struct grant {
 static enum work_turn turn_of(const struct grant *grant, const struct queue_project *project,
                               const struct queue_task *task)
 {
-    if (task->passed_by)
+    if (task->is_second)
         return WORK_SECOND;
     bool is_whole = task != &project->chore && project->is_undivided;
     return !is_whole && queue_has_other(grant->eval, project, grant->peer->id) ? WORK_FIRST : WORK_ONLY;
@@ -108,6 +108,20 @@ static bool may_have_suspect(const struct grant *grant, const struct work *work)
            !queue_died_under(grant->self, grant->peer, work);
 }
 
+/* The lost modules of an undivided project stay in one session: each session runs all of them. */
+static void give_undivided(struct grant *grant, struct queue_project *project)
+{
+    bool is_first = true;
+    grant->sessions++;
+    for (uint32_t m = 0; m < project->module_capacity && grant->given < QUEUE_ASSIGN_MAX; m++) {
+        if (project->modules[m].state != TASK_WAITING || queue_task_is_suspect(&project->modules[m]))
+            continue;
+        queue_task_leave(grant->eval, project, m, TASK_RUNNING);
+        give(grant, project->p, m, grant->sessions, is_first);
+        is_first = false;
+    }
+}
+
 static bool give_suspect(struct grant *grant)
 {
     struct queue_eval *eval = grant->eval;
@@ -116,6 +130,11 @@ static bool give_suspect(struct grant *grant)
         if (!(queue_link_bits(grant->link, work.p) & LINK_READY) || !may_have_suspect(grant, &work) ||
             is_for_others(grant, &eval->projects[work.p], queue_task_find(eval, &work)))
             continue;
+        if (eval->projects[work.p].is_undivided &&
+            !queue_task_is_suspect(queue_task_find(eval, &work))) {
+            give_undivided(grant, &eval->projects[work.p]);
+            return true;
+        }
         queue_task_leave(eval, &eval->projects[work.p], work.m, TASK_RUNNING);
         give(grant, work.p, work.m, 0, true);
         return true;
@@ -496,7 +515,7 @@ void queue_claim(struct queue *self, const struct queue_event *event, struct que
     struct grant grant = grant_of(self, eval, peer, event, out);
     grant.link->claimed_ms = event->now_ms ? event->now_ms : 1;
     queue_link_take_ready(eval, grant.link, claim);
-    if (peer->load.is_draining || event->now_ms < eval->adopt_until_ms) {
+    if (peer->load.is_draining || peer->load.is_sick || event->now_ms < eval->adopt_until_ms) {
         grant.link->is_hungry = true;
         refuse(self, event, eval, out);
         return;

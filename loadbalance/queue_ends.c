@@ -10,15 +10,17 @@ static bool is_hopeless(const struct queue *self, const struct queue_eval *eval,
 {
     bool is_anybody = false;
     bool has_tried_all = true;
+    bool has_sick = false;
     for (size_t i = 0; i < self->peer_count && has_tried_all; i++) {
         const struct queue_peer *peer = self->peers[i];
         const struct queue_link *link = queue_link_find(eval, peer);
+        has_sick |= peer->load.is_sick && queue_peer_fits(peer, project);
         if (peer->load.is_draining || peer->load.slots == 0 || !queue_peer_fits(peer, project))
             continue;
         is_anybody = true;
         has_tried_all = link && (queue_link_bits(link, project->p) & LINK_FAILED);
     }
-    if (is_anybody || self->slots == 0) { /* where nobody takes work, all work waits */
+    if (is_anybody || (self->slots == 0 && !has_sick)) { /* workers may yet come */
         project->lacking_ms = 0;
         return is_anybody && has_tried_all;
     }
@@ -157,7 +159,10 @@ void queue_ended(struct queue *self, const struct queue_event *event, struct que
     }
     bool is_chore = run->work.m == WORK_CHORE;
     struct queue_task *task = queue_task_find(run->eval, &run->work);
-    if (task && event->ending.is_passed_on && task->state != TASK_WAITING && !task->passed_by) {
+    bool is_lost = event->ending.end == WORK_LOST && !is_chore;
+    if (task && task->state != TASK_WAITING &&
+        (is_lost || (event->ending.is_passed_on && !task->is_second))) {
+        task->is_second |= !is_lost;
         task->passed_by = event->peer;
         task->passed_ms = event->now_ms;
         run->eval->is_news = true;

@@ -32,6 +32,11 @@ void queue_peer_update(struct queue *self, const struct queue_event *event)
     self->slots -= slots_of(peer);
     peer->load = event->load;
     self->slots += slots_of(peer);
+    for (size_t i = 0; peer->load.is_sick && i < self->eval_count; i++) {
+        struct queue_link *link = queue_link_find(self->evals[i], peer);
+        for (uint32_t p = 0; link && p < link->bit_count; p++)
+            queue_link_set(self->evals[i], link, p, 0, LINK_READY | LINK_FAILED);
+    }
 }
 
 bool queue_peer_fits(const struct queue_peer *self, const struct queue_project *project)
@@ -154,6 +159,8 @@ void queue_link_set(struct queue_eval *eval, struct queue_link *link, uint32_t p
     grow_bits(link, eval->project_count);
     uint8_t before = link->bits[p];
     uint8_t after = (uint8_t)((before & ~clear) | set);
+    if (link->peer->load.is_sick) /* a claim or a result may arrive late */
+        after &= (uint8_t)~LINK_READY;
     link->bits[p] = after;
     project->ready += has(after, LINK_READY) - has(before, LINK_READY);
     project->preparing += has(after, LINK_PREPARING) - has(before, LINK_PREPARING);

@@ -42,6 +42,7 @@ void queue_project_refresh(struct queue_eval *eval, struct queue_project *projec
         return;
     project->is_unready = is_unready;
     if (is_unready) {
+        project->lacking_ms = 0;
         eval->unready++;
         eval->is_news = true;
     } else {

@@ -28,6 +28,7 @@
 #define EARLY_MS 1000 /* a start that takes longer is told to who asks */
 
 #define PREPARE_AT_ONCE 4
+#define PREPARE_SLOTS   (PREPARE_AT_ONCE + 1)
 #define PREPARE_BEGUN   8 /* those that wait for an environment hold up no other */
 
 /* ---- what the machine has -------------------------------------------------------------------- */
@@ -366,7 +367,7 @@ static void open_calls(struct node *self)
                                                       .is_unsandboxed = !self->is_sandboxed,
                                                       .slots = slots,
                                                       .slot_first = self->slots.pace.most +
-                                                                    PREPARE_AT_ONCE + BACKEND_SLOTS,
+                                                                    PREPARE_SLOTS + BACKEND_SLOTS,
                                                       .memory_bytes = options->call_memory_bytes});
 }
 
@@ -404,7 +405,7 @@ static void open_api(struct node *self)
                              .calls = self->calls,
                              .engine = self->engine,
                              .bare = prepare_host_bare(self->prepare),
-                             .slot_first = self->slots.pace.most + PREPARE_AT_ONCE,
+                             .slot_first = self->slots.pace.most + PREPARE_SLOTS,
                              .space = self->space,
                              .leave = node_on_leave_wanted,
                              .leave_arg = self,

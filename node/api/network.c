@@ -290,6 +290,8 @@ static const char *state_of(const struct backend *self, const struct swim_view *
         return "repairing";
     if (view->is_self && !host_has_caught_up(self->config.host))
         return host_catch_up(self->config.host) == CATCH_UP_STALE ? "stale" : "catching-up";
+    if (view->member.st == WIRE_STATE_ALIVE && (view->member.flags & WIRE_FLAG_SICK))
+        return "sick";
     if (view->member.st == WIRE_STATE_ALIVE && !view->is_compatible)
         return "incompatible";
     return wire_state_name(view->member.st);
@@ -466,7 +468,7 @@ void network_readyz(struct http_exchange *x, void *arg)
 {
     struct backend *self = arg;
     struct err err = ERR_INIT;
-    if (backend_check_ready(self, &err) || backend_check_caught_up(self, &err))
+    if (backend_check_all(self, &err))
         http_reply_problem(x, &err);
     else
         network_healthz(x, arg);

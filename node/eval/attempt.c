@@ -1,6 +1,7 @@
 /* attempt: one module in one slot, and the record of it. */
 #include "node/eval/internal.h"
 
+#include "node/doc/doc_copy.h"
 #include "node/eval/divide.h"
 #include "node/score/skips.h"
 #include "proto/base/clock.h"
@@ -9,6 +10,8 @@
 
 #include <inttypes.h>
 #include <string.h>
+
+#define CHECK_MS 900000 /* a self-check may have to build an environment */
 
 /* ---- results --------------------------------------------------------------------------------- */
 
@@ -190,15 +193,53 @@ static struct doc_rec judge(const struct attempt *attempt, const struct doc_plan
 
 /* ---- modules that run ------------------------------------------------------------------------ */
 
-static void tell_end(struct attempt *attempt_owned, const struct work_ending *ending,
-                     const struct delta *delta)
+static void report(struct attempt *attempt_owned, const struct work_ending *ending,
+                   const struct delta *delta)
 {
     owned_mem struct attempt *attempt = attempt_owned;
     struct project *project = attempt->project;
     struct executor *self = project->owner;
     project->attempts--;
     self->config.events->ended(self->config.arg, ending, delta);
+    delta_fini(&attempt->delta);
     executor_settle(project);
+}
+
+static void on_checked(void *arg, bool is_sound)
+{
+    struct attempt *attempt = arg;
+    const struct work *work = &attempt->work;
+    struct attempt **at = &attempt->project->owner->held;
+    while (*at != attempt)
+        at = &(*at)->next_held;
+    *at = attempt->next_held;
+    bool has_result = attempt->delta.res_count > 0;
+    if (!is_sound && has_result)
+        log_warn("result_discarded", "eval=%" PRIu64 " project=%u module=%u", work->eval, work->p,
+                 work->m);
+    if (!is_sound)
+        attempt->ending =
+            (struct work_ending){.work = *work, .end = WORK_LOST, .blame = BLAME_CLUSTER};
+    report(attempt, &attempt->ending, is_sound && has_result ? &attempt->delta : NULL);
+}
+
+static void tell_end(struct attempt *attempt_owned, const struct work_ending *ending,
+                     const struct delta *delta)
+{
+    struct attempt *attempt = attempt_owned;
+    struct executor *self = attempt->project->owner;
+    bool is_doubted = delta && (attempt->needs_check || prepare_is_damaged(attempt->prepared));
+    if (!is_doubted && ending->end != WORK_LOST) {
+        report(attempt, ending, delta);
+        return;
+    }
+    attempt->ending = *ending;
+    if (delta)
+        delta_copy(delta, &attempt->delta);
+    attempt->next_held = self->held;
+    self->held = attempt;
+    attempt_extend(attempt, attempt->extra_ms + CHECK_MS);
+    self_check_request(self->check, attempt->prepared, true, on_checked, attempt);
 }
 
 void attempt_end(struct attempt *attempt_owned, enum work_end end, enum blame blame,
@@ -268,6 +309,7 @@ void attempt_over(struct attempt *attempt, struct job_result *result)
     const struct doc *doc = executor_doc(self, work->eval);
     const struct doc_plan *plan = doc ? doc_plan(doc, work->p) : NULL;
     count(&self->stats, result);
+    attempt->needs_check = result->verdict.may_be_node_fault;
     if (outcome == OUTCOME_LOST) {
         log_warn("attempt_lost", "eval=%" PRIu64 " project=%u module=%u attempt=%u %s", work->eval,
                  work->p, work->m, work->n, result->verdict.message);
@@ -325,6 +367,7 @@ void attempt_start(struct project *project, const struct work *work, unsigned sl
     *attempt = (struct attempt){.project = project,
                                 .work = *work,
                                 .slot = slot,
+                                .prepared = project->prepared,
                                 .plan = plan->hash,
                                 .is_repeat = work->turn == WORK_SECOND,
                                 .n = work->n + (before ? before->n : 0)};

@@ -1,6 +1,7 @@
 #include "node/eval/divide.h"
 #include "node/eval/internal.h"
 
+#include "node/doc/doc_copy.h"
 #include "node/score/lineage.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
@@ -198,6 +199,10 @@ void executor_prepare(struct executor *self, const struct work *work)
 {
     struct project *project = executor_project(self, work->eval, work->p);
     struct hash tree;
+    if (executor_is_sick(self)) {
+        executor_fail(self, work, WORK_CANCELLED);
+        return;
+    }
     bool is_known = find_tree(self, work, &tree);
     bool is_same = is_known && project && is_of(project, &tree);
     bool needs_env = is_known && executor_doc(self, work->eval)->req->env.count > 0;
@@ -346,12 +351,29 @@ const struct executor_stats *executor_stats(const struct executor *self) { retur
 
 /* ---- life ------------------------------------------------------------------------------------ */
 
+/* A sick node has no slot to give to a preparation, and the results of its modules do not count. */
+static void on_health(void *arg, bool is_sound)
+{
+    struct executor *self = arg;
+    if (self->config.events->health)
+        self->config.events->health(self->config.arg, is_sound);
+    if (is_sound)
+        return;
+    for (struct project *project = self->projects; project; project = project->next)
+        if (project->is_preparing)
+            project_cancel(project);
+    shift_stop_all(self);
+}
+
+bool executor_is_sick(const struct executor *self) { return self_check_is_sick(self->check); }
+
 struct executor *executor_new(const struct executor_config *config)
 {
     struct executor *self = mem_new(sizeof *self);
     self->config = *config;
     self->stats.module = HISTOGRAM_LONG;
     self->stats.prepare = HISTOGRAM_LONG;
+    self->check = self_check_new(config->prepare, on_health, self);
     self->tell_news = event_new(config->base, -1, 0, on_tell_news, self);
     return self;
 }
@@ -362,6 +384,12 @@ void executor_free(struct executor *self)
 {
     if (!self)
         return;
+    self_check_free(self->check);
+    while (self->held) {
+        owned_mem struct attempt *attempt = self->held;
+        self->held = attempt->next_held;
+        delta_fini(&attempt->delta);
+    }
     shift_free_all(self);
     while (self->projects)
         project_free(self->projects);

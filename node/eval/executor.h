@@ -43,6 +43,9 @@ struct executor_events {
     /* Do others wait for this slot? May be NULL: never. */
     bool (*is_wanted)(void *arg, unsigned slot);
 
+    /* A self-check has failed, or the rebuild after it has passed. May be NULL. */
+    void (*health)(void *arg, bool is_sound);
+
     /* The slots of all living nodes. */
     size_t (*slots)(void *arg);
 
@@ -95,6 +98,9 @@ const struct executor_stats *executor_stats(const struct executor *self);
 
 /* Its result is not wanted; `ended` still comes. What is not known is ignored. */
 void executor_stop(struct executor *self, const struct work *work);
+
+/* From a failed self-check until a rebuild passes. All work is given back meanwhile. */
+bool executor_is_sick(const struct executor *self);
 
 /* The node is about to stop: sessions end without regard to what their start has cost. */
 void executor_hurry(struct executor *self);

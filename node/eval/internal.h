@@ -5,6 +5,7 @@
 
 #include "node/eval/executor.h"
 #include "node/prepare/search_report.h"
+#include "node/prepare/self_check.h"
 #include "node/store/blob_check.h"
 
 struct event;
@@ -34,6 +35,7 @@ struct project {
     struct work chore;
     uint64_t started_ms; /* of the chore */
     bool is_preparing;   /* a chore is under way: from executor_prepare() to its end */
+    prepare_done_fn *after_check; /* not NULL: `busy` waits for a self-check */
     bool has_modules;    /* it got to its end once */
     bool is_cancelled;   /* its preparation takes no further slot, and serves no further chore */
     bool is_dropped;     /* freed with its last job */
@@ -55,6 +57,11 @@ struct attempt {
     bool is_repeat;    /* of a disturbed run, here or elsewhere: it gets a core, and runs once */
     uint64_t earned_ms; /* `extra_ms`, and what is too little to report yet */
     char repeated[160]; /* why this node repeats it, as in struct job_result */
+    const struct prepared *prepared; /* that it runs in */
+    bool needs_check;                /* its end waits for a self-check */
+    struct work_ending ending;       /* meanwhile */
+    struct delta delta;              /* likewise; owned, and may be empty */
+    struct attempt *next_held;
 };
 
 /* What was known at once, and is told from the loop. */
@@ -78,6 +85,8 @@ struct executor {
     struct executor_config config;
     struct project *projects;
     struct shift *shifts;
+    struct self_check *check;
+    struct attempt *held; /* that wait for it */
     struct news *news;
     struct kept_env *envs;
     struct event *tell_news;
@@ -161,6 +170,7 @@ void attempt_drop(struct attempt *attempt);
 /* Begins with the next turn of the loop, together with others of the same slot. */
 void shift_add(struct attempt *attempt);
 void shift_stop(struct executor *executor, const struct work *work);
+void shift_stop_all(struct executor *executor);
 
 /* Continues the shift of `work` in `slot`. Does nothing unless that shift has yielded. */
 void shift_resume(struct executor *executor, const struct work *work, unsigned slot);

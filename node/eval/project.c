@@ -300,7 +300,39 @@ static void tell_failure(struct project *project, const struct prepared *prepare
 
 /* ---- its two halves -------------------------------------------------------------------------- */
 
-static void on_modules(void *arg, struct prepared *prepared)
+static void on_self_check(void *arg, bool is_sound)
+{
+    struct project *project = arg;
+    prepare_done_fn *next = project->after_check;
+    project->after_check = NULL;
+    if (project->is_cancelled || !is_sound)
+        tell_end(project, project->is_cancelled ? WORK_CANCELLED : WORK_LOST, BLAME_CLUSTER, NULL);
+    else
+        next(project, project->busy);
+}
+
+/* Calls `next` for the half that has ended; after a self-check, if anything in it has failed. */
+static void end_half(struct project *project, struct prepared *prepared, prepare_done_fn *next)
+{
+    enum outcome outcome = prepared->setup.outcome;
+    bool wants_run = prepared->may_be_node_fault;
+    assert(prepared == project->busy);
+    prepared->may_be_node_fault = false;
+    if (outcome == OUTCOME_CANCELLED || (outcome == OUTCOME_NONE && !wants_run)) {
+        next(project, prepared);
+        return;
+    }
+    project->after_check = next;
+    self_check_request(project->owner->check, prepared, wants_run, on_self_check, project);
+}
+
+static prepare_done_fn take_environment, take_modules;
+
+static void on_environment(void *arg, struct prepared *half) { end_half(arg, half, take_environment); }
+
+static void on_modules(void *arg, struct prepared *half) { end_half(arg, half, take_modules); }
+
+static void take_modules(void *arg, struct prepared *prepared)
 {
     struct project *project = arg;
     if (prepared->setup.outcome != OUTCOME_NONE) {
@@ -328,7 +360,7 @@ static void pass_on(struct project *project)
     tell_ending(project, (struct work_ending){.end = WORK_CANCELLED, .is_passed_on = true}, NULL);
 }
 
-static void on_environment(void *arg, struct prepared *prepared)
+static void take_environment(void *arg, struct prepared *prepared)
 {
     struct project *project = arg;
     struct executor *self = project->owner;
@@ -382,7 +414,7 @@ void project_postpone(struct project *project)
 void project_cancel(struct project *project)
 {
     project->is_cancelled = true;
-    if (project->busy)
+    if (project->busy && !project->after_check)
         prepare_cancel(project->busy);
 }
 

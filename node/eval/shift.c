@@ -293,6 +293,7 @@ static enum suite gather(struct shift *self, const struct doc *doc)
             continue;
         self->modules[i] = self->modules[self->next];
         self->modules[self->next++] = attempt;
+        attempt->prepared = project_prepared(self->project, which != SUITE_OWN);
     }
     qsort(self->modules + self->first, self->next - self->first, sizeof(struct attempt *), compare);
     return which;
@@ -444,6 +445,14 @@ void shift_stop(struct executor *executor, const struct work *work)
     struct shift *self = executor->shifts;
     while (self && !stop(self, work))
         self = self->next_one;
+}
+
+void shift_stop_all(struct executor *executor)
+{
+    for (struct shift *self = executor->shifts; self; self = self->next_one)
+        for (size_t i = 0; i < self->count; i++)
+            if (self->modules[i])
+                (void)stop(self, &self->modules[i]->work);
 }
 
 void shift_resume(struct executor *executor, const struct work *work, unsigned slot)

@@ -179,6 +179,11 @@ static void on_starts(void *arg, const struct work *work, uint32_t start_ms)
                     (struct mesh_event){.kind = MESH_STARTS, .work = *work, .start_ms = start_ms});
 }
 
+static void on_health(void *arg, bool is_sound)
+{
+    host_feed(arg, (struct mesh_event){.kind = MESH_HEALTH, .is_ok = is_sound});
+}
+
 static bool is_slot_wanted(void *arg, unsigned slot)
 {
     const struct host *self = arg;
@@ -206,6 +211,7 @@ static const struct executor_events executor_events = {.wants_slot = on_wants_sl
                                                        .extended = on_extended,
                                                        .starts = on_starts,
                                                        .is_wanted = is_slot_wanted,
+                                                       .health = on_health,
                                                        .slots = count_slots,
                                                        .ended = host_ended};
 
@@ -437,6 +443,8 @@ enum mesh_standing host_standing(const struct host *self, uint64_t id, unsigned 
 }
 
 const struct swim *host_members(const struct host *self) { return mesh_members(self->mesh); }
+
+bool host_is_sick(const struct host *self) { return executor_is_sick(self->executor); }
 
 bool host_has_key(const struct host *self) { return self->config.key_file != NULL; }
 

@@ -244,6 +244,9 @@ void host_set_slots(struct host *self, unsigned slots);
 /* While the disk has no room, this node takes no work, and others see why. */
 void host_set_room(struct host *self, bool has_room);
 
+/* As executor_is_sick(). */
+bool host_is_sick(const struct host *self);
+
 /* Takes nothing new and gives away what it owns; stays a member. */
 void host_drain(struct host *self);
 

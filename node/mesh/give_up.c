@@ -18,14 +18,20 @@ static const char *why_unmet(struct mesh *self, const struct doc *doc, uint32_t 
 {
     struct queue_needs needs = needs_find(self, doc, p);
     uint8_t minor = needs.python;
-    for (size_t i = 0; minor > 0 && i < swim_count(self->swim); i++) {
+    bool has_sick = false;
+    for (size_t i = 0; i < swim_count(self->swim); i++) {
         struct swim_view view;
         swim_at(self->swim, i, &view);
-        if (view.member.st <= WIRE_STATE_SUSPECT && !(view.member.flags & WIRE_FLAG_DRAINING) &&
-            view.member.caps.slots > 0 &&
-            queue_needs_are_met(needs, view.member.caps.pythons, view.member.caps.services))
+        if (view.member.st > WIRE_STATE_SUSPECT || (view.member.flags & WIRE_FLAG_DRAINING) ||
+            !queue_needs_are_met(needs, view.member.caps.pythons, view.member.caps.services))
+            continue;
+        if (view.member.flags & WIRE_FLAG_SICK)
+            has_sick = true;
+        else if (view.member.caps.slots > 0)
             return NULL;
     }
+    if (has_sick)
+        return "every node that could run the project has failed its self-check (see their logs)";
     owned_mem char *names = service_name_set(needs.services);
     owned_mem char *why =
         mem_printf("the project runs on Python 3.%u%s%s, and no node has had %s for %d s", minor,

@@ -26,6 +26,7 @@ static void tell_load(struct mesh *self, uint64_t peer, const struct swim_view *
                                .pythons = view->member.caps.pythons,
                                .services = view->member.caps.services,
                                .is_draining = view->member.flags & WIRE_FLAG_DRAINING,
+                               .is_sick = view->member.flags & WIRE_FLAG_SICK,
                                .has_sessions = view->version >= WIRE_VERSION_SESSIONS};
     step_queue(self, (struct queue_event){.kind = QUEUE_PEER, .peer = peer, .load = known});
 }
@@ -235,7 +236,8 @@ void members_tell_self(struct mesh *self)
     struct swim_view view;
     swim_member(self->swim, self->self, &view);
     *member = self->config.self;
-    member->flags = (view.member.flags & ~(uint32_t)(WIRE_FLAG_DRAINING | WIRE_FLAG_FULL)) |
+    const uint32_t changing = WIRE_FLAG_DRAINING | WIRE_FLAG_FULL | WIRE_FLAG_SICK;
+    member->flags = (view.member.flags & ~changing) | (self->is_sick ? WIRE_FLAG_SICK : 0) |
                     (self->is_draining || self->is_short ? WIRE_FLAG_DRAINING : 0) |
                     (self->is_short ? WIRE_FLAG_FULL : 0);
     step_swim(self, (struct swim_event){.kind = SWIM_SELF, .member = member});

@@ -39,11 +39,25 @@ static void tell_owner(void *arg, const struct doc *doc)
 }
 
 /* Who cannot store what a module leaves runs none. */
+static unsigned usable_slots(const struct mesh *self)
+{
+    return self->is_short || self->is_sick ? 0 : self->slots;
+}
+
 static void set_slots(struct mesh *self, unsigned slots, bool is_short)
 {
     self->slots = slots;
     self->is_short = is_short;
-    step_agent(self, (struct agent_event){.kind = AGENT_SLOTS, .slots = is_short ? 0 : slots});
+    step_agent(self, (struct agent_event){.kind = AGENT_SLOTS, .slots = usable_slots(self)});
+}
+
+/* Announces the slots at once: a node that says that it is ready again must have some. */
+static void set_fitness(struct mesh *self, bool is_short, bool is_sick)
+{
+    self->is_sick = is_sick;
+    set_slots(self, self->slots, is_short);
+    self->config.self.caps.slots = (uint16_t)usable_slots(self);
+    members_tell_self(self);
 }
 
 struct mesh *mesh_new(const struct mesh_config *config)
@@ -299,10 +313,10 @@ static void take(struct mesh *self, const struct mesh_event *event)
         set_slots(self, event->slots, self->is_short);
         break;
     case MESH_ROOM:
-        set_slots(self, self->slots, !event->is_ok);
-        /* At once: who says that he is ready again must have slots. */
-        self->config.self.caps.slots = (uint16_t)(event->is_ok ? self->slots : 0);
-        members_tell_self(self);
+        set_fitness(self, !event->is_ok, self->is_sick);
+        break;
+    case MESH_HEALTH:
+        set_fitness(self, self->is_short, !event->is_ok);
         break;
     case MESH_LOSSES:
         members_tell_losses(self, event->losses);

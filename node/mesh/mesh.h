@@ -126,6 +126,7 @@ enum mesh_event_kind {
 
     MESH_SLOTS, /* slots: so many modules may run here from now on */
     MESH_ROOM,  /* is_ok: the disk has room for new work; else it takes none until it has */
+    MESH_HEALTH, /* is_ok: the node is sound; else it runs nothing until it is */
     MESH_FREE,  /* free_mib: the free space of the disk has been measured */
     MESH_LOSSES, /* losses: the losses of the store have been counted */
     MESH_DRAIN, /* takes no new work; hands over what it owns */

@@ -88,6 +88,7 @@ struct mesh {
     bool is_load_due;
     bool is_begun;  /* the documents were looked at once */
     bool is_short;  /* of room on the disk */
+    bool is_sick;
     unsigned slots; /* whatever it is short of */
     bool is_draining;
     bool is_agent_drained;

@@ -14,8 +14,7 @@ static void put_node(struct exposition *out, const struct backend *backend)
                                                  {"installer", facts->installer}}},
                     1);
     exposition_gauge(out, "testmesh_ready", "Whether the node accepts work, as /readyz says.",
-                     backend_check_ready(backend, &err) == 0 &&
-                         backend_check_caught_up(backend, &err) == 0);
+                     backend_check_all(backend, &err) == 0);
     exposition_gauge(out, "testmesh_draining", "Whether the node drains.", backend->is_draining);
 }
 

@@ -287,6 +287,7 @@ static void on_operation(void *arg, const struct operation_end *end)
     }
     assert(work->state == PREPARE_PENDING);
     work->state = PREPARE_RUNNING;
+    work->self.may_be_node_fault |= end->job && end->job->verdict.may_be_node_fault;
     bool repeats =
         end->job && end->job->verdict.blame == BLAME_CLUSTER && order_may_repeat(&work->order);
     if (take_result(work, repeats ? STAGE_LOST : stages[work->order.row]->finish(work, end)))

@@ -41,9 +41,9 @@ struct prepare_config {
     struct env_store *envs;   /* borrowed */
     const char *dir;          /* data/cache; made when absent */
     const char *program;      /* this binary, for --helper */
-    const char *runtime_dir;  /* the engine's; gets the initial data of services */
+    const char *runtime_dir;  /* the engine's, borrowed; gets the initial data of services */
     uint32_t services;        /* that this node offers (runner/services/services.h) */
-    unsigned slot_first;      /* slots for describe jobs: slot_first … slot_first + at_once - 1 */
+    unsigned slot_first;      /* `at_once` slots for describe jobs, then one for self-checks */
     unsigned at_once;         /* projects that are prepared beside each other */
     struct job_limits limits; /* of describe, compile and discover jobs */
     unsigned retry_ms;        /* what failed by the cluster's fault is tried once more; 0: 16,000 */
@@ -123,6 +123,7 @@ struct prepared {
     size_t module_count;
     struct doc_fault fault;    /* of the collection */
     bool is_undivided;         /* something in the suite needs all of it in one process */
+    bool may_be_node_fault;    /* as in struct verdict_result, of any job; the caller clears it */
     char python[8];            /* "3.11", also if this node lacks it; "" without `req.pythons` */
     uint32_t services;         /* that run beside its tests, also if this node lacks them */
     struct opt_list replacing; /* the instructor's files that replace or shadow the project's */

@@ -188,18 +188,21 @@ int stage_keep_file(const struct prepare_work *work, const struct buf *content, 
 
 /* ---- jobs ------------------------------------------------------------------------------------ */
 
-static struct job_environment environment_of(struct prepare_work *work, const struct env *env)
+struct job_environment stage_environment(const struct env *env, struct job_bind *binds)
 {
-    if (!env)
-        return work->host->bare;
     for (size_t i = 0; i < env->bind_count; i++)
-        work->env_binds[i] =
+        binds[i] =
             (struct job_bind){.source = env->binds[i].source, .target = env->binds[i].target};
     return (struct job_environment){.key = env->key,
                                     .dir = env->dir,
                                     .python = env->python,
-                                    .binds = work->env_binds,
+                                    .binds = binds,
                                     .bind_count = env->bind_count};
+}
+
+static struct job_environment environment_of(struct prepare_work *work, const struct env *env)
+{
+    return env ? stage_environment(env, work->env_binds) : work->host->bare;
 }
 
 struct job_spec stage_job(struct prepare_work *work, enum job_kind kind, const struct env *env)

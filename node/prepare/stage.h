@@ -121,4 +121,7 @@ int stage_start_helper(struct prepare_work *work, const char *const *argv,
 /* The JSON that a job returned, owned; NULL if it is invalid or larger than 64 KiB. */
 json_t *stage_read_report(const struct job_result *result);
 
+/* The result borrows from `env` and from `binds`, which has room for ENV_BINDS_MAX. */
+struct job_environment stage_environment(const struct env *env, struct job_bind *binds);
+
 #endif

@@ -1,6 +1,6 @@
 /* units: decides which folders DIR/<unit> may be used, and removes them when nobody does.
  *
- *   unknown ── first use or sweep ──> CHECKING ──> TRUSTED ── sweep finds damage ──> CONDEMNED
+ *   unknown ── first use or sweep ──> CHECKING ──> TRUSTED ── later check fails  ──> CONDEMNED
  *
  * A folder that fails its first check is removed at once: its users are still waiting. It goes as
  * a whole, because its outputs are made from each other. A condemned folder stays until its last
@@ -29,7 +29,8 @@ enum unit_state { UNIT_CHECKING, UNIT_TRUSTED, UNIT_CONDEMNED };
 struct unit {
     uint64_t id; /* the hash of its path */
     enum unit_state state;
-    unsigned tasks; /* in the thread */
+    unsigned tasks;    /* in the thread */
+    bool has_manifest; /* a task has seen the manifest of its tree */
 };
 
 struct task {
@@ -42,6 +43,7 @@ struct task {
     cache_checked_fn *done;
     void *arg;
     uint64_t bytes;
+    bool has_manifest;
     int rc;
     struct err err;
 };
@@ -119,6 +121,7 @@ static void remove_if_due(struct prepare_host *self, const char *dir)
 char *units_hold(struct prepare_work *work, struct hash name)
 {
     char *dir = dir_of(work->host, &name);
+    remove_if_due(work->host, dir);
     while (!is_held_by(work, dir) && is_condemned(work->host, dir)) {
         name = hash_of(name.bytes, HASH_BYTES);
         free(dir);
@@ -174,6 +177,8 @@ static bool run_task(struct pool_job *job)
     task->rc = task->output
                    ? cache_manifest_derive(task->output, task->origin, OUTPUT_MAX_BYTES, &task->err)
                    : cache_verify_tree(task->dir, &task->bytes, &task->err);
+    owned_mem char *manifest = mem_printf("%s/src" CACHE_MANIFEST_EXT, task->dir);
+    task->has_manifest = file_exists(manifest);
     return false;
 }
 
@@ -208,6 +213,10 @@ static void on_task(struct pool_job *job)
     owned_mem struct task *task = (struct task *)job;
     struct prepare_host *self = task->host;
     task->unit->tasks--;
+    /* A cleaner deletes the manifests, too. */
+    if (!task->output && task->unit->has_manifest && !task->has_manifest)
+        task->rc = err_set(&task->err, ERR_CORRUPT, "%s has lost its manifest", task->dir);
+    task->unit->has_manifest |= task->has_manifest && task->rc == 0;
     if (!task->output)
         end_check(self, task);
     else if (task->rc)
@@ -270,4 +279,20 @@ bool prepare_host_check(struct prepare_host *self, const struct hash *tree, cach
     unit = unit ? unit : add(self, dir, UNIT_CHECKING);
     submit(self, dir, &(struct task){.unit = unit, .done = done, .arg = arg});
     return true;
+}
+
+void units_check(const struct prepare_work *work)
+{
+    for (size_t i = 0; i < work->units.count; i++) {
+        struct unit *unit = find(work->host, work->units.items[i]);
+        if (unit && unit->state == UNIT_TRUSTED)
+            submit(work->host, work->units.items[i], &(struct task){.unit = unit});
+    }
+}
+
+void units_condemn_all(struct prepare_host *self)
+{
+    for (size_t i = 0; i < self->unit_count; i++)
+        if (self->units[i]->state == UNIT_TRUSTED)
+            self->units[i]->state = UNIT_CONDEMNED;
 }

@@ -22,4 +22,10 @@ void units_record(struct prepare_host *self, const char *output, const char *ori
 /* Says whether damage was found in a held folder after it had been admitted. */
 bool units_are_damaged(const struct prepare_work *work);
 
+/* Queues a check of each held folder in the host's thread. units_are_damaged() has the result. */
+void units_check(const struct prepare_work *work);
+
+/* Treats every admitted folder as damaged: a sick node may have cached wrong outputs. */
+void units_condemn_all(struct prepare_host *self);
+
 #endif

@@ -22,6 +22,16 @@ int backend_check_ready(const struct backend *self, struct err *err)
     return 0;
 }
 
+int backend_check_all(const struct backend *self, struct err *err)
+{
+    if (backend_check_ready(self, err) || backend_check_caught_up(self, err))
+        return err->code;
+    if (host_is_sick(self->config.host))
+        return err_refuse(err, ERR_UNAVAILABLE, "sick",
+                          "this node runs no tests until it has rebuilt its files");
+    return 0;
+}
+
 int backend_check_caught_up(const struct backend *self, struct err *err)
 {
     if (host_catch_up(self->config.host) != CATCH_UP_WAITING)

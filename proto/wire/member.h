@@ -53,6 +53,7 @@ enum wire_flag {
     WIRE_FLAG_DRAINING = 1, /* takes no new work */
     WIRE_FLAG_FULL = 2,     /* because its disk is full; with the one above */
     WIRE_FLAG_WORKER = 4,   /* only runs tests; never changes for a node id */
+    WIRE_FLAG_SICK = 8,     /* failed its self-check: has no slots, but still stores and leads */
 };
 
 enum wire_feature {

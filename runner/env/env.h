@@ -270,6 +270,11 @@ void env_store_evict(struct env_store *self, const char *key);
  * and is removed when nobody uses it. `done` is called once, from the loop, unless the store is
  * freed first. Returns false, without `done`, if the folder is unfinished, gone or being checked. */
 bool env_store_check(struct env_store *self, const char *key, cache_checked_fn *done, void *arg);
+bool env_store_is_checking(const struct env_store *self, const char *key);
+
+/* As after a start: each folder is checked at its next request, and failures and downloaded wheels
+ * are forgotten. */
+void env_store_distrust(struct env_store *self);
 
 /* From now on builds ask these; NULL: nobody. Borrows. */
 void env_store_set_peers(struct env_store *self, const struct env_peers *peers);

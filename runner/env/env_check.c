@@ -85,3 +85,18 @@ bool env_store_check(struct env_store *self, const char *key, cache_checked_fn *
     entry->check.arg = arg;
     return true;
 }
+
+bool env_store_is_checking(const struct env_store *self, const char *key)
+{
+    const struct entry *entry = env_entry_find(self, key);
+    return entry && entry->check.child;
+}
+
+void env_store_distrust(struct env_store *self)
+{
+    self->cache_until_ms = 0;
+    for (size_t i = 0; i < self->entry_count; i++) {
+        self->entries[i]->is_checked = false;
+        self->entries[i]->until_ms = 0;
+    }
+}

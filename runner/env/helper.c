@@ -230,6 +230,9 @@ static int check_and_say(const char *dir, struct err *err)
 {
     uint64_t bytes = 0;
     int found = cache_verify_env(dir, &bytes, err);
+    owned_mem char *marker = mem_printf("%s/" ENV_MARKER, dir);
+    if (found == ERR_NOT_FOUND && !file_exists(marker))
+        found = err_set(err, ERR_CORRUPT, "%s is missing", marker);
     int rc = found == ERR_NOT_FOUND ? adopt(dir, err) : found;
     if (rc != 0 && rc != ERR_CORRUPT)
         return rc;

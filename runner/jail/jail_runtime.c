@@ -55,10 +55,21 @@ static const char *const copied_folders[] = {"ld.so.conf.d", "ssl", "ca-certific
 const char *const jail_etc_folders[] = {"alternatives", "pki/tls/certs", "ssl/certs",
                                         "fonts/conf.d", NULL};
 
+static bool is_current(const char *path, mode_t mode, const struct buf *bytes)
+{
+    struct stat st;
+    owned_buf there = BUF_INIT;
+    return lstat(path, &st) == 0 && st.st_mode == (S_IFREG | mode) && st.st_uid == geteuid() &&
+           file_read(path, bytes->len, &there, NULL) == 0 && there.len == bytes->len &&
+           memcmp(buf_str(&there), buf_str(bytes), bytes->len) == 0;
+}
+
 static int write_mode(const char *dir, const char *name, mode_t mode, const struct buf *bytes,
                       struct err *err)
 {
     owned_mem char *path = mem_printf("%s/%s", dir, name);
+    if (is_current(path, mode, bytes)) /* running sandboxes may have mounted it */
+        return 0;
     owned_mem char *fresh = mem_printf("%s.new", path);
     (void)unlink(fresh);
     owned_fd int fd = open(fresh, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);

@@ -356,7 +356,7 @@ void engine_place_job(struct engine *self, struct job *job)
     const struct job_environment *environment = &job->spec.environment;
     struct err why = ERR_INIT;
     bool is_seeded = job_is_seeded(&job->spec);
-    job->server = self->config.fork_server
+    job->server = self->config.fork_server && !job->spec.is_cold
                       ? warm_server(self, environment, is_seeded, job->preload.words, &why)
                       : start_server(self, environment, is_seeded, NULL, true, &why);
     if (!job->server) {
@@ -427,4 +427,10 @@ void engine_forget(struct engine *self, const char *key)
         if (strcmp(server_key(self->servers[i]), key) == 0 && !has_jobs(self, self->servers[i]))
             server_stop(self->servers[i]);
     }
+}
+
+void engine_stop_servers(struct engine *self)
+{
+    for (size_t i = 0; i < self->server_count; i++)
+        server_stop(self->servers[i]);
 }

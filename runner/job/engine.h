@@ -205,6 +205,7 @@ struct job_spec {
     bool resumes; /* run: `before` is continued, not joined (verdict_next) */
     bool is_part; /* run, together: the project has more modules */
     bool is_quiet; /* run, together: it waits for a core that no other job uses (cores.h) */
+    bool is_cold;  /* it starts without a warm server */
     struct job_asked asked;
     struct job_early early;        /* run, together */
     unsigned slot;                 /* no two live jobs have the same */
@@ -327,6 +328,10 @@ struct job_callbacks {
 /* Writes the harness into `dir` (made, mode 0755). Errors: ERR_IO. */
 int engine_write_runtime(const char *dir, struct err *err) ERR_CHECKED;
 
+/* Compares the harness in `dir` with the program's. Blocks; for any thread, as is the above.
+ * Errors: ERR_CORRUPT names a changed or missing file; others as of file_read(). */
+int engine_check_runtime(const char *dir, struct err *err) ERR_CHECKED;
+
 /* Copies `config`. Writes the harness. Returns owned, NULL on error. Errors: ERR_IO. */
 struct engine *engine_new(struct event_base *base, const struct engine_config *config,
                           struct err *err);
@@ -378,6 +383,9 @@ int engine_warm(struct engine *self, const struct job_environment *environment,
 /* Ends the idle servers of an environment that is being removed: a later one of the same key is
  * another folder. Nobody removes an environment that has jobs. */
 void engine_forget(struct engine *self, const char *key);
+
+/* Ends all servers. Their jobs are lost. */
+void engine_stop_servers(struct engine *self);
 
 /* True when this argument may be passed to an instructor's tests: "-kEXPR" and "-mEXPR" with the value in the
  * same argument, verbosity, -x, --maxfail=N, --tb=STYLE and the like; nothing that loads code,

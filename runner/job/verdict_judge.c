@@ -418,6 +418,12 @@ static void judge_script(const struct verdict *self, const struct job_end *end,
         say(out, OUTCOME_PASSED, BLAME_NONE, "");
 }
 
+static bool has_failed_to_start(const struct verdict *self, const struct verdict_result *out)
+{
+    return (out->outcome == OUTCOME_ERROR || out->outcome == OUTCOME_CRASHED) &&
+           !first_failure(self) && blame_for_pytest(self) == BLAME_PROJECT;
+}
+
 void verdict_conclude(struct verdict *self, const struct job_end *end, const char *output,
                       struct buf *cases, struct verdict_result *out)
 {
@@ -433,6 +439,7 @@ void verdict_conclude(struct verdict *self, const struct job_end *end, const cha
         return;
     }
     bool judged = verdict_judge_end(self, end, out) || judge_pytest(self, out);
+    out->may_be_node_fault = out->outcome == OUTCOME_LOST || has_failed_to_start(self, out);
     if (self->given)
         verdict_miss_functions(self, out->message, output);
     if (judged)

@@ -202,6 +202,67 @@ static void forgiven_time_moves_the_deadline(void **unused)
     assert_int_equal(queue_stats(queue).lost, 1);
 }
 
+static void a_lost_module_goes_to_another_node_while_there_is_one(void **unused)
+{
+    (void)unused;
+    peer_with(A, 11);
+    peer_with(B, 11);
+    given_a_project(11);
+    modules(1, 0, (uint32_t[]){10}, 1);
+    claim(A, 1, 1);
+    ends(A, assigned(0), WORK_LOST, BLAME_CLUSTER);
+    claim(A, 1, 1);
+    assert_int_equal(assigned_count(), 0);
+    claim_chore(B, 1, NULL, 0);
+    prepared(B, assigned(0), 10);
+    claim(B, 1, 1);
+    assert_int_equal(turn(), WORK_FIRST);
+    ends(B, assigned(0), WORK_LOST, BLAME_CLUSTER);
+    claim(B, 1, 1);
+    assert_int_equal(assigned_count(), 0);
+    lost(A, QUEUE_LEFT);
+    claim(B, 1, 1);
+    assert_int_equal(assigned_count(), 1);
+}
+
+static void a_lost_undivided_suite_moves_as_one_session(void **unused)
+{
+    (void)unused;
+    peer_with(A, 11);
+    peer_with(B, 11);
+    given_a_project(11);
+    step((struct queue_event){.kind = QUEUE_ADD_MODULES,
+                              .eval = 1,
+                              .modules = (struct queue_module[]){{.m = 0}, {.m = 1}},
+                              .module_count = 2,
+                              .is_undivided = true});
+    claim(A, 1, 1);
+    struct work first = assigned(0), second = assigned(1);
+    ends(A, first, WORK_LOST, BLAME_CLUSTER);
+    ends(A, second, WORK_LOST, BLAME_CLUSTER);
+    claim(A, 1, 1);
+    assert_int_equal(assigned_count(), 0);
+    claim(B, 1, 1);
+    assert_int_equal(assigned_count(), 2);
+}
+
+static void a_project_waits_a_minute_for_a_sound_node(void **unused)
+{
+    (void)unused;
+    peer_with(A, 11);
+    given_a_project(11);
+    modules(1, 0, (uint32_t[]){10}, 1);
+    claim(A, 1, 1);
+    ends(A, assigned(0), WORK_LOST, BLAME_CLUSTER);
+    step((struct queue_event){.kind = QUEUE_PEER, .peer = A, .load.is_sick = true});
+    claim(A, 1, 1);
+    assert_int_equal(assigned_count(), 0);
+    passes(QUEUE_LACK_MS - 2000);
+    assert_int_equal(queue_stats(queue).given_up, 0);
+    passes(4000);
+    assert_int_equal(queue_stats(queue).given_up, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -216,6 +277,9 @@ int main(void)
         TOLD(it_goes_back_if_the_other_node_never_asks),
         TOLD(a_chore_that_was_passed_on_goes_to_another_node),
         TOLD(forgiven_time_moves_the_deadline),
+        TOLD(a_lost_module_goes_to_another_node_while_there_is_one),
+        TOLD(a_lost_undivided_suite_moves_as_one_session),
+        TOLD(a_project_waits_a_minute_for_a_sound_node),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
