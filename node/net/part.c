@@ -30,6 +30,9 @@ int part_open(struct fetch *self, struct err *err)
     self->path = mem_printf("%s/%s.part", store_tmp_dir(self->blobs->config.store),
                             hash_hex(&self->hash, hex));
     int rc = hold(self, O_CREAT | O_TRUNC, err);
+    struct store *store = self->blobs->config.store;
+    if (rc && stat(store_tmp_dir(store), &st) != 0 && errno == ENOENT)
+        store_give_up(store, "a part of the data folder was deleted");
     return rc ? rc : part_restart(self, err);
 }
 

@@ -32,6 +32,16 @@ static bool is_taken_over(struct sim *sim, void *arg)
     return count >= 2;
 }
 
+/* A node that has the result would not answer n0 at all. */
+static bool drops_later_seals(void *arg, struct sim *sim, unsigned from, unsigned to,
+                              const struct wire_msg *msg)
+{
+    (void)arg;
+    (void)sim;
+    (void)to;
+    return from != 0 && msg->kind == WIRE_PUT && msg->put.kind == WIRE_PUT_SEAL;
+}
+
 /* n0 has sealed, and is cut off before its PUTs arrive. The others take over. Then the PUTs come:
  * who has promised a higher ballot must not accept them (I6). */
 void play_promise(struct sim *sim)
@@ -39,6 +49,8 @@ void play_promise(struct sim *sim)
     struct sim_eval *eval = scenario_begin(sim, 0);
     if (!scenario_until(sim, is_sealed, eval, 60 * SIM_S, "n0 seals"))
         return;
+    static struct sim_filter filter = {.drops = drops_later_seals};
+    sim->filter = &filter;
     scenario_cut_off(sim, 0);
     if (!scenario_until(sim, is_taken_over, eval, 60 * SIM_S, "the others take over"))
         return;
