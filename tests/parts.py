@@ -13,7 +13,7 @@ SYSTEMS = {"docker": "docker", "kubernetes": "kubernetes", "slurm": "servers", "
 TOPICS = {
     "attacks": r".*attacks",
     "corpus": r"corpus",
-    "deaths": r"mesh|crash|evidence|faults",
+    "deaths": r"mesh|crash|evidence|faults|histories",
     "mesh": r"mesh_.*|members|final_results|catching_up|copies|workers|parts|parcels|poor_links|front|upgrade.*|events.*",
     "classes": r"class|everyday|assignment.*|notebook.*|real_graders|small_disk",
     "suites": r"differential|plugin.*|editable|index_errors|environments|services|pythons",

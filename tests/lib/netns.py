@@ -148,6 +148,15 @@ class Network:
         """What `by` sends never arrives at `to`: one way, and silent. Both are numbers."""
         self.rule(self.places[to], "-A", "INPUT", "-s", self.places[by].address, "-j", "DROP")
 
+    def block(self, to: int, senders: "list[int]", rejects: bool) -> None:
+        """Replaces all rules of a place in one step. Packets of `senders` are dropped, or rejected as by a closed
+        port. The rejections of other places then still arrive."""
+        rejections = ["-p tcp ! --tcp-flags RST RST -j REJECT --reject-with tcp-reset", "-p udp -j REJECT"]
+        rules = [f"-A INPUT -s {self.places[by].address} {target}"
+                 for by in senders for target in (rejections if rejects else ["-j DROP"])]
+        subprocess.run([*self.places[to].prefix, program("iptables-restore"), "-w"], text=True, check=True,
+                       input="\n".join(["*filter", *rules, "COMMIT", ""]), timeout=COMMAND_S)
+
     def throttle(self, number: int, rate: str) -> None:
         """Limits what a place sends, for example to "100mbit"."""
         run(program("tc"), "-n", self.places[number].name, "qdisc", "replace", "dev", "eth0", "root", "tbf",

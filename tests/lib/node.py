@@ -332,9 +332,9 @@ class Node:
         return found
 
 
-def build_environment(folder):
+def build_environment(folder, *options, env=None):
     """The data folder of a node that has built the environment of projects without requirements."""
-    with Node(folder) as node:
+    with Node(folder, *options, env=env) as node:
         document = node.wait_done(node.submit(zips.of_files(zips.project("warm", test_a="def test(): pass\n"))))
         assert document["_run_info"]["nota"] == 20, document
     return node.data

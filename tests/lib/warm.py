@@ -18,10 +18,10 @@ def mark_of(program: str) -> str:
     return repr((program, info.st_ino, info.st_size, info.st_mtime_ns, tools))
 
 
-def plant(data: str, program: str, build: Callable[[pathlib.Path], str]) -> None:
+def plant(data: str, program: str, build: Callable[[pathlib.Path], str], cache: pathlib.Path = FOLDER) -> None:
     """Gives a new data folder the environment. `build` runs a node below the folder that it is told until it has
-    made the environment, and returns the node's data folder."""
-    place, mark = FOLDER / "test-envs" / f"node-{pathlib.Path(program).parent.name}", mark_of(program)
+    made the environment, and returns the node's data folder. Nodes with another package index need another `cache`."""
+    place, mark = cache / "test-envs" / f"node-{pathlib.Path(program).parent.name}", mark_of(program)
     place.mkdir(parents=True, exist_ok=True)
     with open(place / "lock", "w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)

@@ -1,0 +1,97 @@
+"""Real nodes under random faults, judged by tests/lib/checker. TESTMESH_HISTORIES=100-139 chooses other seeds."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import queue
+import shutil
+import subprocess
+import sys
+from collections import Counter
+from concurrent.futures import Future, ThreadPoolExecutor
+from pathlib import Path
+from typing import Callable, Iterator
+
+import pytest
+import released
+from checker import history, judge
+from checker.cluster import FAKETIME
+from netns import Network, NoNamespaces
+from node import FULL, PROGRAM, ROOT, SANITIZED
+
+pytestmark = [
+    pytest.mark.ci,
+    pytest.mark.skipif(not FAKETIME, reason="libfaketime is not installed"),
+    pytest.mark.skipif(SANITIZED, reason="ASan must be the first library, but libfaketime is preloaded"),
+]
+
+FIRST, LAST = map(int, os.environ.get("TESTMESH_HISTORIES", "0-7" if FULL else "0-0").split("-"))
+AT_ONCE = 8  # a history mostly waits
+OLD_SEEDS = (0, 5, 7, 8)  # these break a cache that is in use; the first use after a start would find the damage
+
+Record = Callable[[str, int], "Future[Path]"]
+
+
+@pytest.fixture(scope="module")
+def record(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Record]:
+    """Queues the recording of a history, given a program and a seed. The result is the history's file."""
+    try:
+        Network(1).close()
+    except NoNamespaces as error:
+        pytest.skip(f"no network namespaces: {error}")
+    shared = tmp_path_factory.mktemp("shared")
+    subprocess.run(["python3", "-m", "pip", "download", "-q", "-d", shared / "wheels", "pytest"], check=True)
+    uid_ranges: queue.SimpleQueue[int] = queue.SimpleQueue()
+    for number in range(AT_ONCE):
+        uid_ranges.put(number)
+
+    def run(program: str, seed: int, folder: Path) -> Path:
+        uid_range = uid_ranges.get()
+        env = {**os.environ, "TESTMESH_PROGRAM": program, "PYTHONPATH": os.path.join(ROOT, "tests", "lib")}
+        command = [sys.executable, "-m", "checker", "record", str(seed), folder, shared, str(uid_range)]
+        ended = subprocess.run(command, env=env, capture_output=True, text=True)
+        uid_ranges.put(uid_range)
+        assert ended.returncode == 0, f"{folder}:\n{ended.stderr}"
+        return folder / "history.jsonl"
+
+    with ThreadPoolExecutor(AT_ONCE) as pool, contextlib.ExitStack() as stack:
+
+        def submit(program: str, seed: int) -> Future[Path]:
+            future = pool.submit(run, program, seed, tmp_path_factory.mktemp(f"seed-{seed}-") / "run")
+            stack.callback(future.cancel)  # after -x or an interrupt
+            return future
+
+        yield submit
+
+
+@pytest.fixture(scope="module")
+def histories(record: Record, request: pytest.FixtureRequest) -> dict[int, Future[Path]]:
+    """Queues the seeds of all selected tests, so that they run side by side."""
+    seeds = [item.callspec.params["seed"] for item in request.session.items if item.function is test_the_promises_hold]
+    return {seed: record(PROGRAM, seed) for seed in seeds}
+
+
+@pytest.mark.parametrize("seed", range(FIRST, LAST + 1))
+def test_the_promises_hold(histories: dict[int, Future[Path]], seed: int) -> None:
+    path = histories[seed].result()
+    events = history.load(path)
+    print(f"seed {seed}: {judge.summary(events)}")
+    if found := judge.violations(events):
+        pytest.fail("\n".join(map(str, [path, *found])), pytrace=False)
+    for folder in filter(Path.is_dir, path.parent.iterdir()):
+        shutil.rmtree(folder)
+
+
+@pytest.mark.soak
+def test_the_release_before_the_promises_breaks_each_of_them(record: Record) -> None:
+    try:
+        program = released.program(released.RECIPES)
+    except released.NoHistory as why:
+        pytest.skip(str(why))
+    broken: set[int] = set()
+    for seed, future in [(seed, record(program, seed)) for seed in OLD_SEEDS]:
+        counts = Counter(violation.promise for violation in judge.violations(history.load(future.result())))
+        print(f"seed {seed}: violations by promise: {dict(counts)}")
+        broken.update(counts)
+    assert broken == set(judge.RULES)

@@ -1,0 +1,212 @@
+"""The users of a cluster. They record every request, and leave all verdicts to the judge."""
+
+from __future__ import annotations
+
+import http.client
+import itertools
+import json
+import random
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+from datetime import datetime, timedelta, timezone
+from typing import Any, Callable
+
+import zips
+from course import STAFF
+from node import EVALUATION_S, HANG_S, form
+
+from . import judge
+from .cluster import Cluster
+from .history import Event, Recorder
+from .schedule import FULL_NODES, NAMES, STUDENTS
+
+TIMEOUT_S = 15
+POLL_S = 1
+DEADLINE = datetime(2100, 1, 1, tzinfo=timezone.utc)
+
+# Each run passes from 1 to all tests, so that two runs of a class hardly ever give the same marks.
+WORK = "import os, time\ntime.sleep({seconds})\nPASSES = 1 + os.urandom(1)[0] % {tests}  # {label}\n"
+TEST = "def test_{0}():\n    if work.PASSES <= {0}:\n        pytest.fail('bad luck', pytrace=False)\n"
+MODULE = "import pytest, work\n" + "".join(map(TEST.format, range(judge.TESTS)))
+TESTS_FIELD = ("tests", "tests.zip", None, zips.of_files({"test_work.py": MODULE}))
+
+
+def poll(condition: Callable[[], Any], most_s: float) -> Any:
+    """Returns the condition's first true value, or its last one."""
+    deadline = time.monotonic() + most_s
+    while not (value := condition()) and time.monotonic() < deadline:
+        time.sleep(POLL_S)
+    return value
+
+
+class Clients:
+    """Its methods may run in several threads at once."""
+
+    def __init__(self, cluster: Cluster, recorder: Recorder) -> None:
+        self.cluster, self.recorder = cluster, recorder
+        self.numbers = itertools.count(1)  # makes each key and each edit unique
+        self.ids: set[str] = set()  # of all evaluations that a response has named
+        self.seen_over: dict[int, set[str]] = {node: set() for node in FULL_NODES}
+        self.edited_class = self.assignment = ""
+        self.student_ids: dict[str, str] = {}
+
+    def request(
+        self, action: str, node: int, method: str, path: str, content: tuple[str, bytes] | None = None, **values: Any
+    ) -> Event:
+        """`content` is a type and a body. `values` are recorded; `key` among them is the Idempotency-Key."""
+        headers = {"Authorization": f"Bearer {STAFF}"}
+        if content:
+            headers["Content-Type"] = content[0]
+        if values.get("key"):
+            headers["Idempotency-Key"] = values["key"]
+        begin, connection = self.recorder.now(), self.cluster.connection(node, TIMEOUT_S)
+        try:
+            connection.request(method, path, content and content[1], headers)
+            response = connection.getresponse()
+            status, body = response.status, json.loads(response.read())
+        except (OSError, http.client.HTTPException) as error:
+            status, body = None, type(error).__name__
+        finally:
+            connection.close()
+        arguments = {"method": method, "path": path, **values}
+        return self.recorder.add(Event(action, begin, self.recorder.now(), node, arguments, status, body))
+
+    # ---- reads ----
+
+    def read(self, node: int, id: str) -> Event:
+        event = self.request("read", node, "GET", f"/evaluation/{id}", id=id)
+        if judge.is_over(event):
+            self.seen_over[node].add(id)
+        return event
+
+    def read_assignment(self, node: int) -> Event:
+        return self.request("read_assignment", node, "GET", f"/assignments/{self.assignment}", id=self.assignment)
+
+    def read_list(self, node: int, name: str) -> Event:
+        event = self.request("list", node, "GET", f"/evaluation?name={name}&limit=1000", name=name)
+        if event.status == 200:
+            self.ids.update(event.body["evaluations"])
+        return event
+
+    def keep_reading(self, node: int, stop: threading.Event) -> None:
+        """Reads in turn an evaluation whose end this node has not shown yet, and any evaluation."""
+        rng = random.Random(node)
+        for skipped in itertools.cycle([self.seen_over[node], set()]):
+            if stop.wait(POLL_S):
+                return
+            self.read(node, rng.choice(sorted(self.ids - skipped or self.ids)))
+
+    # ---- steps ----
+
+    def sleep(self, seconds: float) -> None:
+        time.sleep(seconds)
+
+    def watch(self, nodes: list[int], most_s: float) -> None:
+        """Reads until these nodes have shown the end of all evaluations that they know, which faults may prevent."""
+
+        def is_idle(node: int) -> bool:
+            reads = (self.read(node, id) for id in self.ids - self.seen_over[node])
+            return all(judge.is_over(read) or read.status == 404 for read in reads)
+
+        poll(lambda: all(map(is_idle, nodes)), most_s)
+
+    def wait_for_members(self) -> None:
+        """Needs a cluster without partitions, dead nodes and paused nodes."""
+        addresses = set(map(self.cluster.address, FULL_NODES))
+
+        def sees_all(node: int) -> bool:
+            self.cluster.check()
+            members = self.request("members", node, "GET", "/network")
+            return (
+                members.status == 200
+                and addresses <= set(members.body)
+                and self.read_list(node, NAMES[0]).status == 200
+            )
+
+        assert poll(lambda: all(map(sees_all, FULL_NODES)), HANG_S), "the nodes do not find each other"
+
+    def upload(self, nodes: list[int], name: str, students: int = 1, seconds: int = 0, receipts: int = 1) -> str | None:
+        """Sends one class to one node after the other, until it has so many receipts, and returns its id. With several
+        nodes the request has a key. Each project runs for `seconds`."""
+        number, ids = next(self.numbers), []
+        files = {
+            f"s{student}/work.py": WORK.format(seconds=seconds, tests=judge.TESTS, label=(number, student))
+            for student in range(students)
+        }
+        fields = [("name", None, None, name.encode()), ("layout", None, None, b"class")]
+        if students > 1:
+            fields.append(TESTS_FIELD)
+        else:  # the control run of an instructor's tests would double the cost
+            files["s0/test_work.py"] = MODULE
+        content = form([("file", "class.zip", None, zips.of_files(files)), *fields])
+        key = f"key-{number}" if len(nodes) > 1 else None
+        for node in nodes:
+            if len(ids) < receipts:
+                self.read_list(node, name)  # shows the judge which evaluations the new one must follow
+                values = {"key": key, "name": name, "students": students, "seconds": seconds}
+                event = self.request("upload", node, "POST", "/evaluation", content, **values)
+                if event.status == 202:
+                    ids.append(event.body["id"])
+                    self.ids.update(ids)
+        return ids[0] if ids else None
+
+    def upload_at_once(self, nodes: list[int], name: str, seconds: int) -> None:
+        """Sends a different class to each node."""
+        with ThreadPoolExecutor(len(nodes)) as pool:
+            list(pool.map(lambda node: self.upload([node], name, seconds=seconds), nodes))
+
+    def adjust(self, node: int, student: int) -> bool:
+        """Returns whether the edit was acknowledged. The read shows the judge which value it must replace."""
+        self.read(node, self.edited_class)
+        mark = next(self.numbers) / 100
+        path = f"/evaluation/{self.edited_class}/marks/s{student}"
+        return self.edit(node, path, {"mark": mark, "comment": "Checked"}, self.edited_class, student, mark)
+
+    def extend(self, node: int, student: int) -> bool:
+        """Like adjust(), for the student's deadline."""
+        self.read_assignment(node)
+        deadline = DEADLINE + timedelta(days=next(self.numbers))
+        path = f"/assignments/{self.assignment}/students/{self.student_ids[f's{student}']}"
+        return self.edit(node, path, {"deadline": deadline.isoformat()}, self.assignment, student, str(deadline.date()))
+
+    def edit(self, node: int, path: str, body: Any, id: str, student: int, value: Any) -> bool:
+        content = ("application/json", json.dumps(body).encode())
+        return self.request("edit", node, "PUT", path, content, id=id, student=f"s{student}", value=value).status == 200
+
+    # ---- before and after the faults ----
+
+    def create_assignment(self) -> bool:
+        settings = json.dumps({"name": "Term", "deadline": DEADLINE.isoformat()}).encode()
+        roster = "".join(f"s{student}\n" for student in range(STUDENTS)).encode()
+        content = form([("settings", None, None, settings), ("roster", "roster.txt", None, roster), TESTS_FIELD])
+        event = self.request("create_assignment", 0, "POST", "/assignments", content)
+        if event.status == 201:
+            self.assignment = event.body["id"]
+            self.student_ids = {row["name"]: row["id"] for row in event.body["students"]}
+        return event.status == 201
+
+    def prepare(self) -> None:
+        """Creates the class and the assignment to edit. A mesh that refuses everything would break no rule of the
+        judge, so each kind of request must succeed here."""
+        self.wait_for_members()
+        assert poll(self.create_assignment, HANG_S), "no assignment is accepted"
+        self.edited_class = poll(lambda: self.upload([0], NAMES[0], STUDENTS, seconds=1), HANG_S)
+        assert self.edited_class, "no upload is accepted"
+        self.watch(list(FULL_NODES), EVALUATION_S)
+        assert poll(lambda: self.adjust(0, 0) and self.extend(0, 0), HANG_S), "no edit is accepted"
+
+    def read_until_settled(self) -> None:
+        """Reads everything from all nodes until they agree. If they never do, the judge sees it in the last reads."""
+        settled: set[str] = set()
+
+        def is_settled() -> bool:
+            self.cluster.check()
+            lists = [self.read_list(node, name) for node in FULL_NODES for name in NAMES]
+            for id in self.ids - settled:
+                if judge.is_settled([self.read(node, id) for node in FULL_NODES]):
+                    settled.add(id)
+            extensions = list(map(self.read_assignment, FULL_NODES))
+            return settled == self.ids and judge.is_settled(extensions) and all(event.status == 200 for event in lists)
+
+        poll(is_settled, EVALUATION_S)

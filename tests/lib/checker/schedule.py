@@ -1,0 +1,177 @@
+"""Turns a seed into the steps of one history. Pure: a seed always gives the same steps.
+
+Faults at uniformly random times rarely meet the few seconds in which a promise is at risk. So a schedule is a sequence
+of episodes, each of which aims one kind of fault at some requests. The seed chooses their order, nodes and timing, and
+further requests in between.
+"""
+
+from __future__ import annotations
+
+import random
+from typing import Any, Iterator, NamedTuple
+
+FULL_NODES = (0, 1, 2, 3, 4)
+WORKER = 5
+NODES = (*FULL_NODES, WORKER)
+NAMES = ("week-1", "week-2")
+STUDENTS = 6  # of the class and the assignment that are edited
+SHARED_STUDENTS = 2  # random edits keep to these, so that they do not overwrite the evidence of a lost edit
+
+
+class Step(NamedTuple):
+    """Calls the method `action` of the cluster or of the clients."""
+
+    actor: str  # "cluster", "clients", or "background" for a client that the next step does not wait for
+    action: str
+    arguments: dict[str, Any]
+
+
+Steps = Iterator[Step]
+
+
+def fault(action: str, **arguments: Any) -> Step:
+    return Step("cluster", action, arguments)
+
+
+def client(action: str, **arguments: Any) -> Step:
+    return Step("clients", action, arguments)
+
+
+def background(action: str, **arguments: Any) -> Step:
+    return Step("background", action, arguments)
+
+
+def sleep(rng: random.Random, least_s: float, most_s: float) -> Step:
+    return client("sleep", seconds=round(rng.uniform(least_s, most_s), 2))
+
+
+def shuffled(rng: random.Random) -> list[int]:
+    return rng.sample(FULL_NODES, len(FULL_NODES))
+
+
+def partition(rng: random.Random, *groups: list[int], rejects: bool | None = None) -> Step:
+    """The worker joins one of the groups."""
+    chosen = rng.choice(groups)
+    sides = [[*group, WORKER] if group is chosen else group for group in groups]
+    return fault("partition", groups=sides, rejects=rng.random() < 0.5 if rejects is None else rejects)
+
+
+def traffic(rng: random.Random) -> Steps:
+    """Requests to any node, whatever its state."""
+    yield background("upload", nodes=shuffled(rng)[:3], name=rng.choice(NAMES), seconds=rng.randrange(3))
+    for action in ("adjust", "extend"):
+        yield background(action, node=rng.choice(FULL_NODES), student=rng.randrange(SHARED_STUDENTS))
+
+
+def long_partition(rng: random.Random) -> Steps:
+    """Both sides finish the same evaluations; a side without a majority does so after 30 s."""
+    nodes = shuffled(rng)
+    yield client("upload_at_once", nodes=nodes[:4], name=rng.choice(NAMES), seconds=4)
+    yield partition(rng, nodes[:3], nodes[3:])
+    yield from traffic(rng)
+    yield client("watch", nodes=nodes, most_s=70)
+    yield fault("heal")
+
+
+def divided_pair(rng: random.Random) -> Steps:
+    """An evaluation has only two replicas, and each of them finds the port of the other closed."""
+    a, b, *rest = shuffled(rng)
+    yield partition(rng, [a, b], rest)
+    yield sleep(rng, 8, 12)
+    yield client("upload", nodes=[a], name=rng.choice(NAMES), seconds=4)
+    yield partition(rng, [a], [b], rest, rejects=True)
+    yield client("watch", nodes=[a, b], most_s=rng.choice([15, 50]))
+    yield fault("heal")
+
+
+def divided_key(rng: random.Random) -> Steps:
+    """A client repeats its request on the other side of a partition."""
+    nodes = shuffled(rng)
+    yield partition(rng, nodes[:2], nodes[2:])
+    yield sleep(rng, 0, 12)
+    yield client("upload", nodes=nodes[1:3], name=rng.choice(NAMES), receipts=2)
+    yield sleep(rng, 0, 5)
+    yield fault("heal")
+
+
+def changing_partitions(rng: random.Random) -> Steps:
+    """Short partitions. In some of them, one node reaches both sides."""
+    for _ in range(3):
+        nodes, size = shuffled(rng), rng.randint(1, 2)
+        yield from traffic(rng)
+        yield sleep(rng, 0, 2)
+        yield partition(rng, nodes[: size + rng.randrange(2)], nodes[size:])
+        yield sleep(rng, 2, 8)
+    yield fault("heal")
+
+
+def outage(rng: random.Random, begin: str, end: str) -> Steps:
+    """Stops the node that has taken an upload, and up to two others."""
+    first = rng.choice(FULL_NODES)
+    nodes = [first, *rng.sample([node for node in NODES if node != first], rng.randrange(3))]
+    yield client("upload", nodes=[first, rng.choice(FULL_NODES)], name=rng.choice(NAMES), seconds=2, receipts=2)
+    for node in nodes:
+        yield sleep(rng, 0, 2)
+        yield fault(begin, node=node)
+    yield from traffic(rng)
+    yield sleep(rng, 2, 12)
+    for node in nodes:
+        yield fault(end, node=node)
+
+
+def kills(rng: random.Random) -> Steps:
+    return outage(rng, "kill", "start")
+
+
+def pauses(rng: random.Random) -> Steps:
+    return outage(rng, "pause", "resume")
+
+
+def wiped_disk(rng: random.Random) -> Steps:
+    """A node takes requests just before and after it is cut off, and then loses its disk. Its packets are rejected, so
+    that it soon believes that it is the only live node."""
+    node, *rest = shuffled(rng)
+    before, after = rng.sample(range(SHARED_STUDENTS, STUDENTS), 2)
+    yield client("upload", nodes=[node], name=rng.choice(NAMES), seconds=rng.randrange(3))
+    for action in rng.sample(["adjust", "extend"], 2):
+        yield client(action, node=node, student=before)
+    yield partition(rng, [node], rest, rejects=True)
+    yield background("upload", nodes=[node], name=rng.choice(NAMES))
+    for action in rng.sample(["adjust", "extend"], 2):
+        yield client(action, node=node, student=after)
+    yield fault("kill", node=node)
+    yield fault("wipe", node=node)
+    yield fault("heal")
+    yield fault("start", node=node)
+
+
+def broken_cache(rng: random.Random) -> Steps:
+    node = rng.choice([WORKER, rng.choice(FULL_NODES)])
+    yield fault("break_cache", node=node)
+    yield client("upload", nodes=shuffled(rng), name=rng.choice(NAMES), students=8, seconds=2)
+    yield client("watch", nodes=[rng.choice(FULL_NODES)], most_s=30)
+
+
+def wrong_clock(rng: random.Random) -> Steps:
+    """Later requests go to a node with an earlier time. The clock stays wrong during the following episodes."""
+    nodes, name, seconds = shuffled(rng)[:2], rng.choice(NAMES), rng.choice([-86400, -3600, 3600, 86400])
+    yield fault("shift_clock", node=nodes[0 if seconds > 0 else 1], seconds=seconds)
+    for node in nodes:
+        yield client("adjust", node=node, student=0)
+        yield client("upload", nodes=[node], name=name)
+        yield client("watch", nodes=nodes, most_s=10)
+
+
+def steps_of(seed: int) -> list[Step]:
+    """Every schedule has each kind of fault. That of seed 0 is the short one: it has no further partitions."""
+    rng = random.Random(seed)
+    episodes = [long_partition, kills, pauses, wiped_disk, broken_cache, wrong_clock]
+    if seed != 0:
+        episodes.append(rng.choice([divided_pair, divided_key, changing_partitions]))
+    rng.shuffle(episodes)
+    steps = []
+    for episode in episodes:
+        steps += episode(rng)
+        # Otherwise the next fault meets a mesh that is still recovering.
+        steps.append(client("wait_for_members") if seed == 0 or rng.random() < 0.7 else sleep(rng, 0, 3))
+    return steps
