@@ -226,8 +226,10 @@ static void take_work(struct mesh *self, uint64_t peer, const struct wire_msg *m
 static uint64_t take_message(struct mesh *self, uint64_t peer, const struct wire_msg *msg,
                              bool can_wait)
 {
-    if (msg->kind == WIRE_OFFER)
+    if (msg->kind == WIRE_OFFER) {
+        leader_hear_ballot(self, msg->offer.eid, msg->offer.fence);
         return assigned_offer(self, peer, msg) ? 0 : msg->offer.eid;
+    }
     if (msg->kind == WIRE_ASSIGN)
         return assigned_work(self, peer, msg, can_wait) ? 0 : msg->assign.eid;
     take_work(self, peer, msg);

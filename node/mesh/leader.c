@@ -74,15 +74,18 @@ void leader_step(struct mesh *self, const struct queue_event *event)
         give_up(self, &out->gave_up[i].work, out->gave_up[i].blame);
 }
 
+void leader_hear_ballot(struct mesh *self, uint64_t eval, struct ballot ballot)
+{
+    const struct led *led = led_find(self, eval);
+    if (led && ballot_compare(ballot, led->ballot) > 0)
+        step_own(self, (struct own_event){.kind = OWN_HEARD, .id = eval, .fence = ballot});
+}
+
 void leader_hear_refuse(struct mesh *self, uint64_t peer, const struct wire_msg *msg)
 {
-    const struct wire_refuse *refuse = &msg->refuse;
-    const struct led *led = led_find(self, refuse->eid);
-    if (!led)
+    if (!led_find(self, msg->refuse.eid))
         return;
-    if (ballot_compare(refuse->fence, led->ballot) > 0)
-        step_own(self,
-                 (struct own_event){.kind = OWN_HEARD, .id = refuse->eid, .fence = refuse->fence});
+    leader_hear_ballot(self, msg->refuse.eid, msg->refuse.fence);
     step_queue(self, (struct queue_event){.kind = QUEUE_MESSAGE, .peer = peer, .msg = msg});
 }
 

@@ -6,7 +6,10 @@
 
 void leader_step(struct mesh *self, const struct queue_event *event);
 
-/* A REFUSE. A higher ballot in it ends our lead. */
+/* Ends this node's lead if the ballot is higher. Agents follow the highest ballot that they hear
+ * of, so the leader must hear of it too, or its work would wait for ever. */
+void leader_hear_ballot(struct mesh *self, uint64_t eval, struct ballot ballot);
+
 void leader_hear_refuse(struct mesh *self, uint64_t peer, const struct wire_msg *msg);
 void leader_hear_progress(struct mesh *self, uint64_t peer, const struct wire_progress *progress);
 

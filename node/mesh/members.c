@@ -2,6 +2,7 @@
 
 #include "node/mesh/clone.h"
 #include "node/mesh/copies.h"
+#include "node/mesh/leader.h"
 #include "node/mesh/step.h"
 #include "node/mesh/submit.h"
 #include "proto/base/mem.h"
@@ -124,6 +125,7 @@ static void on_told(struct mesh *self, const struct wire_msg *msg)
     const struct doc *doc = mesh_doc(self, work->eid);
     size_t peers;
     (void)swim_alive(self->swim, &peers);
+    leader_hear_ballot(self, work->eid, work->fence);
     /* Who has not got the request yet hears of it by an OFFER. */
     if (doc && doc->req && !doc_is_final(doc) && !doc->cancel && work->fence.owner != self->self)
         step_agent(self, (struct agent_event){.kind = AGENT_MESSAGE,

@@ -86,8 +86,8 @@ struct mesh {
     struct wire_load load;
     uint32_t shash[DOC_VERSION]; /* as in struct swim_event */
     bool is_load_due;
-    bool is_begun;  /* the documents were looked at once */
-    bool is_short;  /* of room on the disk */
+    bool is_begun; /* the documents were looked at once */
+    bool is_short; /* of room on the disk */
     bool is_sick;
     unsigned slots; /* whatever it is short of */
     bool is_draining;

@@ -1,4 +1,4 @@
 # Ownership of evaluations. No I/O, no clock.
 testmesh_room(own_core
-    SOURCES hold.c own.c evals.c peers.c accept.c lead.c claim.c relist.c seal.c acceptor.c reads.c ask.c packed.c
+    SOURCES hold.c own.c evals.c peers.c accept.c lead.c claim.c relist.c seal.c withdraw.c acceptor.c reads.c ask.c packed.c
     USES store_core base PkgConfig::ZSTD)

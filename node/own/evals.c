@@ -126,6 +126,7 @@ void eval_look(struct own *self, struct eval *eval)
             accept_refuse(self, eval, OWN_TOO_LATE);
         lead_step_down(self, eval);
     }
+    withdraw_look(self, eval, doc);
     look_at_stage(self, eval, doc);
 }
 

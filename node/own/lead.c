@@ -38,7 +38,9 @@ static struct wire_bytes round_bytes(struct own *self, enum wire_put_kind kind,
         doc_work(doc, &delta);
     delta.id = doc->id;
     delta.fence = doc->fence;
-    if (kind == WIRE_PUT_SUBMIT)
+    /* A replica with another request refuses this one. Under the first ballot all replicas have
+     * confirmed the request, unless it was refused and so cancelled. */
+    if (kind != WIRE_PUT_SEAL || doc->fence->ballot.epoch > 1 || doc->cancel)
         delta.req = doc->req;
     if (kind == WIRE_PUT_SEAL)
         delta.seal = doc->seal;

@@ -87,7 +87,7 @@ enum stage {
     STAGE_VOTING,     /* PUT of the seal */
     STAGE_COMMITTING, /* com is being appended */
     STAGE_HANDING,    /* PUT of a successor's fence */
-    STAGE_DEAD,       /* its id belongs to another request: nothing more is said of it */
+    STAGE_DEAD,       /* its id belongs to another request: see withdraw.c */
 };
 
 struct eval {
@@ -108,6 +108,7 @@ struct eval {
     uint64_t since_ms;  /* since when that is so, */
     uint64_t claim_ms;  /* and when to claim therefore; NEVER */
     uint64_t fresh_ms;  /* something was last heard from the owner */
+    uint64_t withdraw_ms; /* 0 unless another request blocks it */
     uint64_t handed_ms; /* HANDING: since */
 };
 
@@ -337,6 +338,9 @@ void seal_look_active(struct own *self, struct eval *eval, const struct doc *doc
 void seal_look_voting(struct own *self, struct eval *eval, const struct doc *doc);
 void seal_appended(struct own *self, struct eval *eval, struct ballot ballot, enum err_code code);
 void seal_com_appended(struct own *self, struct eval *eval, enum err_code code);
+
+/* withdraw.c */
+void withdraw_look(struct own *self, struct eval *eval, const struct doc *doc);
 
 /* ---- acceptor.c ------------------------------------------------------------------------------ */
 

@@ -142,8 +142,10 @@ void reads_appended(struct own *self, uint32_t rid, enum err_code code)
     read->is_failed = read->is_failed || code;
     if (code == ERR_CONFLICT) { /* the id is another request's with them: keep out of their way */
         struct eval *eval = evals_find(self, read->id);
-        if (eval && !eval->is_told)
+        if (eval && !eval->is_told) {
             eval->stage = STAGE_DEAD;
+            own_arm(self, self->now_ms);
+        }
     }
     if (read->is_all && read->appends == 0)
         end(self, read, !read->is_failed);

@@ -97,8 +97,8 @@ int backend_check_ready(const struct backend *self, struct err *err) ERR_CHECKED
  * ERR_UNAVAILABLE catching-up. */
 int backend_check_caught_up(const struct backend *self, struct err *err) ERR_CHECKED;
 
-/* Returns 0 if /readyz is to pass. A sick node fails it, but still serves requests. Errors: those of
- * the two above; ERR_UNAVAILABLE sick. */
+/* Returns 0 if /readyz is to pass. A sick node fails it, but still serves requests. Errors: those
+ * of the two above; ERR_UNAVAILABLE sick. */
 int backend_check_all(const struct backend *self, struct err *err) ERR_CHECKED;
 
 /* The result borrows from the store, as store_losses() does. */

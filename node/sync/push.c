@@ -54,6 +54,18 @@ void push_learned(struct sync *self, const struct delta *delta)
     add_news(self, delta->id, (struct wire_bytes){.data = (uint8_t *)buf_steal(&text), .len = len});
 }
 
+/* A round of sync finds the conflict, or brings the request and the news with it. Until the request
+ * is here, only news that could end or block another request has to wait. */
+static bool may_be_of_other_request(const struct doc *doc, const struct wire_delta *message,
+                                    const struct delta *delta)
+{
+    if (!message->req)
+        return false;
+    if (doc && doc->req)
+        return message->req != doc_req_digest(doc);
+    return !delta->req && (delta->seal || delta->cancel || delta->fence);
+}
+
 void push_delta(struct sync *self, const struct wire_delta *message)
 {
     const struct docs *docs = self->config.docs;
@@ -69,8 +81,8 @@ void push_delta(struct sync *self, const struct wire_delta *message)
     const struct doc *doc = docs->find(docs->arg, delta.id);
     if ((doc && doc_has(doc, &delta)) || doc_would_expire(doc, &delta))
         return;
-    if (doc && doc->req && message->req && message->req != doc_req_digest(doc))
-        return; /* of another request under this id; the next round finds the conflict */
+    if (may_be_of_other_request(doc, message, &delta))
+        return;
     if (self->append_count - self->append_first >= APPENDS_MAX) {
         self->stats.dropped++;
         return;

@@ -155,7 +155,7 @@ static void check_commit(struct sim *self, struct sim_node *node, const struct d
         .ballot = ballot, .reps = fence->reps, .rep_count = fence->rep_count};
     if (check_majority(self, fence->gen ? &under : doc->fence, doc->id, has_seal, ballot))
         return;
-    if (doc_is_provisional(doc) && check_is_hatch_due(self, doc->id, ballot))
+    if (doc_is_provisional(doc) && (check_is_hatch_due(self, doc->id, ballot) || doc->conflicts))
         SOMETIMES(HATCH);
     else
         check_violation(self, "I7",

@@ -13,6 +13,7 @@ const struct scenario scenarios[] = {
     {"past", 4, play_past},
     {"minority", 3, play_minority},
     {"twins", 4, play_twins},
+    {"twins-meet", 5, play_twins_meet},
     {"rolling", 3, play_rolling},
     {"rolling-5", 5, play_rolling},
     {"repair", 3, play_repair},

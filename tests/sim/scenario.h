@@ -94,6 +94,7 @@ void play_lost_seal(struct sim *sim);
 void play_lost_log(struct sim *sim);
 void play_minority(struct sim *sim);
 void play_twins(struct sim *sim);
+void play_twins_meet(struct sim *sim);
 void play_quarantined(struct sim *sim);
 void play_vanished_down(struct sim *sim);
 void play_vanished_up(struct sim *sim);

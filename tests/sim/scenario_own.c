@@ -178,6 +178,26 @@ void play_twins(struct sim *sim)
     scenario_end(sim);
 }
 
+/* A request is repeated beyond a partition, which ends while one of the two is being refused or is
+ * running. Both must end (L2). */
+void play_twins_meet(struct sim *sim)
+{
+    scenario_wait(sim, 3 * SIM_S);
+    struct sim_eval *eval = load_make(sim, 2);
+    eval->is_keyed = true;
+    eval->req.key = "key";
+    sim->swarm.has_dates = true;
+    for (unsigned n = 0; n < 2; n++)
+        for (unsigned other = 2; other < sim->node_count; other++)
+            faults_cut(sim, n, other, true);
+    for (unsigned at = 1; at <= 2; at++) {
+        scenario_wait(sim, sim_draw(&sim->user_rand, 0, 12 * SIM_S));
+        load_submit(sim, eval, at);
+    }
+    scenario_wait(sim, sim_draw(&sim->user_rand, 0, 4 * SIM_S));
+    scenario_end(sim);
+}
+
 /* ---- reading before claiming ----------------------------------------------------------------- */
 
 /* n0 owns an evaluation and is away while others take it over. Back again it must ask before it
