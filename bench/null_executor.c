@@ -161,6 +161,12 @@ void executor_keep_env(struct executor *self, uint64_t eval, const struct variab
 
 void executor_sweep_env(struct executor *self) { (void)self; }
 
+bool executor_is_sick(const struct executor *self)
+{
+    (void)self;
+    return false;
+}
+
 void executor_hurry(struct executor *self) { (void)self; }
 
 void executor_expect(struct executor *self, const struct work *work, uint32_t estimate_ms)
