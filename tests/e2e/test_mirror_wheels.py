@@ -89,7 +89,9 @@ def test_equal_sets_share_an_environment_that_has_nothing_else(node: Node, index
     node.start()
     index.asked.clear()
     assert prepare(node, upload(wheels[::-1]))["mirror"] == project["mirror"]
-    assert (index.asked, modules_beside(node, "plain")) == ([], [{"plain", "needy"}])
+    # These environments have no pytest, so its start fails, and the node's self-check asks for it.
+    asked = [line for line in index.asked if "/simple/pytest/" not in line]
+    assert (asked, modules_beside(node, "plain")) == ([], [{"plain", "needy"}])
     assert prepare(node, upload([dict(wheels[0], digest=OTHER), wheels[1]]))["mirror"]["different"] == ["plain"]
 
 

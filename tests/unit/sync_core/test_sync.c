@@ -359,6 +359,9 @@ static void com_is_no_news_without_its_seal(void **unused)
     meet(0, 1);
     deliver_all();
     add(0, 3, "x");
+    const struct delta request = {.id = 3, .req = fake_find(&nodes[0].docs, 3)->req};
+    unsigned changed;
+    assert_int_equal(fake_apply(&nodes[1].docs, &request, &changed), 0);
     step(0, (struct sync_event){.kind = SYNC_LEARNED,
                                 .delta = &(struct delta){.id = 3, .com = {1, 1}}});
     now += 200;

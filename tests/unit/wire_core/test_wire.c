@@ -161,10 +161,10 @@ static void the_bytes_are_those_of_the_protocol(void **unused)
     const struct wire_tag tag = {0x0102030405060708, 0x0a0b0c0d};
     expect_bytes((&(struct wire_msg){.kind = WIRE_MSYNC, .msync = {&tag, 1}}),
                  "\x92\x2c\xc4\x0c\1\2\3\4\5\6\7\x08\x0a\x0b\x0c\x0d");
-    expect_bytes((&(struct wire_msg){.kind = WIRE_DELTA, .delta = {1, {(const uint8_t *)"{}", 2}}}),
-                 "\x93\x44\xcf\0\0\0\0\0\0\0\x01\xc4\x02{}");
+    expect_bytes((&(struct wire_msg){.kind = WIRE_DELTA, .delta = {1, {(const uint8_t *)"{}", 2}, 7}}),
+                 "\x94\x44\xcf\0\0\0\0\0\0\0\x01\xc4\x02{}\x07");
     expect_bytes((&(struct wire_msg){.kind = WIRE_DELTA, .delta = {.eid = 1}}),
-                 "\x93\x44\xcf\0\0\0\0\0\0\0\x01\xc0");
+                 "\x94\x44\xcf\0\0\0\0\0\0\0\x01\xc0\0");
 }
 
 static void an_alive_has_all_that_a_node_says_of_itself(void **unused)
