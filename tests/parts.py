@@ -14,7 +14,8 @@ TOPICS = {
     "attacks": r".*attacks",
     "corpus": r"corpus",
     "deaths": r"mesh|crash|evidence|faults|histories",
-    "mesh": r"mesh_.*|members|final_results|catching_up|copies|workers|parts|parcels|poor_links|front|upgrade.*|events.*",
+    "mesh": r"mesh_.*|members|final_results|catching_up|copies|workers|parts|"
+            r"parcels|poor_links|front|upgrade.*|events.*",
     "classes": r"class|everyday|assignment.*|notebook.*|real_graders|small_disk",
     "suites": r"differential|plugin.*|editable|index_errors|environments|services|pythons",
     "stress": r"stress.*|pages.*|git.*",
