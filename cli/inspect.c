@@ -75,7 +75,7 @@ static json_t *describe(const struct inspect_options *self, const struct unpack 
     owned_mem char *program = mem_printf("/proc/%d/fd/%d", (int)getpid(), fd);
     owned_mem char *settings = mem_printf("--settings=%s", unpack->settings ? unpack->settings : "");
     const char *const argv[] = {self->python, "-I",        program, unpack->tree,
-                                settings,     "--recipes", flag,    NULL};
+                                settings,     "--recipes", "--as-author", flag, NULL};
     const struct local_run spec = {
         .argv = argv, .timeout_ms = DESCRIBE_MS, .output_max = DESCRIBE_MAX};
     owned_buf out = BUF_INIT;
@@ -94,7 +94,8 @@ static const json_t *candidates_of(const json_t *described)
 
 static const json_t *requirements_of(const json_t *described)
 {
-    const json_t *full = json_object_get(described, "full");
+    const json_t *grouped = json_object_get(described, "grouped");
+    const json_t *full = json_is_object(grouped) ? grouped : json_object_get(described, "full");
     return json_is_object(full) ? full : json_object_get(described, "requirements");
 }
 
@@ -175,6 +176,8 @@ static void put_project(const char *name, const char *root, const json_t *descri
     const char *makes = json_in_str(json_object_get(described, "build"), "makes", NULL);
     if (is_asked || makes != NULL)
         put_line("built for", is_asked ? "install = editable in testmesh.ini" : makes, out);
+    else if (json_in_bool(json_object_get(described, "build"), "is_declared", false))
+        put_line("built with", json_in_str(json_object_get(described, "build"), "backend", ""), out);
     const json_t *setup = json_object_get(json_object_get(described, "setup"), "commands");
     if (!has_given && json_is_string(json_array_get(setup, 0)))
         put_line("runs first", json_string_value(json_array_get(setup, 0)), out);

@@ -150,6 +150,7 @@ struct doc_project {
     /* The rest is stored only with doc_has_recipes(). */
     uint32_t committed_s; /* the time of a repository's commit, since 1970; 0: not known */
     uint32_t kept;        /* its row of `doc_req.kept`, from 1; 0: none */
+    const char *tags;     /* as in struct doc_source; stored only with DOC_RULES_BUILDS */
     /* These need doc_has_recipes(), which hides them from older nodes, and no overlay. */
     bool is_listed;       /* `bundle` has a listing, and `tree` is the hash of the merged listing */
     struct doc_base base; /* if set, `bundle` is a patch to it */
@@ -236,6 +237,7 @@ struct doc_source {
     uint64_t bytes;
     uint32_t files;
     uint32_t committed_s; /* must be 0 without doc_has_recipes() */
+    const char *tags;     /* of the commit (runner/git/refs.h); or NULL. Needs DOC_RULES_BUILDS */
     const char *failure;
     bool is_clusters;
     const struct doc_ignored *ignored; /* paths as in the request's; cut at DOC_SOURCE_ROWS_MAX */
@@ -344,7 +346,7 @@ struct doc_rec {
     const char *skips;     /* why tests were skipped; or NULL. Needs doc_has_recipes() */
     const char *broken; /* a syntax error in the instructor's files, which this module met; or NULL */
     const char *missing; /* imports that failed, as in struct job_result; or NULL */
-    const char *notes;  /* what a format noted on the project, a line each; or NULL */
+    const char *notes;  /* what a format or advice.py noted on the project, a line each; or NULL */
     uint64_t collected;       /* of a sliced module: as in struct slices_report; or 0 */
     const uint32_t *slice_ms; /* with `collected`: the time of each of the SLICES; else NULL */
     const struct doc_found *found; /* of a batch of a search: what failed first; or NULL */
@@ -592,16 +594,26 @@ void delta_each_blob(const struct delta *self, doc_blob_fn *fn, void *arg);
 #define DOC_VERSION_RUNNERS 5 /* and DOC_MARKING_REAL_RUNNERS */
 #define DOC_VERSION_ATTEMPTS 5 /* and attempt rules 2, `closes` and discarded attempts */
 #define DOC_VERSION_LASTING 6 /* the first that knows `is_lasting` and `order_ms` */
+#define DOC_VERSION_BUILDS  6 /* and DOC_RULES_BUILDS */
 
 /* The values of `doc_req.rules`. Each includes the one before. */
 #define DOC_RULES         1
 #define DOC_RULES_RECIPES 2
+#define DOC_RULES_BUILDS  3
 
 /* Says whether the projects' tools are asked, and their recipes stored. Otherwise projects are
  * detected as in the releases before DOC_VERSION_RECIPES. */
 static inline bool doc_has_recipes(const struct doc_req *req)
 {
     return req->rules >= DOC_RULES_RECIPES;
+}
+
+/* Says whether projects are always built, and get all their groups for tests. That holds neither
+ * for an instructor's tests nor for `pytest --mesh`. */
+static inline bool doc_installs_as_author(const struct doc_req *req)
+{
+    return req->rules >= DOC_RULES_BUILDS && !req->options.has_own_command &&
+           !req->options.is_mirror && !(req->grading && req->grading->module_count > 0);
 }
 
 /* The first version of the protocol that knows all keys of a document with this request. */

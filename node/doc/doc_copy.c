@@ -50,6 +50,8 @@ static const struct doc_project *copy_projects(struct arena *arena, const struct
             from->rules ? copy_student(arena, &to[i].student) : (struct student_facts){0};
         if (!doc_has_recipes(from))
             to[i].committed_s = 0;
+        to[i].tags =
+            from->rules >= DOC_RULES_BUILDS ? arena_text(arena, to[i].tags, DOC_NAME_MAX) : NULL;
         if (to[i].kept > from->kept_count) /* the project is from another request */
             to[i].kept = 0;
     }
@@ -130,6 +132,7 @@ static void copy_source_to(struct arena *arena, const struct doc_source *from,
     *to = *from;
     to->source = required(arena, from->source, DOC_TEXT_MAX);
     to->failure = arena_text(arena, from->failure, DOC_TEXT_MAX);
+    to->tags = arena_text(arena, from->tags, DOC_NAME_MAX);
     to->is_clusters = from->failure && from->is_clusters;
     to->bytes = capped(from->bytes);
     to->ignored_count = fewer(from->ignored_count);

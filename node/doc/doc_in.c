@@ -47,6 +47,7 @@ static void take_projects(struct take *in, const json_t *req, struct doc_req *ou
             .group = take_optional(in, from, "group", STUDENT_FACT_MAX),
             .is_late = take_flag(in, from, "late")};
         to[i].committed_s = (uint32_t)take_uint(in, from, "committed_s", UINT32_MAX);
+        to[i].tags = take_optional(in, from, "tags", DOC_NAME_MAX);
         to[i].kept = (uint32_t)take_uint(in, from, "kept", out->kept_count);
         to[i].is_listed = take_flag(in, from, "listed");
         to[i].base = take_base(in, from);
@@ -147,6 +148,7 @@ static void take_source(struct take *in, const json_t *from, struct doc_source *
     to->tree = take_hash(in, from, "tree");
     to->bytes = take_uint(in, from, "bytes", ID_EVAL_MAX);
     to->files = (uint32_t)take_uint(in, from, "files", UINT32_MAX);
+    to->tags = take_optional(in, from, "tags", DOC_NAME_MAX);
     to->committed_s = (uint32_t)take_uint(in, from, "committed_s", UINT32_MAX);
     to->failure = take_optional(in, from, "failure", DOC_TEXT_MAX);
     to->is_clusters = take_flag(in, from, "clusters");

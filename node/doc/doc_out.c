@@ -40,6 +40,7 @@ static void put_project(struct json_out *json, const struct doc_project *project
     put_optional(json, "group", project->student.group);
     put_flag(json, "late", project->student.is_late);
     put_count(json, "committed_s", project->committed_s);
+    put_optional(json, "tags", project->tags);
     put_count(json, "kept", project->kept);
     put_flag(json, "listed", project->is_listed);
     put_base(json, &project->base);
@@ -125,6 +126,7 @@ static void put_source_content(struct json_out *json, const struct doc_source *s
     put_count(json, "bytes", source->bytes);
     put_count(json, "files", source->files);
     put_count(json, "committed_s", source->committed_s);
+    put_optional(json, "tags", source->tags);
     put_optional(json, "failure", source->failure);
     put_flag(json, "clusters", source->is_clusters);
     if (source->ignored_count > 0)

@@ -81,6 +81,7 @@ void doc_project(const struct doc *self, uint32_t p, struct doc_project *out)
     out->bytes = source->bytes;
     out->files = source->files;
     out->committed_s = source->committed_s;
+    out->tags = source->tags;
     out->failure = source->failure;
     out->is_clusters = source->is_clusters;
 }

@@ -74,6 +74,7 @@ struct doc_recipe doc_copy_recipe(struct arena *arena, struct doc_recipe from)
     return (struct doc_recipe){.choices = doc_copy_choices(arena, from.choices),
                                .line = arena_text(arena, from.line, DOC_TEXT_MAX),
                                .ini = from.ini,
+                               .is_built = from.is_built,
                                .compared = arena_text(arena, from.compared, DOC_VERSIONS_MAX)};
 }
 
@@ -83,6 +84,7 @@ void put_recipe(struct json_out *json, const struct doc_recipe *recipe)
     put_optional(json, "recipe", recipe->line);
     put_hash(json, "ini", &recipe->ini);
     put_optional(json, "compared", recipe->compared);
+    put_flag(json, "built", recipe->is_built);
 }
 
 struct doc_recipe take_recipe(struct take *in, const json_t *plan)
@@ -91,6 +93,7 @@ struct doc_recipe take_recipe(struct take *in, const json_t *plan)
     to.line = take_optional(in, plan, "recipe", DOC_TEXT_MAX);
     to.ini = take_hash(in, plan, "ini");
     to.compared = take_optional(in, plan, "compared", DOC_VERSIONS_MAX);
+    to.is_built = take_flag(in, plan, "built");
     return to;
 }
 

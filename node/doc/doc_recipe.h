@@ -36,6 +36,7 @@ struct doc_recipe {
     /* With the option `mirror`: how the node's wheels compare with the caller's, as the JSON object
      * of runner/env/compare.py; or NULL. At most DOC_VERSIONS_MAX bytes. */
     const char *compared;
+    bool is_built; /* a declared build has succeeded; it binds every node. Needs DOC_RULES_BUILDS */
 };
 
 /* The set-up of an earlier evaluation, for the projects of a rerun that name it. */

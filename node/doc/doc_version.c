@@ -17,6 +17,7 @@ unsigned doc_req_version(const struct doc_req *req)
         {req->hand_in.order_ms != 0 || req->hand_in.needs_code, DOC_VERSION_ATTEMPTS},
         {req->rules != 0, DOC_VERSION_RULES},
         {doc_has_recipes(req), DOC_VERSION_RECIPES},
+        {req->rules >= DOC_RULES_BUILDS, DOC_VERSION_BUILDS},
         {doc_has_real_runners(req->grading), DOC_VERSION_RUNNERS},
         {req->is_lasting || req->order_ms != 0, DOC_VERSION_LASTING},
         {req->user.id || req->user.name || req->user.is_limited, DOC_VERSION_USER},

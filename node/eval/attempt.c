@@ -335,6 +335,8 @@ void attempt_over(struct attempt *attempt, struct job_result *result)
                                     ? skips_of_tests(&result->cases)
                                     : NULL;
         rec.skips = skips;
+        if (doc_installs_as_author(doc->req) && result->verdict.notes[0])
+            rec.notes = result->verdict.notes;
         owned_mem char *why = add_disturbance(attempt, doc->req, result, &rec);
         if (doc->req->grading && doc->req->grading->seed)
             add_details(&functions, result, work->p >= doc_student_count(doc->req), &rec);

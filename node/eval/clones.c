@@ -26,6 +26,8 @@ struct clone {
     uint64_t max_bytes; /* of its files; 0: the policy's limit */
     bool needs_code;
     bool has_recipes;   /* only then may the document have the date of the commit */
+    bool keeps_tags;
+    char tags[GIT_TAGS_MAX + 1]; /* `found` borrows them */
     char *folder; /* of the child; gone at the end */
     struct fetch *fetch;
     struct found found; /* from the end of the fetch */
@@ -167,6 +169,8 @@ static void on_fetched(void *arg, struct intake_result *result, const struct fet
     }
     found_take(&self->found, buf_str(&source), result);
     self->found.source.committed_s = self->has_recipes ? facts->committed_s : 0;
+    memcpy(self->tags, facts->tags, sizeof self->tags);
+    self->found.source.tags = self->keeps_tags && *self->tags ? self->tags : NULL;
     if (!self->found.path)
         return;
     self->state = CLONE_ADOPTING;
@@ -198,6 +202,7 @@ static int start_child(struct clone *self, const struct doc_req *req, struct err
     self->max_bytes = req->hand_in.max_bytes;
     self->needs_code = req->hand_in.needs_code;
     self->has_recipes = doc_has_recipes(req);
+    self->keeps_tags = doc_installs_as_author(req);
     if (doc_hash_is_set(&req->secret))
         rc = secret_open(&owner->config.secrets, req, &secret, err);
     self->lacks_secret = rc == ERR_NOT_FOUND;

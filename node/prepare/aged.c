@@ -15,7 +15,7 @@ static void set_error(struct aged *self, const char *text)
 void aged_init(struct aged *self, const struct doc_req *req, uint32_t committed_s)
 {
     bool has_given_tests = req->grading && req->grading->module_count > 0;
-    *self = (struct aged){0};
+    *self = (struct aged){.chooses_python = as_of_chooses_python(req)};
     if (doc_has_recipes(req) && !req->options.has_strict_verdicts && !has_given_tests &&
         as_of_commit(committed_s, req->created_ms, self->date))
         self->state = AGED_OPEN;
@@ -41,7 +41,8 @@ bool aged_take_imports(struct aged *self, const struct aged_imports *imports)
     if (self->state == AGED_OPEN) {
         bool is_broken = imports->failed > imports->modules / 2;
         self->state = is_broken && !imports->is_locked ? AGED_TRYING : AGED_TODAY;
-        if (is_broken && imports->is_locked)
+        if (is_broken && imports->is_locked && self->chooses_python &&
+            as_of_could_help(imports->error, true))
             (void)snprintf(self->note, sizeof self->note,
                            "most test modules cannot be imported; try --as-of %s, which keeps the "
                            "locked versions and prefers a Python of that time",

@@ -17,6 +17,7 @@ enum aged_state { AGED_TODAY, AGED_OPEN, AGED_TRYING, AGED_KEPT };
 struct aged {
     enum aged_state state;
     char date[DOC_DATE_TEXT];
+    bool chooses_python; /* as_of_chooses_python() */
     size_t todays_imported;
     char todays_error[AGED_ERROR_MAX];
     char note[2 * AGED_ERROR_MAX]; /* why the date is not used; may be empty */

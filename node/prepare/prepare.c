@@ -321,6 +321,7 @@ static void keep_request(struct prepare_work *work, const struct prepare_spec *s
     struct doc_req req = {0};
     if (spec->req)
         req = (struct doc_req){.options = spec->req->options,
+                               .kind = spec->req->kind,
                                .rules = spec->req->rules,
                                .services = spec->req->services,
                                .given_services = spec->req->given_services,
@@ -345,11 +346,14 @@ static void keep_request(struct prepare_work *work, const struct prepare_spec *s
         work->plan.leave_out = arena_text(work->arena, left_out, DOC_LEFT_OUT_MAX);
         work->plan.tox = arena_text(work->arena, spec->plan->recipe.choices.tox, DOC_TEXT_MAX);
         choices_bind(&work->choices, &spec->plan->recipe.choices);
+        work->plan.is_built = spec->plan->recipe.is_built;
         work->plan.unanswered =
             arena_text(work->arena, spec->plan->recipe.choices.unanswered, DOC_TEXT_MAX);
     }
     work->has_given_tests = spec->req && spec->req->grading && spec->req->grading->module_count > 0;
     work->has_real_runners = spec->req && doc_has_real_runners(spec->req->grading);
+    work->is_as_author = spec->req && doc_installs_as_author(spec->req);
+    work->tags = arena_text(work->arena, spec->tags, DOC_NAME_MAX);
     work->compares = work->has_given_tests && spec->given_count > 0 && spec->req->grading->seed;
     work->keeps_own = work->compares && spec->req->grading->keeps_own;
     if (spec->overlay_path && spec->req && spec->req->grading)
@@ -422,12 +426,18 @@ void prepare_modules(struct prepared *self, unsigned slot, prepare_done_fn *done
 
 /* ---- the end --------------------------------------------------------------------------------- */
 
+bool prepare_is_built(const struct prepared *self)
+{
+    return self->recipe.build.is_declared && self->work->is_installed;
+}
+
 bool prepare_fits_plan(const struct prepared *self, const struct doc_plan *plan)
 {
     return !plan->python ||
            (strcmp(plan->python, self->python) == 0 && plan->services == self->services &&
             doc_choice_is_equal(plan->recipe.choices.tox, self->recipe.tox) &&
             doc_choice_is_equal(plan->recipe.choices.as_of, self->recipe.packages.as_of) &&
+            plan->recipe.is_built == prepare_is_built(self) &&
             answers_agree(&self->work->answers, plan->recipe.choices.unanswered) &&
             strcmp(plan->left_out ? plan->left_out : "", self->env->missing) == 0);
 }

@@ -12,7 +12,7 @@
  *   DIR/<unit>/src/             the tree; <unit> = H(tree, overlay, how that is laid over it)
  *   DIR/<unit>/describe-….json  what the project says of itself
  *   DIR/<unit>/pyc-…/           byte code for one environment, a layer over src (codes.h)
- *   DIR/<unit>/installed-…/     what `install = editable` left (stage_install.c)
+ *   DIR/<unit>/installed-…/     the project's build (stage_install.c)
  *   DIR/<unit>/set-up-…/        the tree after the set-up commands (stage_setup.c)
  *   DIR/<unit>/collected-…      what pytest collected from, by environment and arguments
  *   DIR/<program>/built/        a compiled program of a search (stage_search.c)
@@ -92,6 +92,7 @@ struct prepare_spec {
     struct doc_base base;
     struct hash tree;
     uint32_t committed_s;     /* as in struct doc_project */
+    const char *tags;         /* likewise */
     const char *overlay_path; /* NULL: none */
     struct hash overlay;
     /* The test modules that came with the overlay: these are the project's, whatever pytest would
@@ -143,6 +144,9 @@ void prepare_modules(struct prepared *self, unsigned slot, prepare_done_fn *done
 
 /* Says whether it has the plan's Python and services, and lacks the same packages. */
 bool prepare_fits_plan(const struct prepared *self, const struct doc_plan *plan);
+
+/* After the second half: `doc_recipe.is_built` for its plan. */
+bool prepare_is_built(const struct prepared *self);
 
 /* The choices for its plan. Borrows from `self`. */
 struct doc_choices prepare_choices(const struct prepared *self);

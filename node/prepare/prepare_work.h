@@ -93,6 +93,8 @@ struct prepare_work {
     bool keeps_own;        /* the project's folder of tests */
     bool has_given_tests;  /* the request has, though this tree may not */
     bool has_real_runners; /* doc_has_real_runners() */
+    bool is_as_author;     /* doc_installs_as_author() */
+    const char *tags;      /* as in struct doc_project; in `arena` */
     bool is_search;
     const char *placement; /* the rules of placement.h; or NULL */
     char *unit;            /* DIR/<unit> */

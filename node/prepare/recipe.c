@@ -54,8 +54,15 @@ char *recipe_name_list(const struct describe_list *list)
     return mem_printf("%s: %s", list->source, list->why);
 }
 
-/* The full list comes first, unless the node that made the plan could not install it. Its
- * additions cost no mark, so the short list is the fallback. */
+/* Says whether the list exists, and no plan names another. */
+static bool is_open(const struct describe_list *list, const struct recipe_plan *plan)
+{
+    owned_mem char *name = list->requirements ? recipe_name_list(list) : NULL;
+    return name && (!plan->list || strcmp(plan->list, name) == 0);
+}
+
+/* The longest list comes first, unless the node that made the plan could not install it. Its
+ * additions cost no mark, so the shorter lists are fallbacks. */
 static struct recipe_packages choose_packages(const struct recipe_inputs *inputs)
 {
     const struct describe *project = inputs->project;
@@ -66,17 +73,22 @@ static struct recipe_packages choose_packages(const struct recipe_inputs *inputs
                                        .as_of = *project->as_of ? project->as_of : NULL,
                                        .versions = inputs->plan.versions,
                                        .leave_out = inputs->plan.leave_out};
-    owned_mem char *full = project->full.requirements ? recipe_name_list(&project->full) : NULL;
-    if (full && (!inputs->plan.list || strcmp(inputs->plan.list, full) == 0))
+    packages.has_trial = is_open(&project->grouped, &inputs->plan);
+    if (packages.has_trial)
+        packages.lists[packages.list_count++] = &project->grouped;
+    if (packages.has_trial && inputs->plan.list)
+        return packages;
+    bool has_full = is_open(&project->full, &inputs->plan);
+    if (has_full)
         packages.lists[packages.list_count++] = &project->full;
-    if (packages.list_count == 0 || !packages.is_strict)
+    if (!has_full || !packages.is_strict)
         packages.lists[packages.list_count++] = &project->list;
     return packages;
 }
 
 static struct recipe_build choose_build(const struct describe *project)
 {
-    if (!project->editable && !project->build_makes)
+    if (!project->editable && !project->build_makes && !project->is_build_declared)
         return (struct recipe_build){0};
     return (struct recipe_build){
         .source = RECIPE_PROJECT,
@@ -84,6 +96,7 @@ static struct recipe_build choose_build(const struct describe *project)
         .backend = project->build_backend,
         .backend_path = {(const char *const *)project->build_path, project->build_path_count},
         .is_explicit = project->editable,
+        .is_declared = project->is_build_declared,
         .makes = project->build_makes};
 }
 

@@ -10,7 +10,7 @@
 #include "runner/env/describe.h"
 #include "runner/job/engine.h"
 
-#define RECIPE_LISTS_MAX     2
+#define RECIPE_LISTS_MAX     3
 #define RECIPE_VARIABLES_MAX (2 * DOC_WORDS_MAX)
 
 /* Of a part with several sources, the last one in this order. */
@@ -36,6 +36,7 @@ struct recipe_packages {
     const struct describe_list
         *lists[RECIPE_LISTS_MAX]; /* the first that can be installed counts */
     size_t list_count;
+    bool has_trial; /* the first list is installed completely or not at all, in any mode */
     bool is_strict; /* this and the next two are as in struct env_request */
     const char *leave_out;
     const char *versions; /* likewise */
@@ -49,6 +50,7 @@ struct recipe_build {
     const char *backend;
     struct doc_words backend_path;
     bool is_explicit;  /* install = editable */
+    bool is_declared;  /* see doc_installs_as_author() */
     const char *makes; /* in words, why the tests need the build; or NULL */
 };
 
@@ -104,6 +106,7 @@ struct recipe_plan {
     const char *leave_out;  /* as in struct env_request */
     const char *versions;   /* likewise; only a rerun binds them */
     const char *unanswered; /* as in struct answers, or NULL; it binds together with `list` */
+    bool is_built;          /* as in struct doc_recipe; likewise */
 };
 
 struct recipe_inputs {

@@ -42,6 +42,7 @@ static char *modules_path(struct prepare_work *work)
     const struct doc_options *options = &work->req->options;
     const char *const texts[] = {work->self.env->key,
                                  work->tree ? work->tree : "",
+                                 work->is_installed ? "installed" : "",
                                  work->run ? work->run : "",
                                  work->services ? work->services : "",
                                  recipe->pytest.directory ? recipe->pytest.directory : "",

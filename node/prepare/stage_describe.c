@@ -105,6 +105,10 @@ static void put_arguments(const struct prepare_work *work, struct buf *out)
         buf_puts(out, "--mirror\n");
     if (options->is_mirror && options->directory && !strchr(options->directory, '\n'))
         buf_printf(out, "--directory=%s\n", options->directory);
+    if (work->is_as_author)
+        buf_puts(out, work->req->kind == DOC_GIT ? "--as-author\n--url\n" : "--as-author\n");
+    if (work->is_as_author && work->tags && !strchr(work->tags, '\n'))
+        buf_printf(out, "--tags=%s\n", work->tags);
     if (doc_has_recipes(work->req))
         buf_puts(out, "--recipes\n");
     if (doc_has_recipes(work->req) && !work->has_given_tests)

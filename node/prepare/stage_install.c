@@ -1,5 +1,4 @@
-/* stage_install: installs the project itself, where `install = editable` in testmesh.ini asks
- * for it, or where its tests need what only its build makes. The build runs in a job, in an
+/* stage_install: installs the project itself, if its recipe has a build. The build runs in a job, in an
  * environment of what it asks for; what it leaves is a layer beside the tree, for jobs of this tree
  * alone:
  *
@@ -12,13 +11,15 @@
 #include "proto/base/mem.h"
 
 #include <assert.h>
+#include <inttypes.h>
 #include <string.h>
 
 /* Whoever asked for all or nothing, or for what the cluster failed to do, has nothing. */
 static bool is_fatal(const struct prepare_work *work, enum blame blame)
 {
     const struct recipe *recipe = &work->self.recipe;
-    return work->req->options.has_strict_verdicts ||
+    bool is_needed = recipe->build.is_explicit || recipe->build.makes;
+    return (is_needed && work->req->options.has_strict_verdicts) ||
            (recipe->build.is_explicit && (recipe->packages.is_strict || blame == BLAME_CLUSTER));
 }
 
@@ -26,13 +27,15 @@ static enum stage_result fail(struct prepare_work *work, enum blame blame, const
 {
     const char *makes = work->self.recipe.build.makes;
     stage_release_env(work);
+    if (work->plan.is_built)
+        return stage_fail(work, BLAME_CLUSTER, "the build failed, unlike in the project's first preparation: %.600s", words);
     if (is_fatal(work, blame)) {
         owned_mem char *text = mem_printf("installing the project: %s", words);
         return stage_fail_modules(work, blame, text);
     }
     stage_note(
         work, mem_printf("the project could not be built, and its tests are run without %s: %.600s",
-                         makes ? makes : "that", words));
+                         makes ? makes : "the build", words));
     return STAGE_DONE;
 }
 
@@ -44,7 +47,11 @@ static bool has_sandbox(const struct prepare_work *work)
 /* Of both stages: a project that is installed needs no packages for its build. */
 static char *key(struct prepare_work *work)
 {
-    return has_sandbox(work) ? stage_layer_key(work, "installed") : NULL;
+    const struct recipe *recipe = &work->self.recipe;
+    /* The settings have the version, which may differ for one tree. */
+    const char *settings = recipe->build.is_declared ? recipe->project_settings : NULL;
+    owned_mem char *kind = settings ? mem_printf("installed-%016" PRIx64, hash_u64(settings, strlen(settings))) : mem_strdup("installed");
+    return has_sandbox(work) ? stage_layer_key(work, kind) : NULL;
 }
 
 static bool load(struct prepare_work *work)
@@ -56,9 +63,11 @@ static bool load(struct prepare_work *work)
 
 /* ---- the packages of the build --------------------------------------------------------------- */
 
+/* All modules of a project run with its declared build, or all without. */
 static size_t count_wanted(const struct prepare_work *work)
 {
-    return work->self.recipe.build.packages != NULL;
+    const struct recipe_build *build = &work->self.recipe.build;
+    return build->packages && !(build->is_declared && work->plan.list && !work->plan.is_built);
 }
 
 static enum stage_result ask_for_build_env(struct prepare_work *work, const char *more)
@@ -77,9 +86,13 @@ static enum stage_result start_packages(struct prepare_work *work)
 {
     if (has_sandbox(work))
         return ask_for_build_env(work, "");
+    if (work->plan.is_built)
+        return fail(work, BLAME_CLUSTER, "this node has no sandbox");
     if (work->self.recipe.build.is_explicit)
         stage_note(work, mem_strdup("install = editable needs a sandbox; the project "
                                     "is on the path, but not installed"));
+    else if (work->self.recipe.build.is_declared)
+        stage_note(work, mem_strdup("the project is not built, because that needs a sandbox"));
     return STAGE_DONE;
 }
 

@@ -59,8 +59,21 @@ static void note_fallback(struct prepare_work *work, const char *failed, const c
 {
     assert(work->failure.message);
     stage_note(work,
-               mem_printf("%s could not be installed, and %s: %.400s", failed,
-                          strcmp(next, "none") == 0 ? "nothing is" : next, work->failure.message));
+               mem_printf("%s could not be installed, so the tests get %s: %.400s", failed,
+                          strcmp(next, "none") == 0 ? "no packages" : next, work->failure.message));
+}
+
+static bool is_trial(const struct prepare_work *work)
+{
+    return work->self.recipe.packages.has_trial && work->order.item == 0;
+}
+
+/* The next list gets its turn. A plan's list has none, and another node has installed it. */
+static enum stage_result end_trial(struct prepare_work *work, const char *why)
+{
+    enum stage_result result =
+        stage_fail_modules(work, work->plan.list ? BLAME_CLUSTER : BLAME_PROJECT, why);
+    return result == STAGE_FAILED ? STAGE_REJECTED : result;
 }
 
 static enum stage_result start(struct prepare_work *work)
@@ -79,7 +92,8 @@ static enum stage_result start(struct prepare_work *work)
     free(work->self.requirements);
     work->self.requirements = recipe_name_list(list);
     if (env_store_read(envs, list, packages->is_strict, &wanted, &notes, &err))
-        return stage_fail_modules(work, BLAME_PROJECT, err.text);
+        return is_trial(work) ? end_trial(work, err.text)
+                              : stage_fail_modules(work, BLAME_PROJECT, err.text);
     note_lines(work, buf_str(&notes));
     struct env_request request = {.requirements = buf_str(&wanted),
                                   .constraints = list->constraints,
@@ -89,7 +103,7 @@ static enum stage_result start(struct prepare_work *work)
                                   .python = at->attempt > 0 ? work->other_python : work->python,
                                   .name = work->project,
                                   .versions = packages->versions,
-                                  .is_strict = packages->is_strict,
+                                  .is_strict = packages->is_strict || is_trial(work),
                                   .as_of = packages->as_of,
                                   .leave_out = packages->leave_out};
     operation_acquire(&work->operation, envs, &request);
@@ -154,6 +168,8 @@ static enum stage_result finish(struct prepare_work *work, const struct operatio
     const struct env *env = end->env;
     const struct env_failure *failure = end->env_failure;
     bool lacks_packages = env ? *env->left_out != '\0' : failure->blame == BLAME_PROJECT;
+    if (!env && lacks_packages && is_trial(work))
+        return end_trial(work, failure->message);
     if (work->order.attempt > 0) {
         env = choose_env(work, env);
         if (answers_are_stale(&work->answers, doc_python_minor(work->python)))

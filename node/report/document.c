@@ -207,21 +207,29 @@ static void put_faults(struct json_out *out, const struct summary_project *proje
     json_out_close_array(out);
 }
 
-/* The run-time notes of formats. Modules often repeat each other. */
+static void put_new_lines(struct json_out *out, const char *text, struct buf *said)
+{
+    for (const char *at = text ? text : ""; *at; at += *at == '\n') {
+        owned_mem char *line = mem_strndup(at, strcspn(at, "\n"));
+        at += strlen(line);
+        if (strstr(buf_str(said), line))
+            continue;
+        buf_printf(said, "%s\n", line);
+        json_out_str(out, line);
+    }
+}
+
+/* The run-time notes of formats and of advice.py. Modules often repeat each other. */
 static void put_module_notes(struct json_out *out, const struct summary *summary,
                              const struct summary_project *project)
 {
     owned_buf said = BUF_INIT;
     for (size_t m = 0; m < project->module_count; m++) {
-        const struct doc_rec *rec = summary->modules[project->first_module + m].rec;
-        for (const char *at = rec && rec->notes ? rec->notes : ""; *at; at += *at == '\n') {
-            owned_mem char *line = mem_strndup(at, strcspn(at, "\n"));
-            at += strlen(line);
-            if (strstr(buf_str(&said), line))
-                continue;
-            buf_printf(&said, "%s\n", line);
-            json_out_str(out, line);
-        }
+        const struct summary_module *module = &summary->modules[project->first_module + m];
+        size_t count;
+        const struct doc_rec *const *recs = summary_records(module, &count);
+        for (size_t i = 0; i < count; i++)
+            put_new_lines(out, recs[i]->notes, &said);
     }
 }
 

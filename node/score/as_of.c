@@ -1,5 +1,7 @@
 #include "node/score/as_of.h"
 
+#include "proto/base/mem.h"
+
 #include <assert.h>
 #include <string.h>
 #include <time.h>
@@ -37,6 +39,45 @@ static bool misses_name(const char *message)
            (strstr(message, "ImportError: ") && strstr(message, "/lib/python3"));
 }
 
+static bool has_any(const char *message, const char *const *parts, size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        if (strstr(message, parts[i]))
+            return true;
+    return false;
+}
+
+bool as_of_could_help(const char *message, bool is_locked)
+{
+    /* Causes that runner/harness/cause.py has found, and errors that no older version cures. */
+    static const char *const others[] = {" installs it",
+                                         "--env",
+                                         "--service",
+                                         "--module-",
+                                         " seems to be generated",
+                                         "; it is in ",
+                                         " lists its package",
+                                         "waits for input",
+                                         "SyntaxError",
+                                         "FileNotFoundError",
+                                         "['git'"};
+    static const char *const removed[] = {
+        "'imp'",      "'distutils'", "'pkg_resources'", "'setuptools'", "'cgi'",
+        "'asyncore'", "'asynchat'",  "'smtpd'",         "'imghdr'",     "'pipes'",
+        "'crypt'",    "'telnetlib'", "'audioop'",       "'lib2to3'",    "six.moves'"};
+    if (has_any(message, others, countof(others)))
+        return false;
+    if (is_locked && strstr(message, "No module named"))
+        return has_any(message, removed, countof(removed));
+    return !(is_locked && strstr(message, "cannot import name") &&
+             strstr(message, "/site-packages/"));
+}
+
+bool as_of_chooses_python(const struct doc_req *req)
+{
+    return req->pythons.count > 1 && !req->options.python;
+}
+
 /* The project is blamed for the error of a module only if none of its tests has run. */
 static bool has_failed_import(const struct summary_module *module, bool is_old)
 {
@@ -61,9 +102,16 @@ void as_of_fill(struct summary_project *project, const struct summary_module *mo
     bool is_old = as_of_commit(source.committed_s, req->created_ms, date);
     if (source.committed_s > 0 && !(is_old && req->options.has_strict_verdicts))
         return; /* The commit is recent, or its preparation has considered the date. */
+    bool is_checked = doc_installs_as_author(req);
+    bool is_locked = plan->requirements && (strstr(plan->requirements, ".lock") ||
+                                            strstr(plan->requirements, "pylock.toml"));
+    if (is_checked && is_locked && !as_of_chooses_python(req))
+        return;
+    project->is_url = is_checked && req->kind == DOC_GIT;
     size_t failed = 0;
     for (size_t m = 0; m < project->module_count; m++)
-        failed += has_failed_import(&modules[m], is_old);
+        failed += has_failed_import(&modules[m], is_old) &&
+                  (!is_checked || as_of_could_help(modules[m].rec->message, is_locked));
     if (2 * failed > project->module_count)
         memcpy(project->suggested_date, date, sizeof date);
 }
@@ -76,6 +124,8 @@ void as_of_put_note(const struct summary_project *project, struct buf *out)
     else if (*date != '\0')
         buf_printf(out,
                    "most test modules cannot be imported; if the project was written for older "
-                   "packages, try --as-of %s, or as_of = %s in testmesh.ini",
-                   date, date);
+                   "packages, try --as-of %s",
+                   date);
+    if (*date != '\0' && !project->is_url)
+        buf_printf(out, ", or as_of = %s in testmesh.ini", date);
 }

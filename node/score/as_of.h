@@ -13,6 +13,13 @@ bool as_of_commit(uint32_t committed_s, uint64_t now_ms, char out[static DOC_DAT
  * date. The project must have a date. */
 void as_of_put(const struct summary_project *project, struct buf *out);
 
+/* Says whether a date could cure an import that failed with `message`. With a lock file it changes
+ * only the Python. */
+bool as_of_could_help(const char *message, bool is_locked);
+
+/* Says whether a date may choose among several Pythons. */
+bool as_of_chooses_python(const struct doc_req *req);
+
 /* Sets the fields of `project` that concern the date. `modules` are the project's. */
 void as_of_fill(struct summary_project *project, const struct summary_module *modules,
                 const struct doc *doc);

@@ -170,6 +170,7 @@ struct summary_project {
     bool is_ungraded;   /* their format could not grade it, so it has no mark */
     bool is_provisional; /* another result may replace this one */
     bool is_outdated;                    /* the automatic mark has changed since the adjustment */
+    bool is_url;                         /* advice names options, and no file */
     char suggested_date[DOC_DATE_TEXT];  /* for as_of_put_note(); may be empty */
     const struct adjustment *adjustment; /* NULL, unless review_apply() has set it */
     uint64_t executed, executing, pending;

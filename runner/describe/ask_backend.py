@@ -24,7 +24,10 @@ def call_hooks(arguments: Dict[str, Any]) -> Dict[str, Any]:
 
 
 def answer(arguments: Dict[str, Any]) -> Dict[str, Any]:
-    """The first attempt names no version, because the project may have a fallback of its own."""
+    """Without a tag, the first attempt names no version, because the project may have a fallback of its own."""
+    if "tag" in arguments:
+        ask_backend_hooks.name_version(os.getcwd(), arguments["version"], arguments["tag"])
+        return call_hooks(arguments)
     try:
         return call_hooks(arguments)
     except ToolKilled:

@@ -8,6 +8,8 @@ import importlib.metadata
 import json
 import os
 import re
+import shutil
+import subprocess
 import sys
 import tempfile
 import zipfile
@@ -21,16 +23,30 @@ VERSION_VARIABLES = ("SETUPTOOLS_SCM_PRETEND_VERSION", "PDM_BUILD_SCM_VERSION", 
 MISSING_MAX = 100
 
 
-def name_version(root: str) -> None:
-    if os.path.exists(os.path.join(root, "PKG-INFO")):
+def name_version(root: str, version: str = "", tag: str = "") -> None:
+    """Gives the version to the tools that would ask git. Changes the variables and the job's copy of the project."""
+    version = version or VERSION
+    if not tag and os.path.exists(os.path.join(root, "PKG-INFO")):
         return  # an sdist knows it
     for name in VERSION_VARIABLES:
-        os.environ.setdefault(name, VERSION)
+        os.environ.setdefault(name, version)
     path = Path(root, "pyproject.toml")
     text = path.read_bytes() if path.exists() else b""
     if b"versioningit" in text and b"default-version" not in text:  # this tool has a setting in place of a variable
-        path.write_bytes(re.sub(rb"(?m)^(\[tool\.versioningit\])", rb'\1\ndefault-version = "%s"' % VERSION.encode(),
+        path.write_bytes(re.sub(rb"(?m)^(\[tool\.versioningit\])", rb'\1\ndefault-version = "%s"' % version.encode(),
                                 text))
+    if tag:
+        commit_with_tag(root, tag)
+
+
+def commit_with_tag(root: str, tag: str) -> None:
+    """For tools without a variable, such as Versioneer. No layer takes this repository to the tests."""
+    git = ["git", "-c", "user.name=testmesh", "-c", "user.email=testmesh@localhost", "-c", "gc.auto=0"]
+    try:
+        for words in (["init"], ["add", "--all"], ["commit", "-m", tag], ["tag", "-m", tag, tag]):
+            subprocess.run(git + words, cwd=root, capture_output=True, check=True)
+    except (OSError, subprocess.CalledProcessError):  # The node lacks git, or the job lacks disk space.
+        shutil.rmtree(os.path.join(root, ".git"), ignore_errors=True)
 
 
 def load_hooks(root: str, backend: str, paths: Sequence[str]) -> Any:

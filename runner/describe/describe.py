@@ -19,10 +19,12 @@
                       "rows": [{…}],                     the others: see describe_reader.py
                       "overrides": str, "is_resolved": bool},   optional, see describe_uv.py
      "full": the same with what else the project says; null for no more
+     "grouped": the same with all groups for tests, see describe_groups.py; null for no more
      "run": {"paths": [str],        folders of the upload with packages that others of it import
              "env": {str: str}, "tests": [str], "own": {},   see describe_run.py; null for nothing
              "command": {…},        see describe_tox_run.py
              "preload": "yes"|"no", the key of testmesh.ini, if it is set
+             "advice": {…}, "build": {…},   see describe_advice.py and describe_build.py
              "home": {…},           see describe_home.py
              "formats": [str]},     of runner/formats, which the project's own files call for
      "services": [{…}]|null,        servers to start beside the tests, see describe_services.py
@@ -32,6 +34,7 @@
      "as_of": str|null, "is_date_open": bool, "is_locked": bool,     see describe_date.py
      "src_layout": bool, "editable": bool, "divides": bool,
      "build": {"requires": {"text", "rows"}, "backend": str, "path": [str],    how it is built (PEP 517)
+               "is_declared": bool, it is built even if its tests do not seem to need that
                "makes": str|null},  what its tests need and only its build makes, in words
      "manage": str|null,            a manage.py whose `collectstatic` its tests need
      "questions": [{…}],            still open, see describe_questions.py; until then the rest is provisional
@@ -48,11 +51,13 @@ import json
 import os
 import sys
 
+from describe_advice import find_advice, reword_for_url
 from describe_asked import add_asked, asked_python, read_asked, take_project
 from describe_backend import find_metadata
-from describe_better import find_better
-from describe_build import find_build
+from describe_better import find_better, note_unneeded
+from describe_build import choose_tag, find_build, name_versions
 from describe_date import find_date, is_locked
+from describe_groups import find_grouped
 from describe_home import describe_upload
 from describe_local import find_parts, has_module, source_roots, without
 from describe_mirror import describe_mirror
@@ -149,6 +154,7 @@ def describe(root, args=(), formats=None):
     if asked.is_mirror:
         return clean(describe_mirror(root, asked, ini_files))
     found = describe_upload(root, lambda project: describe_folder(project, asked, packages, ini_files), asked.given)
+    reword_for_url(found)
     return clean(dict(found, notes=notes + found["notes"],
                       run=dict(found["run"] or {}, formats=names) if names else found["run"]))
 
@@ -157,9 +163,11 @@ def describe_folder(project, asked, packages, ini_files):
     project.ini_files = ini_files
     project.has_recipes = asked.has_recipes
     project.answers = load_answers(project.top, asked.answers)
+    testmesh = read_settings(project)
+    is_as_author = asked.is_as_author and not asked.given and not testmesh.names_requirements
+    project.tag = choose_tag(asked.tags) if is_as_author else {}
     if asked.has_recipes:
         find_metadata(project, may_ask=not asked.given)
-    testmesh = read_settings(project)
     date = find_date(project, testmesh.as_of, asked)
     versions = date.pythons
     settings = pytest_settings(project)
@@ -170,16 +178,19 @@ def describe_folder(project, asked, packages, ini_files):
     requirements = tox_requirements(project, tox) if tox else find_requirements(project)
     own = own_dependencies(project)
     better = [] if tox else find_better(project, requirements)
+    grouped = find_grouped(project, better + [requirements]) if is_as_author and not tox else []
+    lists = grouped + better + [requirements]
+    note_unneeded(project)
     run = tox.start_run(project) if tox else find_run(project, settings, candidates, asked.given)
     if tox and asked.has_own_command:
         run["tests"] = find_tests(project, settings, candidates, tox.run.is_django)
     packages, is_installed = take_project(project, packages) if asked.has_real_runners else (packages, False)
-    refusal = add_asked(project, asked, better + [requirements], packages) or tox_refusal
+    refusal = add_asked(project, asked, lists, packages) or tox_refusal
     services = find_services(project, testmesh.services, asked, requirements["text"])
     stated = tox.variables(project, services.env) if tox else services.env
     run["env"].update(find_variables(project, stated, testmesh, asked.given, services.stopped, tox and tox.passes))
     run.update(testmesh.run)
-    run["paths"] = keep_own(project, own, better + [requirements]) + source_roots(project) + run.get("paths", [])
+    run["paths"] = keep_own(project, own, lists) + source_roots(project) + run.get("paths", [])
     required = testmesh.python or own.python
     own_required, is_class = required, asked.class_python is not None
     if is_class:
@@ -195,23 +206,31 @@ def describe_folder(project, asked, packages, ini_files):
     if is_class and python and not choose_python(own_required, [python]):
         project.note("the project asks for Python %s, but the whole class runs on %s" % (own_required, python))
     if asked.has_recipes and not testmesh.names_requirements:
-        follow_uv(project, better + [requirements], python or "".join(versions[:1]))
-    add_constraints(project, testmesh, better + [requirements])
+        follow_uv(project, lists, python or "".join(versions[:1]))
+    add_constraints(project, testmesh, lists)
     least = LEAST_OF_RECIPES if asked.has_recipes else LEAST
     requirements = in_plain_form(requirements, project.notes, least)
+    full = beyond(in_plain_form(better[0], [], least), requirements) if better else None
+    widest = in_plain_form(grouped[0], [], least) if grouped else None
+    build = find_build(project, not testmesh.names_requirements, is_as_author)
+    if build["is_declared"]:
+        run["build"] = name_versions(project)
+    if is_as_author:
+        run["advice"] = find_advice(project, asked, (full or requirements)["text"], python or "".join(versions[:1]))
     return {
         "name": own.name,
         "pytest": settings,
         "candidates": run["tests"] or candidates,
         "candidates_cut": cut,
         "test_files": [] if tox and asked.paths else find_test_files(project, run["tests"] or candidates),
-        "simple": bool(candidates) and not cut and is_simple(project, settings, run, better + [requirements]),
+        "simple": bool(candidates) and not cut and is_simple(project, settings, run, grouped + better + [requirements]),
         "python_bytes": count_python(project),
         "error_filter": find_error_filter(project, run["tests"] or candidates)
         if asked.has_recipes and not asked.given else None,
         "near": find_near(project, settings, run["tests"] or candidates),
         "requirements": requirements,
-        "full": beyond(in_plain_form(better[0], [], least), requirements) if better else None,
+        "full": full,
+        "grouped": widest and dict(widest, rows=beyond(widest, requirements)["rows"]),
         "run": run if any(run.values()) else None,
         "services": services.wanted or None,
         "requires_python": requires_python,
@@ -223,7 +242,7 @@ def describe_folder(project, asked, packages, ini_files):
         "src_layout": has_src_layout(project),
         "editable": testmesh.is_editable or is_installed,
         "divides": testmesh.divides,
-        "build": find_build(project, not testmesh.names_requirements),
+        "build": build,
         "manage": manifest_command(project) if not tox or tox.leaves_out_collectstatic else None,
         "tox": tox and tox.name,
         "setup": find_setup(project, testmesh, asked.given) or (tox and tox.run.setup),

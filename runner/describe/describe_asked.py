@@ -31,6 +31,9 @@ class Asked(NamedTuple):
     is_mirror: bool      # the caller's environment decides, see describe_mirror.py
     directory: str       # with `is_mirror`: where pytest starts, relative to the top
     has_real_runners: bool  # with `given`: doc_has_real_runners()
+    is_as_author: bool   # doc_installs_as_author()
+    is_url: bool         # with `is_as_author`: the project is a repository,
+    tags: List[str]      # and its commit has these tags
 
 
 def read_asked(args: Sequence[str]) -> Asked:
@@ -44,7 +47,8 @@ def read_asked(args: Sequence[str]) -> Asked:
                  "".join(values("tox")), values("path"), "--own-command" in args,
                  "".join(values("as-of")), values("dated-python"),
                  "".join(values("settings")), "".join(values("answers")), "--recipes" in args, "--mirror" in args,
-                 "".join(values("directory")), "--imitated" not in args)
+                 "".join(values("directory")), "--imitated" not in args,
+                 "--as-author" in args, "--url" in args, "".join(values("tags")).split())
 
 
 def asked_python(asked: Asked, required: Optional[str]) -> str:

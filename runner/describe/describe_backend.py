@@ -65,7 +65,7 @@ def read_backend(project: Project, computed: Set[str]) -> None:
 def ask_backend(project: Project, purpose: str) -> Optional[Answer]:
     """A backend may ask for more packages once, when it has seen the project."""
     packages, backend, path = read_build_system(project)
-    arguments = {"backend": backend, "path": path}
+    arguments = {"backend": backend, "path": path, **project.tag}
     answer = ask(project, "backend", purpose, packages, arguments)
     more = strings(table(answer).get("requires"))
     return ask(project, "backend", purpose, packages + more, arguments) if more else answer

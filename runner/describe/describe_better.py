@@ -88,10 +88,7 @@ class Better:
             kept = needed(self.project, lines, self.names, str(find_pytest_settings(self.project)[2]))
         for group in self.for_developers:
             self.put([line for line in group.lines if line in kept], group.source)
-        unused = sorted(set(map(name_of, lines)) - self.names - {""})
-        if unused:
-            self.project.note("the tests do not seem to need these packages for developers, so they are not installed "
-                              "(add a needed one to the list for tests): %s" % ", ".join(unused))
+        self.project.unneeded |= set(map(name_of, lines)) - self.names
 
     def fresh(self, items: List[str]) -> List[str]:
         """What the lines before have not named already: theirs may be pinned."""
@@ -103,6 +100,13 @@ class Better:
             self.lines.put_list(fresh, source)
             self.names |= {name_of(item) or item for item in fresh}
             self.used.append(source)
+
+
+def note_unneeded(project: Project) -> None:
+    names = sorted(project.unneeded - {""})
+    if names:
+        project.note("the tests do not seem to need these packages for developers, so they are not installed "
+                     "(add a needed one to the list for tests): %s" % ", ".join(names))
 
 
 def find_better(project: Project, found: Dict[str, Any]) -> List[Dict[str, str]]:

@@ -1,5 +1,6 @@
 """How a project is built, and whether its tests can do without that: a part of describe.py."""
 import ast
+import contextlib
 import os
 import re
 from typing import Any, Dict, Iterator, List, Optional, Set, Tuple
@@ -8,7 +9,9 @@ from describe_local import source_roots
 from describe_project import JUNK, Project, normalise, strings, table
 from describe_reader import read_lines
 from describe_requirements import own_dependencies
+from describe_run import stated_version
 from describe_tests import walk_near
+from packaging.version import InvalidVersion, Version
 
 # Folders beside a project's packages, which no build fills.
 NO_PACKAGE = re.compile(r"tests?$|docs?$|examples?$|benchmarks?$|scripts$|tools$", re.I)
@@ -28,14 +31,31 @@ def read_build_system(project: Project) -> Tuple[List[str], str, List[str]]:
     return requires, backend, path[:8]
 
 
-def find_build(project: Project, may_ask: bool) -> Dict[str, Any]:
-    """The [build-system] table. With `may_ask` also what of the project's needs it."""
-    system = table(project.pyproject, "build-system")
+def choose_tag(tags: List[str]) -> Dict[str, str]:
+    """The "tag" that is the highest valid version, and that "version" in normal form; {} if there is none."""
+    valid = {}
+    for tag in tags:
+        with contextlib.suppress(InvalidVersion):
+            valid[Version(tag)] = tag
+    return {"tag": valid[max(valid)], "version": str(max(valid))} if valid else {}
+
+
+def name_versions(project: Project) -> Dict[str, str]:
+    """run["build"]: the arguments of name_version() in ask_backend_hooks.py."""
+    return project.tag or {"version": str(project.metadata.get("version") or stated_version(project) or "")}
+
+
+def find_build(project: Project, may_ask: bool, is_as_author: bool = False) -> Dict[str, Any]:
+    """The [build-system] table. With `may_ask` also why the tests need the build, which makes its failure fatal in
+    strict mode. Poetry refuses to build a project that is not in package mode."""
+    has_build = bool(table(project.pyproject, "build-system")) or project.exists("setup.py")
+    is_package = table(project.pyproject, "tool", "poetry").get("package-mode") is not False
     requires, backend, path = read_build_system(project)
     mark = '#line 1 "pyproject.toml [build-system] requires"\n'
     text, rows = read_lines(mark + "".join(" ".join(line.split()) + "\n" for line in requires), project.notes)
     return {"requires": {"text": text, "rows": rows}, "backend": backend, "path": path,
-            "makes": made_by_build(project) if may_ask and (system or project.exists("setup.py")) else None}
+            "is_declared": is_as_author and has_build and is_package,
+            "makes": made_by_build(project) if may_ask and has_build else None}
 
 
 def made_by_build(project: Project) -> Optional[str]:

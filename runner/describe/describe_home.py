@@ -103,7 +103,7 @@ def join(project: Project, inner: Description, outer: Description, has_given_tes
     else:
         found.update({key: outer[key] for key in ("pytest", "candidates", "candidates_cut", "near")})
         run["tests"] = (outer["run"] or {}).get("tests", [])
-    for key in ("requirements", "full"):
+    for key in ("requirements", "full", "grouped"):
         if found[key] and found[key]["source"] != "none":
             found[key]["source"] = "%s/: %s" % (project.folder, found[key]["source"])
     notes = ["the project is in %s/: its settings and packages are read there" % project.folder]

@@ -4,7 +4,7 @@ import configparser
 import os
 import re
 import stat
-from typing import Any, Dict, List, Optional
+from typing import Any, Dict, List, Optional, Set
 
 from describe_document import document_text
 
@@ -44,6 +44,8 @@ class Project:
         self.answers: Dict[str, Dict[str, Any]] = {}  # these two by key, see describe_questions.py
         self.questions: Dict[str, Dict[str, Any]] = {}
         self.metadata: Dict[str, Any] = {}  # see describe_backend.py
+        self.tag: Dict[str, str] = {}  # see choose_tag() in describe_build.py
+        self.unneeded: Set[str] = set()  # packages for developers that no list takes
         self.texts: Dict[str, Optional[str]] = {}
         self.pyproject = self.toml("pyproject.toml") or {}
         self.setup_cfg = self.ini("setup.cfg")

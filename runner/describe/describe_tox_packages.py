@@ -4,8 +4,9 @@ import re
 from typing import Any, Dict, Iterator, List, Tuple
 
 from describe_asked import extras_of, groups_of
+from describe_groups import uv_default_groups
 from describe_locks import locked, pylock_lines, uv_pins
-from describe_project import JUNK, Project, normalise, strings, table
+from describe_project import JUNK, Project, normalise, strings
 from describe_reader import read_lines
 from describe_requirements import TEST_GROUPS, Lines, from_requirements_files, own_dependencies
 from describe_tools import from_poetry
@@ -47,8 +48,7 @@ def put_own(project: Project, tox: Tox, lines: Lines) -> None:
         put("extra", strings(values.get("extras")), extras_of(project))
     names = strings(values.get("groups"))
     if values.get("is_synced") and not names:
-        default = table(project.pyproject, "tool", "uv").get("default-groups", ["dev"])
-        names = [name for name in groups if default == "all" or name in map(normalise, strings(default))]
+        names = uv_default_groups(project)
     put("dependency group", names, groups)
 
 

@@ -169,6 +169,8 @@ int describe_decode(struct describe *self, const char *json, size_t len, struct 
     self->list = take_list(wanted);
     if (json_is_object(json_object_get(root, "full")))
         self->full = take_list(json_object_get(root, "full"));
+    if (json_is_object(json_object_get(root, "grouped")))
+        self->grouped = take_list(json_object_get(root, "grouped"));
     self->run = take_json(json_object_get(root, "run"), JSON_OBJECT);
     self->services = take_json(json_object_get(root, "services"), JSON_ARRAY);
     self->settings = take_json(json_object_get(root, "settings"), JSON_OBJECT);
@@ -180,6 +182,7 @@ int describe_decode(struct describe *self, const char *json, size_t len, struct 
     self->build_backend = mem_strndup(json_in_str(build, "backend", BACKEND), NOTE_MAX);
     self->build_path = take_strings(json_object_get(build, "path"), BUILD_PATHS_MAX, PATH_MAX_,
                                     false, &self->build_path_count);
+    self->is_build_declared = json_in_bool(build, "is_declared", false);
     self->build_makes = dup_or_null(build, "makes");
     self->manage = dup_or_null(root, "manage");
     self->tox = dup_or_null(root, "tox");
@@ -227,6 +230,7 @@ void describe_fini(struct describe *self)
     free(self->refusal);
     free_list(&self->list);
     free_list(&self->full);
+    free_list(&self->grouped);
     free(self->run);
     free(self->services);
     free(self->settings);

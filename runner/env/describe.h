@@ -72,6 +72,7 @@ struct describe {
     char *name;                /* the distribution's own name, normalised, or NULL */
     struct describe_list list; /* what counts in any case */
     struct describe_list full; /* and what else the project says; `requirements` NULL: no more */
+    struct describe_list grouped; /* and all its groups for tests; likewise */
     char *run;             /* JSON for payload.py: what a run of the tests needs besides; or NULL */
     char *services;        /* JSON: the list of describe_services.py; or NULL */
     char *settings;        /* JSON: testmesh.ini, as describe_recipe.py quotes it; or NULL */
@@ -88,6 +89,7 @@ struct describe {
     char *build_backend;        /* PEP 517: "module" or "module:object" */
     char **build_path;          /* folders in the tree that hold the backend */
     size_t build_path_count;
+    bool is_build_declared; /* it is built even without `build_makes` */
     char *build_makes; /* in words, what its tests need and only its build makes; or NULL */
     char *manage;      /* a manage.py whose `collectstatic` its tests need; or NULL */
     char *tox;         /* the environment of tox that the description follows; or NULL */

@@ -91,6 +91,7 @@ int client_fetch(struct transport *transport, const struct git_url *url, struct 
     int rc = find_refs(transport, url, &refs, err);
     if (!rc)
         rc = download(transport, &refs, objects, err);
+    refs_list_tags(&refs, out->tags);
     memcpy(out->commit, refs.commit, sizeof out->commit);
     memcpy(out->folder, refs.folder, strlen(refs.folder) + 1);
     refs_fini(&refs);

@@ -9,6 +9,7 @@
 struct client_result {
     char commit[GIT_OID_HEX];
     char folder[GIT_NAME_MAX + 1]; /* that the link names in it; "" for all */
+    char tags[GIT_TAGS_MAX + 1];   /* see refs_list_tags() */
 };
 
 /* Fetches into `objects`, begun by the caller. Errors: reason.h's. */

@@ -6,6 +6,7 @@
 #include "proto/base/mem.h"
 #include "runner/child/child.h"
 #include "runner/git/progress.h"
+#include "runner/git/refs.h"
 #include "runner/git/request.h"
 #include "runner/git/way.h"
 #include "runner/intake/manifest.h"
@@ -112,6 +113,10 @@ static int read_facts(struct fetch_facts *self, const char *line, size_t len, st
         strlen(folder) > GIT_NAME_MAX || !git_folder_is_valid(folder) || received < 0 ||
         tries < 0 || tries > 1000)
         return nonsense(err);
+    const char *tags = json_in_str(root, "tags", "");
+    if (strlen(tags) > GIT_TAGS_MAX || tags[strspn(tags, REFS_TAG_LETTERS " ")] != '\0')
+        return nonsense(err);
+    memcpy(self->tags, tags, strlen(tags) + 1);
     memcpy(self->commit, commit, digits + 1);
     memcpy(self->folder, folder, strlen(folder) + 1);
     self->committed_s = committed > 0 && committed <= UINT32_MAX ? (uint32_t)committed : 0;

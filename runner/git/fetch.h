@@ -65,6 +65,7 @@ struct fetch_spec {
 struct fetch_facts {
     char commit[GIT_OID_HEX];      /* "" where it did not come so far */
     char folder[GIT_NAME_MAX + 1]; /* of its tree, which the bundle has; "": all */
+    char tags[GIT_TAGS_MAX + 1];   /* see refs_list_tags() */
     uint32_t committed_s;          /* the committer's date, since 1970; 0: unknown or absurd */
     uint64_t received_bytes;
     uint32_t tries;

@@ -123,6 +123,7 @@ static int fetch_into(struct task *self, struct transport *transport, const char
     if (!rc)
         rc = client_fetch(transport, &self->url, &objects, &result, err);
     memcpy(self->facts.commit, result.commit, sizeof self->facts.commit);
+    memcpy(self->facts.tags, result.tags, sizeof self->facts.tags);
     memcpy(self->facts.folder, result.folder, sizeof self->facts.folder);
     if (!rc)
         rc = export_commit(self, &objects, err);
@@ -220,6 +221,7 @@ static void put_facts(const struct task *self, struct buf *out)
     json_out_open_object(&json);
     json_out_key_str(&json, "commit", self->facts.commit);
     json_out_key_str(&json, "folder", self->facts.folder);
+    json_out_key_str(&json, "tags", self->facts.tags);
     json_out_key_uint(&json, "committed", self->tree.committed_s);
     json_out_key_uint(&json, "received", self->facts.received_bytes);
     json_out_key_uint(&json, "tries", self->facts.tries);

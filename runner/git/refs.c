@@ -2,10 +2,12 @@
 
 #include "proto/base/mem.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #define NOT_GIT(...) err_refuse(err, ERR_UNPROCESSABLE, "repo-not-git", __VA_ARGS__)
 #define OID_LEN      (GIT_OID_HEX - 1)
+#define TAGS_BYTES   (4u << 20) /* for about 80,000 tags */
 
 void refs_init(struct refs *self, const struct git_url *url)
 {
@@ -15,6 +17,7 @@ void refs_init(struct refs *self, const struct git_url *url)
 void refs_fini(struct refs *self)
 {
     buf_fini(&self->line);
+    buf_fini(&self->tags);
     buf_fini(&self->abilities);
 }
 
@@ -97,6 +100,30 @@ static size_t fit_of(const struct refs *self, const char *ref, const char *oid)
     return len > 0 ? len * FIT_KINDS + FIT_COMMIT : 0;
 }
 
+/* The wanted commit may come later in the list, so the tags of all commits are kept. */
+static void keep_tag(struct refs *self, const char *ref, const char *oid)
+{
+    static const char tags[] = "refs/tags/";
+    if (strncmp(ref, tags, sizeof tags - 1) != 0 || self->tags.len > TAGS_BYTES)
+        return;
+    const char *name = ref + sizeof tags - 1;
+    char first = name[*name == 'v' || *name == 'V'];
+    if (first >= '0' && first <= '9' && name[strspn(name, REFS_TAG_LETTERS)] == '\0')
+        buf_printf(&self->tags, "%s%s\n", oid, name);
+}
+
+void refs_list_tags(const struct refs *self, char out[static GIT_TAGS_MAX + 1])
+{
+    size_t used = 0;
+    *out = '\0';
+    for (const char *at = buf_str(&self->tags); *at != '\0'; at += strcspn(at, "\n") + 1) {
+        size_t len = strcspn(at + OID_LEN, "\n");
+        if (strncmp(at, self->commit, OID_LEN) == 0 && used + 1 + len <= GIT_TAGS_MAX)
+            used += (size_t)snprintf(out + used, GIT_TAGS_MAX + 1 - used, "%s%.*s",
+                                     used > 0 ? " " : "", (int)len, at + OID_LEN);
+    }
+}
+
 /* Behind a tag's line there is one for what it leads to, "refs/tags/v1^{}": that is the commit, but
  * the tag is what a server lets be asked for. */
 static void judge(struct refs *self, const char *ref, const char *oid)
@@ -107,6 +134,7 @@ static void judge(struct refs *self, const char *ref, const char *oid)
     owned_mem char *name = mem_strndup(ref, is_peeled ? len - end_len : len);
     if (!is_peeled)
         memcpy(self->last, oid, sizeof self->last);
+    keep_tag(self, name, oid);
     size_t fit = fit_of(self, name, oid);
     if (fit <= self->fit && !(is_peeled && fit > 0 && strcmp(self->last, self->commit) == 0))
         return;

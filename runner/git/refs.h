@@ -2,7 +2,8 @@
  *
  * The advertisement comes in any split; of it only what fits the link best is kept, so that a
  * repository with a million branches costs what a small one does. Of "main/hw1" that is the longest
- * beginning that is the name of a branch or a tag; the rest is a folder. */
+ * beginning that is the name of a branch or a tag; the rest is a folder. Tags that may be versions
+ * are kept too, within a limit. */
 #ifndef GIT_REFS_H
 #define GIT_REFS_H
 
@@ -12,6 +13,8 @@
 #include "runner/git/url.h"
 
 #include <stdbool.h>
+
+#define REFS_TAG_LETTERS "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ.!+_-"
 
 enum refs_place { REFS_SERVICE, REFS_SERVICE_END, REFS_FIRST, REFS_REST, REFS_END };
 
@@ -27,6 +30,7 @@ struct refs {
     const char *folder;       /* of the commit's tree; "" for all. Borrowed from the URL */
     char last[GIT_OID_HEX];   /* the object of the line before */
     size_t branches;
+    struct buf tags; /* lines of an object and a name, without a space */
     bool is_sha256;
     struct buf abilities; /* those that the request uses: the server has said that it has them */
     bool has_sideband;
@@ -43,6 +47,10 @@ int refs_feed(struct refs *self, const char *bytes, size_t len, struct err *err)
 /* All bytes have come: `commit` is there, or the error says why not (repo-empty, repo-branch,
  * repo-commit, repo-format, repo-not-git). */
 int refs_end(struct refs *self, struct err *err) ERR_CHECKED;
+
+/* After refs_end(): writes the tags of `commit` that begin like a version ("1…", "v1…"), separated
+ * by spaces, as many as fit. */
+void refs_list_tags(const struct refs *self, char out[static GIT_TAGS_MAX + 1]);
 
 /* Appends the body of the request for the pack with that one commit. With a server that can, only
  * its tree comes with it, and no history: *is_shallow. */

@@ -22,6 +22,7 @@
 
 #define GIT_URL_MAX      2000 /* bytes, as are the next ones */
 #define GIT_URL_PATH_MAX 512
+#define GIT_TAGS_MAX 255 /* bytes of the tags of one commit */
 #define GIT_NAME_MAX     384 /* with all of it escaped a URL has room for it */
 #define GIT_PARTS_MAX    20  /* of a path: groups may be nested */
 #define GIT_OID_HEX      41  /* SHA-1, with the terminating zero */

@@ -68,6 +68,19 @@ LISTED = (
 
 Frame = Tuple[str, int, str]  # file below the root, line, its code
 
+adviser: Any = None  # of advice.py; payload.py sets it for a project that is installed as its author does
+
+
+def is_url() -> bool:
+    """Whether the sender can give options, but cannot change a file."""
+    return bool(adviser and adviser.is_url)
+
+
+def of_option(error: BaseException) -> str:
+    """Names the option that installs a missing module; "" if there is none."""
+    name = error.name if adviser and isinstance(error, ModuleNotFoundError) else None
+    return "; " + adviser.remedy(name) if isinstance(name, str) and "." not in name and adviser.remedy(name) else ""
+
 
 class Causes:
     """Says it for one project."""
@@ -103,7 +116,7 @@ class Causes:
         """What is to be known of a file that another module may have written, of a module that is in no
         package here, or of a variable that is not set; "" for any other error."""
         if isinstance(error, ModuleNotFoundError):
-            return self._left_out(error) or self._unlisted(error)
+            return of_option(error) or self._left_out(error) or self._unlisted(error)
         path = error.filename if isinstance(error, FileNotFoundError) else None
         if not isinstance(path, str) or self._name(path) is None:
             return self._unset(error)
@@ -132,6 +145,8 @@ class Causes:
         """Where a module that is not found lies, or under which name."""
         if not isinstance(error, ModuleNotFoundError) or not error.name or "." in error.name:
             return ""
+        if of_option(error):
+            return of_option(error)
         name = error.name
         exact, alike, other = [], [], 0
         for path in walk_files(self.root):
@@ -169,10 +184,15 @@ class Causes:
             return "the package %s %s is installed, but has no module of that name" % (name, package.version)
         is_protobuf = name.endswith(("_pb2", "_pb2_grpc"))
         path = self._find_sign([(r"\.proto$", "")] if is_protobuf else GENERATED, re.escape(name))
+        if path and is_url():
+            return "%s seems to be generated (see %s): name the command with --setup" % (name, path)
         if path:
             return "%s seems to be generated (see %s): name the command as `setup = COMMAND` in %stestmesh.ini" % (
                 name, path, "the instructor's " if self.is_given else "")
         path = self._find_sign(LISTED, re.escape(name).replace("_", "[-_.]"))
+        if is_url():
+            return "%s lists its package, but that entry was not used" % path if path else \
+                "the project does not seem to list a package for %s" % name
         if path:
             return "%s lists its package, but that entry was not used: choose the packages with `requirements` in " \
                    "testmesh.ini" % path
@@ -201,6 +221,8 @@ class Causes:
             return ""
         shown = ", ".join(names[:NAMES_SHOWN]) + (" and more" if names[NAMES_SHOWN:] else "")
         subject = "variable %s is not set: set it" if len(names) == 1 else "variables %s are not set: set them"
+        if is_url():
+            return "; the environment %s with --env" % (subject % shown)
         return "; the environment %s under [env] in %stestmesh.ini, or with --env" % (
             subject % shown, "the instructor's " if self.is_given else "")
 
@@ -340,7 +362,7 @@ def of_limit(error: BaseException) -> str:
 
 def of_service(error: BaseException) -> str:
     """Names the server, or Docker, that an exception or one in its chain could not reach; else ""."""
-    return services.explain(chain(error))
+    return services.explain(chain(error), is_url())
 
 
 def find_limit(error: BaseException) -> Optional[Tuple[str, str]]:

@@ -1,4 +1,4 @@
-"""Installs a project in editable form, as PEP 660 has it, and hands over what that leaves.
+"""Installs a project in editable form, as PEP 660 has it, or else as a plain wheel, and hands over what that leaves.
 
 The project's own code runs here (setup.py, its build backend): in a job like any other, with its
 limits and without network, in an environment of what its build asks for. It runs in a process that
@@ -7,6 +7,7 @@ left, within bounds:
 
     .testmesh/site/    what the wheel holds: metadata, .pth files, a finder
     .testmesh/bin/     its console scripts
+    .testmesh/renewed/ products of a build that the upload had, too; they replace those
     ...                files that the build put into the project's folder, compiled modules say
 
 The layer is laid under the project's tree in each of its jobs, so that it replaces none of its
@@ -19,7 +20,7 @@ import stat
 import subprocess
 import sys
 import zipfile
-from typing import TYPE_CHECKING, Any, Dict, Set
+from typing import TYPE_CHECKING, Any, Dict, Sequence, Set
 
 if TYPE_CHECKING:
     import ask_backend_hooks as backends
@@ -30,6 +31,8 @@ FILES_MAX = 10000
 ANSWER_MAX = 32768
 WALK_MAX = 100000
 PR_SET_DUMPABLE = 4
+PRODUCT = r"\.egg-info/|\.so$|(^|/)_*version_*\.\w+$"
+REBUILDS_ON_IMPORT = ("mesonpy",)  # the editable form of these backends needs the build's folder and tools
 
 SCRIPT = "#!%s\nimport sys\nfrom %s import %s\nif __name__ == '__main__':\n    sys.exit(%s())\n"
 
@@ -38,22 +41,28 @@ class TooMuch(Exception):
     pass
 
 
-def install(root, folder, job, stream):
-    """Builds the project in `folder` below `root`. What came of it: {"installed": n}, {"requires": [line]} to try
+def install(root, run, job, stream):
+    """Builds the project below `root`, as run.json says. What came of it: {"installed": n}, {"requires": [line]} to try
     again with, {"error": text}."""
     output_fd = job["output_fd"]
     set_dumpable(0)  # else what runs below finds our descriptors in /proc
     before = set(files_below(root))
+    folder, declared = run.get("home", {}).get("folder", ""), run.get("build")
+    products = {path: changed_at(root, path) for path in before if declared and re.search(PRODUCT, path)}
     wheels = os.path.join(job["env"].get("TMPDIR", "/tmp"), "wheels")
     os.mkdir(wheels)
     os.chdir(os.path.join(root, folder))
-    answer = ask_backend(os.getcwd(), job["args"], wheels, (output_fd, stream.fd))
+    answer = ask_backend(os.getcwd(), job["args"], wheels, (output_fd, stream.fd), declared)
     if "wheel" not in answer:
         return answer
     layer = Layer(output_fd)
     try:
-        unpack(os.path.join(wheels, os.path.basename(answer["wheel"])), layer)
+        sources = ["", "src", *run.get("paths", ())] if answer.get("is_plain") else []
+        unpack(os.path.join(wheels, os.path.basename(answer["wheel"])), layer, root, sources)
         copy_new(root, before, layer)
+        for path, time in products.items():
+            if changed_at(root, path) != time:
+                copy(root, path, layer, PLACE + "/renewed/")
     except TooMuch:
         return {"error": "the installed project is too large"}
     except (OSError, zipfile.BadZipFile, ValueError, KeyError, configparser.Error) as error:
@@ -86,6 +95,20 @@ def copy_new(root: str, before: Set[str], layer: "Layer") -> None:
             copy(root, path, layer)
 
 
+def changed_at(root: str, path: str) -> int:
+    path = os.path.join(root, path)
+    return os.lstat(path).st_ctime_ns if os.path.lexists(path) else 0
+
+
+def complete_sources(root: str, sources: Sequence[str], name: str, data: bytes, layer: "Layer") -> None:
+    """A package in one of the folders `sources` hides its copy from a plain wheel, so it gets that file, too."""
+    for folder in sources if "/" in name else ():
+        path = os.path.normpath(os.path.join(folder, name))
+        if os.path.isdir(os.path.join(root, folder, name.partition("/")[0])) and not path.startswith(("/", "../")) \
+                and not os.path.lexists(os.path.join(root, path)):
+            layer.write(path, data)
+
+
 def set_dumpable(value):
     import ctypes
 
@@ -105,7 +128,7 @@ def files_below(root):
             yield prefix + name
 
 
-def ask_backend(root, args, wheels, secret):
+def ask_backend(root, args, wheels, secret, declared):
     import json
 
     reader, writer = os.pipe()
@@ -115,7 +138,7 @@ def ask_backend(root, args, wheels, secret):
             for fd in secret + (reader,):
                 os.close(fd)
             set_dumpable(1)
-            answer = run_backend(root, args[0], args[1:], wheels)
+            answer = run_backend(root, args[0], args[1:], wheels, declared)
         except BaseException as error:
             answer = {"error": words_of(error)}
         sys.stdout.flush()
@@ -146,15 +169,17 @@ def words_of(error):
     return "".join(traceback.format_exception_only(type(error), error)).strip()[-1000:]
 
 
-def run_backend(root, backend, paths, wheels):
-    backends.name_version(root)
+def run_backend(root, backend, paths, wheels, declared):
+    backends.name_version(root, **(declared or {}))
     hooks = backends.load_hooks(root, backend, paths)
-    if not hasattr(hooks, "build_editable"):
+    is_plain = not hasattr(hooks, "build_editable") or bool(declared) and backend in REBUILDS_ON_IMPORT
+    if is_plain and not declared:
         return {"error": "%s cannot install a project in editable form (PEP 660)" % backend}
-    missing = backends.find_missing(hooks, "editable")
+    kind = "wheel" if is_plain else "editable"
+    missing = backends.find_missing(hooks, kind)
     if missing:
         return {"requires": missing}
-    return {"wheel": hooks.build_editable(wheels, None, None)}
+    return {"wheel": getattr(hooks, "build_" + kind)(wheels, None, None), "is_plain": is_plain}
 
 
 class Layer:
@@ -182,7 +207,7 @@ class Layer:
             out.write(data)
 
 
-def unpack(path, layer):
+def unpack(path, layer, root, sources):
     with zipfile.ZipFile(path) as wheel:
         for info in wheel.infolist():
             name = info.filename
@@ -196,6 +221,7 @@ def unpack(path, layer):
             data = wheel.read(info)
             if not parts[0].endswith(".data"):
                 layer.write("%s/site/%s" % (PLACE, name), data)
+                complete_sources(root, sources, name, data, layer)
             elif parts[1] in ("purelib", "platlib") and len(parts) > 2:
                 layer.write("%s/site/%s" % (PLACE, "/".join(parts[2:])), data)
             elif parts[1] == "scripts" and len(parts) == 3:
@@ -221,7 +247,7 @@ def write_scripts(text, layer):
             layer.write("%s/bin/%s" % (PLACE, name), script.encode(), 0o755)
 
 
-def copy(root, path, layer):
+def copy(root, path, layer, prefix=""):
     """A file that the build put into the project: not a link, nothing special."""
     flags = os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK | os.O_CLOEXEC
     try:
@@ -231,4 +257,4 @@ def copy(root, path, layer):
     with file:
         found = os.fstat(file.fileno())
         if stat.S_ISREG(found.st_mode):
-            layer.write(path, file.read(BYTES_MAX + 1), 0o755 if found.st_mode & 0o100 else 0o644)
+            layer.write(prefix + path, file.read(BYTES_MAX + 1), 0o755 if found.st_mode & 0o100 else 0o644)

@@ -33,6 +33,9 @@ def run(job, fds, root, parts):
             parts["locales"]().adopt(job, root)
         if job["kind"] in NEED_PYTEST and not is_isolated(job):
             parts["fresh"].begin_anew(dict(job, sent=stream.number), fds, root, first_on_path(root), parts)
+        advice = read_run(root).get("advice") if job["kind"] in NEED_PYTEST and not job["given"] else None
+        if advice:
+            parts["cause"].adviser = parts["advice"].Adviser(advice, stream, records)
         if job["given"]:
             read_given(job, root, stream, trees, parts)
         if "plugin" not in parts and job["kind"] in NEED_PYTEST:
@@ -235,11 +238,24 @@ def use_run(root):
         sys.path[1:1] = folders
         tell_children(*folders)
     if os.path.isdir(os.path.join(root, ".testmesh", "site")):
+        if run.get("build"):
+            prefer_built(root)
         return
     if run.get("own"):
         put_metadata(os.path.join(root, ".testmesh"), run["own"])
     elif any(name.endswith((".egg-info", ".dist-info")) for name in os.listdir(root)):  # an sdist
         tell_children(root)
+
+
+def prefer_built(root: str) -> None:
+    """The build wins over its older products in the upload, and over a namesake that the environment has as a
+    dependency."""
+    site, renewed = (os.path.join(root, ".testmesh", name) for name in ("site", "renewed"))
+    for path in [os.path.join(folder, name) for folder, _, names in os.walk(renewed) for name in names]:
+        os.replace(path, root + path[len(renewed):])
+    sys.path[:] = [path for path in sys.path if path != site]
+    sys.path.insert(next((at for at, path in enumerate(sys.path) if path.endswith("site-packages")), -1), site)
+    tell_children(root)
 
 
 COMMAND = """#!%s
@@ -377,7 +393,7 @@ def compile_tree(job, root, stream, parts):
 def install(job, root, stream, parts):
     import json
 
-    report = parts["installer"]().install(root, read_run(root).get("home", {}).get("folder", ""), job, stream)
+    report = parts["installer"]().install(root, read_run(root), job, stream)
     if "requires" in report:
         report = parts["describe"]().more_requires(report["requires"])
     stream.send_blob(json.dumps(report).encode())

@@ -207,6 +207,8 @@ class Watcher:
     def say(self, text):
         if not self.told:
             self.told = True
+            if causes.adviser:
+                causes.adviser.read_failure(text)
             message, newline, detail = text.partition("\n")
             self.stream.send(r.INTERNAL, r.cut("; ".join([message, *self.hints]) + newline + detail, r.LONGREPR_MAX))
 
@@ -507,6 +509,8 @@ class Recorder:
             return
         if report.outcome == "failed" and self.collecting:
             message = self.causes.of_collecting(self.collecting) or message
+        if causes.adviser:
+            causes.adviser.read_report(report, message, text)
         outcome = r.SKIPPED if report.outcome == "skipped" else r.FAILED
         self.stream.send(r.PROBLEM,
                          r.cut(self.ids.of(report.nodeid, self.module), r.ID_MAX),
@@ -596,6 +600,8 @@ class Recorder:
         if hasattr(report, "wasxfail"):
             message = str(report.wasxfail) or message
         message += self.missing.get((report.nodeid, report.when), "") if outcome == r.FAILED else ""
+        if causes.adviser:
+            causes.adviser.read_report(report, message, text)
         cut = r.cut
         logged = _captured(report, "log")
         if logged:

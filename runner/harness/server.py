@@ -113,7 +113,7 @@ def read_archive(name):
 
 def load_parts():
     """What a job is made of, but for the part that needs pytest."""
-    parts = {name: load(name) for name in ("records", "payload", "fresh", "script", "_generators")}
+    parts = {name: load(name) for name in ("records", "payload", "fresh", "script", "_generators", "advice")}
     parts["skip"] = load("describe_skip")
     parts.update({name: load(name, skip=parts["skip"]) for name in ("compiler", "cause", "source")})
     parts["services"] = load("services", servers=load("describe_servers"))

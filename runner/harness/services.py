@@ -142,7 +142,7 @@ def relay(listeners: dict[socket.socket, int]) -> None:
     asyncio.run(serve())
 
 
-def explain(errors: Iterable[BaseException]) -> str:
+def explain(errors: Iterable[BaseException], is_url: bool = False) -> str:
     """The end of a failure's message, if an exception of its chain misses a server, a table or Docker; else ""."""
     try:
         text = "\n".join("%s: %.2000s" % (type(error).__name__, error) for error in errors)
@@ -157,7 +157,7 @@ def explain(errors: Iterable[BaseException]) -> str:
         return ""
     for server in servers.SERVERS:
         if server.port in ports and not os.path.isdir(os.path.join(DATA, server.name)):
-            return '; no server runs on port %d: set "services = %s" in testmesh.ini, or use --service %s' % (
-                server.port, server.name, server.name)
+            in_file = "" if is_url else 'set "services = %s" in testmesh.ini, or ' % server.name
+            return "; no server runs on port %d: %suse --service %s" % (server.port, in_file, server.name)
     return next(("; port %d is that of %s, which is not supported as a service" % (port, name)
                  for port, name in OTHER_PORTS.items() if port in ports), "")

@@ -63,6 +63,9 @@
 #define RECORD_MARKERS_MAX  100 /* of one function */
 #define RECORD_INDEX_MAX    1000000
 
+/* A warning of this category is a note for the project (runner/harness/advice.py). */
+#define RECORD_ADVICE "testmesh.advice"
+
 enum record_kind {
     RECORD_BEGIN,
     RECORD_COLLECTED,

@@ -144,13 +144,17 @@ bool together_take(struct together *self, struct verdict *process, const struct 
     case RECORD_PHASE:
     case RECORD_PROBLEM:
     case RECORD_LOGGED:
-    case RECORD_WARNED:
     case RECORD_LISTED:
     case RECORD_CREDIT:
     case RECORD_SLICED:
     case RECORD_SPENT:
     case RECORD_TURN:
         return take_modules(self, process, record);
+    case RECORD_WARNED:
+        if (!cursor_text_is(record->warned.category, RECORD_ADVICE) ||
+            self->modules[0].verdict.given)
+            return take_modules(self, process, record);
+        __attribute__((fallthrough));
     case RECORD_MISSING: /* an initial conftest.py fails outside of any turn, for all modules */
         for (size_t i = 0; i < self->count; i++)
             if (self->now == 0 || self->now == i + 1)

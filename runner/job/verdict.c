@@ -246,6 +246,10 @@ static bool take_warned(struct verdict *self, const struct record *record)
 {
     struct json_out json;
     owned_buf line = BUF_INIT;
+    if (!self->given && cursor_text_is(record->warned.category, RECORD_ADVICE)) {
+        add_note(self, record->warned.message);
+        return false;
+    }
     if (self->given && cursor_text_is(record->warned.category, "Note"))
         add_note(self, record->warned.message);
     buf_putc(&line, '#');

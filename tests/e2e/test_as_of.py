@@ -123,7 +123,7 @@ def test_an_unused_lock_file_does_not_prevent_the_date(node: Node, server: gitse
     ("recent", {}, None), ("half", {}, None), ("failing", {}, None), ("refusing", {}, None),
     ("old", {"as_of": "none"}, None),
     ("old", {"strict": True}, f"try --as-of {DAY}"),
-    ("locked", {}, f"try --as-of {DAY}, which keeps the locked versions"),
+    ("locked", {}, None),
     ("broken", {}, f"--as-of {DAY} did not help: ImportError: cannot import name 'never'"),
     ("undated", {}, "the package index does not say when the files of undatedlib were uploaded")])
 def test_todays_packages_stay(node: Node, server: gitserver.GitServer, name: str, options: Dict[str, Any],

@@ -141,6 +141,7 @@ static inline struct doc_source random_source(struct rand *rand)
     source.bytes = 1000;
     source.files = 3;
     source.committed_s = 1596758400;
+    source.tags = "v1.0 1.0";
     source.ignored = random_ignored;
     source.ignored_count = rand_below(rand, 2);
     source.remarks = random_remarks;
@@ -174,6 +175,7 @@ static inline struct doc_plan random_plan(struct rand *rand, uint32_t p)
         plan.services = 3;
         plan.recipe = (struct doc_recipe){.choices = random_kept.choices, .line = "Python 3.11"};
         plan.recipe.compared = "{}";
+        plan.recipe.is_built = true;
     }
     if (rand_below(rand, 4) == 0)
         plan.setup = (struct doc_setup){.outcome = OUTCOME_SETUP_FAILED,

@@ -113,6 +113,9 @@ static const struct {
     {"plans", "compared", 5},
     {"plans", "unanswered", 5},
     {"res", "skips", 5},
+    {"projects", "tags", 6},
+    {"sources", "tags", 6},
+    {"plans", "built", 6},
     {"req", "lasting", 6},
     {"req", "order_ms", 6},
     {"seal", "state", 6},
@@ -243,6 +246,8 @@ static void a_request_announces_what_is_new(void **unused)
     expect_version(&req, 4);
     req.rules = DOC_RULES_RECIPES;
     assert_int_equal(doc_req_version(&req), 5);
+    req.rules = DOC_RULES_BUILDS;
+    assert_int_equal(doc_req_version(&req), 6);
 }
 
 static void without_its_request_only_the_newest_may_know(void **unused)

@@ -218,6 +218,29 @@ static int tidy(void **unused)
     return 0;
 }
 
+static void the_tags_of_the_commit_are_listed(void **unused)
+{
+    (void)unused;
+    static const char *const cases[][2] = {
+        {"", "2.0rc1 v2.0"}, {"/tree/v2.0", "2.0rc1 v2.0"}, {"/tree/old", "1.0"}, {"/tree/dev", ""}};
+    char tags[GIT_TAGS_MAX + 1];
+    given(A " HEAD", CAN);
+    pkt_put(&said, D " refs/heads/dev\n");
+    pkt_put(&said, B " refs/tags/1.0\n");
+    pkt_put(&said, A " refs/tags/2.0rc1\n");
+    pkt_put(&said, A " refs/tags/3\n--given\n");
+    pkt_put(&said, A " refs/tags/%0300d\n", 4);
+    pkt_put(&said, B " refs/tags/old\n");
+    pkt_put(&said, C " refs/tags/v2.0\n");
+    pkt_put(&said, A " refs/tags/v2.0^{}\n");
+    pkt_put_flush(&said);
+    for (size_t i = 0; i < countof(cases); i++) {
+        assert_int_equal(ask(cases[i][0]), 0);
+        refs_list_tags(&refs, tags);
+        assert_string_equal(tags, cases[i][1]);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -228,6 +251,7 @@ int main(void)
         cmocka_unit_test(nothing_there),
         cmocka_unit_test(what_no_git_server_says),
         cmocka_unit_test(the_request),
+        cmocka_unit_test(the_tags_of_the_commit_are_listed),
     };
     return cmocka_run_group_tests(tests, NULL, tidy);
 }

@@ -356,6 +356,49 @@ static void test_a_slot_arrives_after_the_cancellation(void **state)
     close_world();
 }
 
+#define AS_AUTHOR                                                                                  \
+    "{\"requirements\": {\"source\": \"short\"}, \"grouped\": {\"source\": \"all\"}, \"build\": "  \
+    "{\"is_declared\": true}}"
+
+static void test_groups_and_a_declared_build_may_fail_in_strict_mode(void **state)
+{
+    (void)state;
+    open_world(AS_AUTHOR, false);
+    prepare_free(world.prepared);
+    world.req.options.has_strict_verdicts = true;
+    start();
+    assert_true(run_to(ORDER_ROW_packages));
+    end_operation(BLAME_PROJECT);
+    assert_true(run_to(ORDER_ROW_install));
+    end_operation(BLAME_PROJECT);
+    expect_end(BLAME_NONE, "");
+    assert_true(has_note("all could not be installed") && has_note("could not be built"));
+    assert_false(prepare_is_built(world.prepared));
+    close_world();
+}
+
+static void test_a_plan_binds_groups_and_a_declared_build(void **state)
+{
+    (void)state;
+    static const enum order_row rows[] = {ORDER_ROW_packages, ORDER_ROW_install};
+    struct doc_plan plan = {.python = "3.11", .requirements = "all: ", .recipe.is_built = true};
+    open_world(AS_AUTHOR, false);
+    world.plan = &plan;
+    for (size_t i = 0; i < countof(rows); i++) {
+        prepare_free(world.prepared);
+        start();
+        while (run_to(rows[i]))
+            end_operation(BLAME_PROJECT);
+        expect_end(BLAME_CLUSTER, "injected");
+    }
+    plan.recipe.is_built = false;
+    prepare_free(world.prepared);
+    start();
+    assert_false(run_to(ORDER_ROW_build_packages));
+    expect_end(BLAME_NONE, "");
+    close_world();
+}
+
 static void expect_all_layers(void)
 {
     static const char *const names[] = {"/installed-", "/static-", "/run-", "/src", "/pyc-"};
@@ -736,6 +779,8 @@ int main(void)
         cmocka_unit_test(test_a_slot_arrives_after_the_cancellation),
         cmocka_unit_test(test_a_patch_reuses_the_work_on_its_base),
         cmocka_unit_test(test_no_job_runs_twice),
+        cmocka_unit_test(test_groups_and_a_declared_build_may_fail_in_strict_mode),
+        cmocka_unit_test(test_a_plan_binds_groups_and_a_declared_build),
         cmocka_unit_test(test_tools_are_asked_again_for_another_python),
         cmocka_unit_test(test_a_plan_binds_nodes_with_and_without_uv),
         cmocka_unit_test(test_only_the_tools_own_answer_is_cached),

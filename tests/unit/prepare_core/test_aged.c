@@ -75,6 +75,30 @@ static void skips_are_no_help(void **unused)
         "today's packages are used, because --as-of 2019-07-01 did not help: ImportError: x");
 }
 
+static void a_lock_gets_a_date_only_if_another_python_could_help(void **unused)
+{
+    (void)unused;
+    static const struct {
+        size_t pythons;
+        const char *error;
+        bool is_suggested;
+    } cases[] = {{2, "No module named 'imp'", true},
+                 {1, "No module named 'imp'", false},
+                 {2, "No module named 'yaml'", false},
+                 {2, "cannot import name 'Mapping' from 'collections' (/usr/lib/python3", true},
+                 {2, "cannot import name 'a' from 'b' (/env/site-packages/b.py)", false},
+                 {2, "KeyError: 'KEY'; set it with --env", false}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct doc_req req = a_year_later;
+        req.pythons = (struct doc_words){(const char *const[]){"3.12", "3.9"}, cases[i].pythons};
+        struct aged aged = begin(req, AUGUST_2020_S);
+        assert_false(aged_take_imports(
+            &aged, &(struct aged_imports){
+                       .modules = 1, .failed = 1, .error = cases[i].error, .is_locked = true}));
+        assert_int_equal(*aged.note != '\0', cases[i].is_suggested);
+    }
+}
+
 static void a_plan_decides(void **unused)
 {
     (void)unused;
@@ -90,7 +114,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_an_old_commit_in_default_mode_is_open),
-        cmocka_unit_test(half_is_not_most), cmocka_unit_test(a_date_that_helps_is_kept),
-        cmocka_unit_test(skips_are_no_help), cmocka_unit_test(a_plan_decides)};
+        cmocka_unit_test(half_is_not_most),
+        cmocka_unit_test(a_lock_gets_a_date_only_if_another_python_could_help),
+        cmocka_unit_test(a_date_that_helps_is_kept),
+        cmocka_unit_test(skips_are_no_help),
+        cmocka_unit_test(a_plan_decides)};
     return cmocka_run_group_tests_name("aged", tests, NULL, NULL);
 }

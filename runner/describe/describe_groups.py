@@ -1,0 +1,85 @@
+"""The list with all groups and extras that the project's own tool installs for tests: a part of describe.py.
+
+A node installs this list completely, or else uses the shorter ones (node/prepare/recipe.c)."""
+import re
+from typing import Any, Dict, Iterator, List
+
+from describe_better import names_in
+from describe_developers import needed
+from describe_project import JUNK, Project, normalise, strings, table
+from describe_requirements import Lines, dependency_groups, expand_group, own_dependencies
+from describe_sources import name_of, with_sources
+from describe_tests import find_pytest_settings
+from describe_tools import FOR_TESTS, Group, poetry_extras
+from packaging.requirements import Requirement
+
+
+def uv_default_groups(project: Project) -> List[str]:
+    default = table(project.pyproject, "tool", "uv").get("default-groups", ["dev"])
+    return [name for name in dependency_groups(project) if default == "all" or name in map(normalise, strings(default))]
+
+
+def uses_uv(project: Project) -> bool:
+    return bool(project.nearest("uv.lock")) or "uv" in table(project.pyproject, "tool") or \
+        table(project.pyproject, "build-system").get("build-backend") == "uv_build"
+
+
+def read_group(project: Project, name: str) -> Group:
+    """uv adds its older key to the group `dev`."""
+    older = strings(table(project.pyproject, "tool", "uv").get("dev-dependencies")) if name == "dev" else []
+    lines = expand_group(project, dependency_groups(project), name) + with_sources(project, older)
+    return Group("[dependency-groups] " + name, own_dependencies(project).resolve(lines), name)
+
+
+def read_extra(project: Project, name: str) -> Group:
+    is_poetrys = name in table(project.pyproject, "tool", "poetry", "extras")
+    return Group("extra " + name,
+                 poetry_extras(project)[name] if is_poetrys else own_dependencies(project).expand(name), name)
+
+
+def choose_groups(project: Project, found: Dict[str, Any], text: str) -> Iterator[Group]:
+    """Yields the groups that are installed whole, and then the needed part of each other `dev`."""
+    names = dict.fromkeys([*FOR_TESTS, *(uv_default_groups(project) if uses_uv(project) else ())])
+    whole = [read_group(project, name) for name in names] + [read_extra(project, name) for name in FOR_TESTS]
+    yield from whole
+    listed = names_in(text) | {name_of(line) for group in whole for line in group.lines}
+    has_test_list = "pytest" in listed or any("test" in name.lower() for name in found["files"]) or \
+        any(group.lines for group in whole if group.name in FOR_TESTS)
+    has_test_group = any(read_group(project, name).lines for name in FOR_TESTS)
+    for group in [read_extra(project, "dev")] + ([] if has_test_group else [read_group(project, "dev")]):
+        lines = [line for line in group.lines if name_of(line) not in listed]
+        if lines and has_test_list:
+            project.unneeded.update(map(name_of, lines))
+            lines = needed(project, lines, listed, str(find_pytest_settings(project)[2]))
+        yield group._replace(lines=lines)
+
+
+def implies(line: str, other: str) -> bool:
+    """Whether installing `line` certainly satisfies `other`, which names the same package."""
+    try:
+        have, want = (Requirement(re.split(r"\s(?:#|--|\\)", text)[0]) for text in (line, other))
+        pins = [part.version for part in have.specifier if part.operator == "=="]
+        return not have.marker and want.extras <= have.extras and \
+            (not want.specifier or any(want.specifier.contains(pin, prereleases=True) for pin in pins))
+    except JUNK:
+        return False
+
+
+def find_grouped(project: Project, lists: List[Dict[str, Any]]) -> List[Dict[str, Any]]:
+    """`lists` are the shorter lists, the fullest first. Returns one list, or none if it would add nothing."""
+    fullest, lines = lists[0], Lines(project)
+    present: Dict[str, List[str]] = {}
+    for line in fullest["text"].splitlines():
+        present.setdefault(name_of(line), []).append(line)
+    for group in choose_groups(project, lists[-1], fullest["text"]):
+        if not all(any(other == line or implies(other, line) for other in present.get(name_of(line), ()))
+                   for line in group.lines):
+            lines.put_list(group.lines, group.source)
+    if not lines.files:
+        return []
+    project.unneeded -= names_in(lines.text())
+    lines.put_settings()
+    named = [fullest["source"]] * (fullest["source"] != "none") + lines.files
+    return [{"source": " + ".join(named), "why": "%s in the project" % " and ".join(named),
+             "text": fullest["text"] + lines.text(),
+             "constraints": fullest["constraints"] + "".join(line + "\n" for line in lines.constraints)}]

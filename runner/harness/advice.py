@@ -1,0 +1,90 @@
+"""Notes for the project, from tests that miss an optional package or the folder .git.
+
+runner/describe/describe_advice.py says which option installs a module. A note travels as a warning of CATEGORY.
+"""
+from __future__ import annotations
+
+import re
+import sys
+from importlib.machinery import PathFinder
+from typing import Any, Iterable
+
+CATEGORY = "testmesh.advice"  # as in runner/job/record.h
+INSTALLS = "%s installs it"  # node/score/as_of.c looks for these words
+NO_GIT = "git failed in a test: the tests get the project's files, but no .git folder"
+SOURCE_MAX = 1 << 18  # bytes
+
+GIT_ERROR = r"(?i)not a git repository|InvalidGitRepositoryError|Command '[\[(]?'?(\S*/)?git[' ].* exit status 12[89]" \
+            r"|args=[\[(]?'git[' ].*returncode=12[89]|No such file or directory: 'git'"
+MISSING = r"(?:No module named '|could not import '|\(not installed: )([\w-]+)"
+SAYS_ABSENT = r"(?i)import|install|requir|need|missing|availab|found|\bno\b|without"
+IMPORTED = r"""(?m)(?:^[ \t]*(?:try: *)?(?:import|from) +|(?:importorskip|find_spec|import_module)\(\s*["'])(\w+)"""
+
+
+class Adviser:
+    """For one job. `settings` is run["advice"]."""
+
+    def __init__(self, settings: dict[str, Any], stream: Any, records: Any) -> None:
+        self.options: dict[str, str] = settings["options"]
+        self.is_url: bool = settings["is_url"]
+        self.stream, self.records = stream, records
+        self.skips: set[tuple[str, str]] = set()  # the files and reasons that have been read
+
+    def remedy(self, module: str) -> str:
+        """The sentence with the option that installs a module; "" if there is none."""
+        option = self.options.get(module.partition(".")[0].lower().replace("-", "_"))
+        return INSTALLS % option if option else ""
+
+    def read_report(self, report: Any, message: str, text: str) -> None:
+        """Call it in the turn of the report's module, with the report's short and long explanation."""
+        if report.outcome == "failed":
+            self.read_failure(message + "\n" + text)
+        elif isinstance(report.longrepr, tuple):
+            self._read_skip(str(report.longrepr[0]), message)
+        if any("not a git repository" in output for _, output in report.sections):
+            self._note(NO_GIT)
+
+    def read_failure(self, text: str) -> None:
+        self._name_options(re.findall(MISSING, text), "failed")
+        if re.search(GIT_ERROR, text):
+            self._note(NO_GIT)
+
+    def _read_skip(self, path: str, reason: str) -> None:
+        """A reason that names no module may follow from an optional import of its file."""
+        if (path, reason) in self.skips:
+            return
+        self.skips.add((path, reason))
+        if re.search(GIT_ERROR + r"|\bgit (repo|checkout|clone|work)", reason):
+            self._note(NO_GIT)
+        exact = re.findall(MISSING, reason)
+        words = re.findall(r"\w[\w-]*", reason) if re.search(SAYS_ABSENT, reason) else []
+        if self.options and not self._name_options(exact or words, "were skipped") and not exact:
+            self._name_options(read_imports(path), "were skipped")
+
+    def _name_options(self, modules: Iterable[str], outcome: str) -> bool:
+        missing = [name for name in dict.fromkeys(modules) if self.remedy(name) and is_missing(name)]
+        for name in missing:
+            self._note("tests %s, and %s is missing: %s" % (outcome, name, self.remedy(name)))
+        return bool(missing)
+
+    def _note(self, text: str) -> None:
+        self.stream.send(self.records.WARNED, "", CATEGORY, self.records.cut(text, self.records.MESSAGE_MAX), "", 0)
+
+
+def is_missing(name: str) -> bool:
+    """Whether neither a module nor a package of this name is installed. Imports neither."""
+    try:
+        from importlib.metadata import distributions
+
+        return not any(distributions(name=name)) and \
+            not any(sys.modules.get(module) or PathFinder.find_spec(module) for module in (name, name.lower()))
+    except Exception:  # a test may have replaced the functions for files
+        return False
+
+
+def read_imports(path: str) -> list[str]:
+    try:
+        with open(path, "rb") as file:
+            return re.findall(IMPORTED, file.read(SOURCE_MAX).decode("utf-8", "replace"))
+    except Exception:  # likewise
+        return []
