@@ -138,6 +138,8 @@ def ask_backend(root, args, wheels, secret, declared):
             for fd in secret + (reader,):
                 os.close(fd)
             set_dumpable(1)
+            # The server's streams remember being seekable, which breaks a backend's reconfigure() on a pipe.
+            sys.stdout, sys.stderr = (open(fd, "w", 1, "utf-8", "backslashreplace", closefd=False) for fd in (1, 2))
             answer = run_backend(root, args[0], args[1:], wheels, declared)
         except BaseException as error:
             answer = {"error": words_of(error)}

@@ -21,7 +21,8 @@ SCM = '[build-system]\nrequires = ["setuptools>=64", "setuptools-scm>=8"]\nbuild
       '[tool.setuptools_scm]\nversion_file = "shop/_version.py"\nfallback_version = "0.7"\n'
 EXTENSION = '#include <Python.h>\nstatic struct PyModuleDef def = {PyModuleDef_HEAD_INIT, "fast", "compiled"};\n' \
             "PyMODINIT_FUNC PyInit_fast(void) { return PyModule_Create(&def); }\n"
-PLAIN_BACKEND = """import subprocess, zipfile
+PLAIN_BACKEND = """import subprocess, sys, zipfile
+sys.stdout.reconfigure(errors="replace")
 def build_wheel(folder, settings, metadata):
     with zipfile.ZipFile(folder + "/shop-1-py3-none-any.whl", "w") as wheel:
         wheel.writestr("shop-1.dist-info/METADATA", "Name: shop\\nVersion: 1\\n")

@@ -57,7 +57,9 @@ def test_the_backend_gives_the_metadata(tmp_path: pathlib.Path) -> None:
             "history": (1, ["the project's version comes from its git history, which the tests do not get; "
                             "0.1.dev0 is used"]),
             "failing": (1, ["the build backend did not give the project's version, so the version is 0: "
-                            "ZeroDivisionError: division by zero"])}
+                            "ZeroDivisionError: division by zero",
+                        "the project could not be built, and its tests are run without the build: "
+                        "ZeroDivisionError: division by zero"])}
 
 
 @pytest.mark.quick

@@ -69,7 +69,8 @@ def test_the_smallest_list_that_would_install_a_module_is_named(tmp_path: Path) 
     ({"requirements.txt": "%PDF-"}, "save it"),
     ({"requirements.txt": "git+https://localhost/a\n"}, "include the code"),
     ({"requirements.txt": "pytest\n", "Pipfile": '[dev-packages]\nsphinx = "*"\n'}, "add a needed one"),
-    ({".env.example": "KEY=1\n", "app.py": "import os\nif os.getenv('KEY'):\n    print()\n"}, "testmesh.ini"),
+    ({".env.example": "KEY=1\n", "test_a.py": "@pytest.mark.skipif(os.getenv('KEY'))\ndef test_a(): pass\n"},
+     "testmesh.ini"),
 ])
 def test_notes_for_a_url_ask_for_no_file(tmp_path: Path, files: dict[str, str], advice: str) -> None:
     for flags in [], ["--url"]:
