@@ -14,6 +14,7 @@ option(TESTMESH_FUZZ "Build the libFuzzer targets (needs clang)" OFF)
 option(TESTMESH_TESTS "With the tests and benchmarks, where cmocka is; an image is built without" ON)
 option(TESTMESH_FAULTS "With the switches by which the simulator breaks a rule of the mesh" OFF)
 option(TESTMESH_WERROR "Treat warnings as errors" OFF)
+set(TESTMESH_SANITIZE_LEVEL g CACHE STRING "The optimisation level of a build with TESTMESH_SANITIZE")
 
 include(cmake/flags.cmake)
 include(cmake/libraries.cmake)

@@ -22,7 +22,8 @@ if(TESTMESH_WERROR)
 endif()
 if(TESTMESH_SANITIZE)
     # -Og: the checks stay the same. Tests run much faster than with -O0, and it compiles much faster than -O1.
-    target_compile_options(testmesh_flags INTERFACE -Og -fsanitize=address,undefined -fno-sanitize-recover=all)
+    target_compile_options(testmesh_flags INTERFACE
+        -O${TESTMESH_SANITIZE_LEVEL} -fsanitize=address,undefined -fno-sanitize-recover=all)
     target_link_options(testmesh_flags INTERFACE -fsanitize=address,undefined)
 elseif(TESTMESH_TSAN)
     target_compile_options(testmesh_flags INTERFACE -fsanitize=thread)

@@ -166,8 +166,8 @@ def run_step(name, argv, env=None):
         sys.exit(1)
 
 
-def build_preset(preset, targets=(), name=None):
-    script = f'cmake --preset {preset} && cmake --build --preset {preset} --parallel {CORES} --target "$@"'
+def build_preset(preset, targets=(), name=None, settings=""):
+    script = f'cmake --preset {preset} {settings} && cmake --build --preset {preset} --parallel {CORES} --target "$@"'
     run_step(f"build-{name or preset}", ["sh", "-c", script, "sh", *(targets or TARGETS[preset])])
 
 
@@ -176,9 +176,11 @@ def build_for(suites, options):
     names = [row[0] for kind in ("unit", "it") if kind in suites for row in wanted_programs(kind, options)]
     if names:
         build_preset("debug", names, "tests")
-    for suite, preset in (("sim", "sim"), ("fuzz", "fuzz"), ("e2e-tsan", "tsan")):
+    # Optimising doubles the time of the fuzzers' build, which only their long runs repay.
+    level = "-DTESTMESH_SANITIZE_LEVEL=" + ("g" if options.full else "0")
+    for suite, preset, settings in (("sim", "sim", ""), ("fuzz", "fuzz", level), ("e2e-tsan", "tsan", "")):
         if suite in suites and "ci" in options.sizes:
-            build_preset(preset)
+            build_preset(preset, settings=settings)
     if "ci" in options.sizes and not options.only and not options.parts:  # else the first test that needs one builds it
         run_step("build-releases", [sys.executable, os.path.join(ROOT, "tests", "lib", "released.py")])
 

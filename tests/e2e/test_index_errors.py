@@ -111,7 +111,7 @@ PHRASE = "Request failed after 3 attempts: no model file"
 STRICT = ("options", None, None, b'{"strict_requirements": true}')
 
 
-@pytest.mark.parametrize("installer", PATHS)
+@pytest.mark.parametrize("installer", [*PATHS.keys() - {"pip"}, pytest.param("pip", marks=pytest.mark.soak)])
 def test_the_index_decides_whether_a_build_script_met_an_index_error(tmp_path: pathlib.Path, wheels: pathlib.Path,
                                                                      installer: str) -> None:
     def needing(name: str) -> bytes:

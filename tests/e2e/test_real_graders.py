@@ -93,6 +93,7 @@ def test_gradescope(node: Node, gradescope: str, tmp_path: pathlib.Path, mode: s
     compare(document, ours, real, maximum)
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("seed", range(6 if FULL else 1))
 def test_nbgrader(node: Node, nbgrader: str, tmp_path: pathlib.Path, seed: int) -> None:
     tests, students = generated_classes.for_nbgrader(seed)
