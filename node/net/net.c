@@ -13,6 +13,7 @@
 #include <event2/listener.h>
 #include <fcntl.h>
 #include <signal.h>
+#include <sodium.h>
 #include <string.h>
 #include <sys/stat.h>
 

@@ -1,5 +1,6 @@
 #include "proto/base/hash.h"
 
+#include <sodium.h>
 #include <string.h>
 
 void hash_init(struct hash_state *self)

@@ -5,7 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include <sodium.h>
+#include <sodium/crypto_generichash.h>
 
 #define HASH_BYTES 32
 #define HASH_HEX   65 /* with the terminating zero */
