@@ -464,7 +464,7 @@ TOGETHER = [["test_api.py", "test_bad_input.py", "test_diff.py", "test_events.py
             ["test_begin.py", "test_describe.py", "test_describe_build.py", "test_describe_lists.py",
              "test_describe_reader.py", "test_describe_settings.py", "test_excerpt.py", "test_names.py",
              "test_mesh_bench.py", "test_problems.py", "test_run.py", "test_sift.py", "test_source.py",
-             "test_plugin_paths.py", "test_judge.py"]]
+             "test_plugin_paths.py", "test_plugin_requests.py", "test_judge.py"]]
 
 
 # Tests of the HTTP API. They run against the debug build, whose sanitizers then see the handlers and the threads.

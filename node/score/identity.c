@@ -39,6 +39,15 @@ static char *normalised(const char *rest)
     return out;
 }
 
+/* `pytest --mesh` calls each project "project", and gives the evaluation the name of its folder.
+ * Requests that nodes before 0.3.0 may have keep the identity that those nodes count them by. */
+static const char *folder_name(const struct doc_req *req, uint32_t p)
+{
+    const char *name = req->projects[p].name;
+    bool is_unnamed = req->options.has_own_command && strcmp(name, "project") == 0;
+    return is_unnamed && req->is_lasting && req->name && *req->name ? req->name : name;
+}
+
 char *summary_identity(const struct doc *doc, uint32_t p)
 {
     const struct doc_project *project = &doc->req->projects[p];
@@ -46,7 +55,7 @@ char *summary_identity(const struct doc *doc, uint32_t p)
         return normalised(project->source + 7);
     if (strncasecmp(project->source, "https://", 8) == 0)
         return normalised(project->source + 8);
-    return mem_strdup(project->name);
+    return mem_strdup(folder_name(doc->req, p));
 }
 
 /* "host/owner/name" of the page of one version. */
@@ -83,7 +92,7 @@ static void cut_version(char *name)
 char *lineage_of(const struct doc *doc, uint32_t p)
 {
     char *lineage = summary_identity(doc, p);
-    if (strcmp(lineage, doc->req->projects[p].name) == 0)
+    if (strcmp(lineage, folder_name(doc->req, p)) == 0)
         cut_version(lineage);
     else
         cut_page(lineage);

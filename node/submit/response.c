@@ -94,6 +94,16 @@ static void send_problem(struct http_exchange *x, const struct submit_outcome *o
     http_reply_problem_fields(x, &outcome->err, &field, outcome->field != NULL);
 }
 
+/* A request that repeats an idempotency key has not been unpacked, and gets no digest. */
+static void put_tree(struct json_out *out, const struct submit *submit)
+{
+    char hex[HASH_HEX];
+    const struct doc_req *req = submit->delta.req;
+    if (submit->input.options.is_exact && req && req->project_count == 1 &&
+        req->projects[0].is_listed)
+        json_out_key_str(out, "tree", hash_hex(&req->projects[0].tree, hex));
+}
+
 static void send_accepted(struct http_exchange *x, const struct submit *submit, const char *id,
                           const char *location)
 {
@@ -106,6 +116,7 @@ static void send_accepted(struct http_exchange *x, const struct submit *submit, 
     json_out_key_str(&out, "eval_id", id);
     json_out_key_str(&out, "status", "submitted");
     json_out_key_uint(&out, "replicas", submit->outcome.replicas);
+    put_tree(&out, submit);
     json_out_key(&out, "links");
     json_out_open_object(&out);
     json_out_key_str(&out, "self", location);

@@ -38,6 +38,16 @@ static bool lists(const struct submit *self, const struct submit_facts *facts)
                                        input->rerun.options && !self->changed.has_overlay);
 }
 
+/* An exact tree may have byte code, which could stand in for an instructor's tests. */
+static bool may_be_exact(const struct submit *self)
+{
+    const struct submit_input *input = &self->input;
+    return (input->kind == SUBMIT_ARCHIVE || input->kind == SUBMIT_RERUN ||
+            input->kind == SUBMIT_PREVIEW) &&
+           input->options.layout == INTAKE_LAYOUT_WHOLE && !input->has_archive[SUBMIT_TESTS] &&
+           !self->changed.has_overlay;
+}
+
 static int unpack(struct submit *self, const struct submit_facts *facts, struct submit_effect *out,
                   struct err *err)
 {
@@ -48,7 +58,10 @@ static int unpack(struct submit *self, const struct submit_facts *facts, struct 
         const char *const *out;
     } removed = {.in = input->rerun.removed};
     bool has_changes = archive == SUBMIT_PROJECTS && input->rerun.has_changes;
-    (void)err;
+    if (input->options.is_exact && !may_be_exact(self))
+        return err_refuse(err, ERR_UNPROCESSABLE, "bad-option",
+                          "options: exact needs an archive with the layout whole, and is not "
+                          "allowed with an instructor's tests");
     if (!input->has_archive[archive])
         return 0;
     if (!self->top_name)
@@ -63,6 +76,7 @@ static int unpack(struct submit *self, const struct submit_facts *facts, struct 
                    .has_tests = input->has_archive[SUBMIT_TESTS] || input->kind == SUBMIT_RERUN ||
                                 input->kind == SUBMIT_HAND_IN || input->kind == SUBMIT_DOWNLOAD,
                    .layout = archive == SUBMIT_SOLUTION ? INTAKE_LAYOUT_ONE : input->options.layout,
+                   .is_exact = input->options.is_exact,
                    .paths = input->options.doc.paths,
                    .path_count = input->options.doc.path_count,
                    .lists = archive == SUBMIT_PROJECTS && lists(self, facts),

@@ -31,7 +31,7 @@ static char *list_names(void)
 {
     struct buf names = BUF_INIT;
     submit_run_put_names(&names);
-    buf_puts(&names, "layout own_tests test_timeout_s scale trust_tests");
+    buf_puts(&names, "layout exact own_tests test_timeout_s scale trust_tests");
     return buf_steal(&names);
 }
 
@@ -71,6 +71,10 @@ static int read_grading(struct submit_options *self, const char *name, const jso
         return submit_read_layout(word, &self->layout)
                    ? 0
                    : bad(err, "layout must be \"one\", \"class\", \"whole\" or \"auto\"");
+    if (strcmp(name, "exact") == 0) {
+        self->is_exact = json_is_true(value);
+        return json_is_boolean(value) ? 0 : bad(err, "exact must be true or false");
+    }
     if (strcmp(name, "own_tests") == 0) {
         self->own_tests = word && strcmp(word, "count") == 0  ? SUBMIT_OWN_COUNT
                           : word && strcmp(word, "skip") == 0 ? SUBMIT_OWN_SKIP

@@ -17,6 +17,7 @@ struct submit_options {
     uint32_t scale;
     bool trusts_tests;
     enum intake_layout layout;
+    bool is_exact;       /* as in intake_spec; not stored */
     bool has_solution;   /* the form has that field */
     struct arena *arena; /* owned; or NULL */
 };

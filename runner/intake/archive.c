@@ -30,6 +30,7 @@ struct walk {
     size_t extent_count;
     uint64_t at; /* of the next central header */
     enum codepage page;
+    bool keeps_accents;
     uint8_t *window;
     uint64_t window_at;
     size_t window_len;
@@ -123,7 +124,8 @@ static int take_entry(struct walk *self, struct err *err)
     struct name_reading how = {.depth_max = self->limits->depth,
                                .names_max = self->limits->name_bytes,
                                .page = self->page,
-                               .is_flagged = central.is_utf8};
+                               .is_flagged = central.is_utf8,
+                               .is_kept = self->keeps_accents};
     return archive_add(self->archive, entry, central.name, central.name_len, &how, err);
 }
 
@@ -199,13 +201,14 @@ static int walk(struct walk *self, struct err *err)
 }
 
 int archive_walk(struct archive *self, const struct archive_source *source,
-                 const struct archive_limits *limits, struct err *err)
+                 const struct archive_limits *limits, bool keeps_accents, struct err *err)
 {
     *self = (struct archive){0};
     owned_mem struct walk *state = mem_new(sizeof *state);
     state->archive = self;
     state->source = source;
     state->limits = limits;
+    state->keeps_accents = keeps_accents;
     int rc = archive_end_read(&state->end, source, err);
     if (!rc)
         rc = walk(state, err);

@@ -109,9 +109,11 @@ struct archive {
 };
 
 /* Walks a zip. On failure `self` is empty; either way archive_fini() ends it. Reads the
- * central directory and each local header once. Errors: ERR_UNPROCESSABLE as above, ERR_IO. */
+ * central directory and each local header once. Errors: ERR_UNPROCESSABLE as above, ERR_IO.
+ * With `keeps_accents`, names are not composed (name.h). */
 int archive_walk(struct archive *self, const struct archive_source *source,
-                 const struct archive_limits *limits, struct err *err) ERR_CHECKED;
+                 const struct archive_limits *limits, bool keeps_accents,
+                 struct err *err) ERR_CHECKED;
 
 void archive_fini(struct archive *self);
 

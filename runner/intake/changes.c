@@ -1,7 +1,9 @@
 #include "runner/intake/changes.h"
 
 #include "proto/base/mem.h"
+#include "proto/base/opt.h"
 #include "proto/base/path.h"
+#include "runner/intake/name.h"
 
 #include <string.h>
 
@@ -23,10 +25,23 @@ static bool is_replaced(const struct archive *sent, const struct archive_entry *
                : archive_folder_begin(sent, path, strlen(path)) < sent->count;
 }
 
-static bool is_removed(const char *path, const char *const *removed, size_t count)
+/* Adds a removed path, and the name that intake has given it (name.h) unless `base` has it as it
+ * is written. A link of that name may be one of spelling.h. */
+static void add_removed(struct opt_list *out, const struct archive *base, const char *path)
 {
-    for (size_t i = 0; i < count; i++)
-        if (path_is_in(path, removed[i]))
+    const struct name_reading how = {.depth_max = UINT32_MAX, .is_flagged = true};
+    char placed[ARCHIVE_PATH_MAX + 1];
+    size_t len = strlen(path), at = archive_folder_begin(base, path, len);
+    opt_list_add(out, path);
+    if ((at == base->count || base->entries[at].kind == ARCHIVE_LINK) &&
+        !name_place((const uint8_t *)path, len, &how, placed, &(bool){false}))
+        opt_list_add(out, placed);
+}
+
+static bool is_removed(const char *path, const struct opt_list *removed)
+{
+    for (size_t i = 0; i < removed->count; i++)
+        if (path_is_in(path, removed->items[i]))
             return true;
     return false;
 }
@@ -42,16 +57,20 @@ void changes_apply(struct archive *self, const struct archive *base, const char 
 {
     struct archive_entry *entries =
         mem_new_array(self->count + base->count + 1, sizeof(struct archive_entry));
+    struct opt_list gone = {0};
+    for (size_t i = 0; i < removed_count; i++)
+        add_removed(&gone, base, removed[i]);
     size_t count = 0;
     const char *next = ""; /* the entry behind this one that is kept: a folder's first, if any */
     for (size_t i = base->count; i > 0; i--) {
         const struct archive_entry *entry = &base->entries[i - 1];
-        if (is_replaced(self, entry) || is_removed(entry->path, removed, removed_count) ||
+        if (is_replaced(self, entry) || is_removed(entry->path, &gone) ||
             (entry->kind == ARCHIVE_FOLDER && !path_is_in(next, entry->path)))
             continue;
         next = entry->path;
         entries[count++] = *entry;
     }
+    opt_list_fini(&gone);
     if (self->count > 0)
         memcpy(entries + count, self->entries, self->count * sizeof *entries);
     free(self->entries);

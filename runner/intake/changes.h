@@ -7,6 +7,7 @@
 
 /* Adds to `self`, the files that are new or changed, those of `base` that they do not replace and
  * that are in none of `removed`, which are files or folders. Folders in which nothing is left go.
+ * A removed path may be spelled as in the earlier upload, or as in `base`.
  * Paths are borrowed from `base`, which has to live as long. */
 void changes_apply(struct archive *self, const struct archive *base, const char *const *removed,
                    size_t removed_count);

@@ -117,7 +117,8 @@ static int write_bundle(struct task *self, size_t number, struct err *err)
     bundle_writer_begin(&self->writer, fd);
     self->writer.is_listed = self->lists && self->layout.project_count == 1 &&
                              !project->student.platform;
-    int rc = project_write(project, &self->archive, sources(self), &self->writer, err);
+    int rc = project_write(project, &self->archive, sources(self), self->spec.is_exact,
+                           &self->writer, err);
     if (!rc && project->failure) {
         unlinkat(self->out_fd, name, 0);
         return 0;
@@ -210,7 +211,8 @@ static struct unpack_spec unpacking_of(struct task *self)
                                 .spool = &self->spool,
                                 .bytes_max = limits->total_bytes,
                                 .bytes_named = limits->total_bytes,
-                                .count_max = limits->entry_count};
+                                .count_max = limits->entry_count,
+                                .is_exact = self->spec.is_exact};
 }
 
 /* Lists what the upload holds: a zip by its directory, any other archive by unpacking it. */
@@ -226,7 +228,8 @@ static int read_upload(struct task *self, struct err *err)
         return rc;
     if (guess == FOREIGN_OTHER)
         return unpack(&self->archive, &self->source, &unpacking, err);
-    return archive_walk(&self->archive, &self->source, &self->spec.limits, err);
+    return archive_walk(&self->archive, &self->source, &self->spec.limits, self->spec.is_exact,
+                        err);
 }
 
 /* Other layouts look into the files, and a plain bundle needs all of them. */
@@ -235,7 +238,8 @@ static int read_listed_base(struct task *self, const struct unpack_spec *unpacki
     if (patched_open(&self->earlier, self->base_fd, self->patch_fd, err))
         return err->code;
     if (self->lists && self->spec.layout == INTAKE_LAYOUT_WHOLE &&
-        !edit_needs_content(&self->earlier, &self->archive, self->removed, self->removed_count)) {
+        (self->spec.is_exact ||
+         !edit_needs_content(&self->earlier, &self->archive, self->removed, self->removed_count))) {
         edit_list_stored(&self->earlier, &self->base);
         return 0;
     }
@@ -397,6 +401,8 @@ static bool parse_arguments(struct task *self, int argc, char **argv)
             self->is_base_listed = true;
         } else if (strcmp(argv[at], "--patch") == 0 && at + 1 < argc)
             self->patch_path = argv[++at];
+        else if (strcmp(argv[at], "--exact") == 0)
+            self->spec.is_exact = true;
         else if (strcmp(argv[at], "--list") == 0)
             self->lists = true;
         else if (strcmp(argv[at], "--removed") == 0 && at + 1 < argc)
@@ -425,7 +431,7 @@ int helper_intake_main(int argc, char **argv)
     if (!parse_arguments(&task, argc, argv)) {
         fputs("usage: intake [--overlay] [--layout one|class] [--has-tests] [--name NAME] "
               "[--limits N,...] [--path PATH]... [--list] [--base BUNDLE | --listed-base BUNDLE "
-              "[--patch BUNDLE]] [--removed PATH]... ZIP OUT_DIR\n",
+              "[--patch BUNDLE]] [--removed PATH]... [--exact] ZIP OUT_DIR\n",
               stderr);
         return 2;
     }

@@ -12,7 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define ARGUMENTS_MAX 20 /* without lists */
+#define ARGUMENTS_MAX 21 /* without lists */
 
 struct intake {
     struct helper *helper;
@@ -125,6 +125,8 @@ struct intake *intake_start(struct event_base *base, const struct intake_spec *s
         argv[count++] = "--patch";
         argv[count++] = spec->patch_path;
     }
+    if (spec->is_exact)
+        argv[count++] = "--exact";
     if (spec->lists)
         argv[count++] = "--list";
     for (size_t i = 0; i < spec->removed_count; i++) {

@@ -90,6 +90,9 @@ struct intake_spec {
      * the folder that is left out. */
     bool has_tests;
     enum intake_layout layout; /* not looked at for an overlay */
+    /* For INTAKE_LAYOUT_WHOLE: no file is skipped, accents stay as they are written, and no link
+     * is added for another spelling. */
+    bool is_exact;
     const char *const *paths;  /* files and folders that a project may have, to be looked for */
     size_t path_count;         /* at most INTAKE_PATHS_MAX */
     /* The zip has only what changed of one project since this bundle; NULL: it has everything. The
@@ -127,7 +130,7 @@ void intake_cancel(struct intake *self);
  *
  *     intake [--overlay] [--has-tests] [--layout one|class] [--name NAME] [--limits n,…]
  *            [--path PATH]… [--list] [--base BUNDLE | --listed-base BUNDLE [--patch BUNDLE]]
- *            [--removed PATH]… ZIP OUT
+ *            [--removed PATH]… [--exact] ZIP OUT
  *     materialise [--limits n,…] OUT BUNDLE HASH [OVERLAY HASH]
  *
  * argv[0] is the helper's name. Both write one JSON document to standard output and return 0, or 1

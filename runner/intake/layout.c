@@ -345,7 +345,8 @@ int layout_find(struct layout *self, struct archive *archive, const struct layou
         layout_note_add(&self->ignored, note->path, strlen(note->path), note->why);
     }
     self->ignored.more = spec->download ? spec->download->left_out.more : 0;
-    layout_skip(archive, &self->ignored);
+    if (!spec->is_exact)
+        layout_skip(archive, &self->ignored);
     struct layout_folder top = layout_top(archive);
     struct layout_folder first;
     size_t at = 0;

@@ -105,6 +105,7 @@ struct layout_spec {
     bool overlay;   /* one tree to lay over others: no search for projects */
     const struct layout_download *download; /* borrowed; NULL for none */
     bool whole; /* one project, and its top is the archive's: a repository */
+    bool is_exact; /* as in intake_spec */
     const char *paths[INTAKE_PATHS_MAX]; /* of intake_spec; borrowed */
     size_t path_count;
     struct archive_limits limits;

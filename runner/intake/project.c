@@ -133,13 +133,14 @@ static int add_entries(struct writing *self, const struct archive *archive,
 }
 
 int project_write(struct layout_project *project, const struct archive *archive,
-                  struct inflate_sources from, struct bundle_writer *writer, struct err *err)
+                  struct inflate_sources from, bool is_exact, struct bundle_writer *writer,
+                  struct err *err)
 {
     struct spelling_list spellings = {0};
     owned_mem struct writing *self = mem_new(sizeof *self);
     self->project = project;
     self->writer = writer;
-    int rc = spelling_find(&spellings, project, archive, from, err);
+    int rc = is_exact ? 0 : spelling_find(&spellings, project, archive, from, err);
     if (!rc)
         self->inflate = inflate_new(archive, project->first, project->end, from, err);
     if (!rc)

@@ -54,7 +54,8 @@ static int leave_out(struct unpack *self, struct err *err)
 {
     struct layout_notes notes = {0};
     struct archive *out = self->out;
-    layout_skip(out, &notes);
+    if (!self->spec->is_exact)
+        layout_skip(out, &notes);
     for (size_t i = 0; i < notes.count; i++)
         archive_note(out, notes.rows[i].path, notes.rows[i].why, true);
     layout_notes_fini(&notes);
@@ -94,7 +95,7 @@ static int inflate_entry(struct unpack *self, struct inflate *inflate, struct ar
 static int unpack_zip(struct unpack *self, const struct archive_source *source, struct err *err)
 {
     struct archive *out = self->out;
-    int rc = archive_walk(out, source, self->spec->limits, err);
+    int rc = archive_walk(out, source, self->spec->limits, self->spec->is_exact, err);
     if (!rc)
         rc = leave_out(self, err);
     if (rc)
@@ -249,7 +250,8 @@ static int place_items(struct unpack *self, const struct finds *finds, struct er
 {
     const struct name_reading how = {.depth_max = self->spec->limits->depth,
                                      .names_max = self->spec->limits->name_bytes,
-                                     .page = codepage_choose(&finds->votes, true)};
+                                     .page = codepage_choose(&finds->votes, true),
+                                     .is_kept = self->spec->is_exact};
     archive_reserve(self->out, finds->count);
     for (size_t i = 0; i < finds->count; i++) {
         const struct found *found = &finds->items[i];

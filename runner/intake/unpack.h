@@ -12,6 +12,7 @@ struct unpack_spec {
     uint64_t bytes_max;  /* of all that comes out, being what is left of `bytes_named` */
     uint64_t bytes_named;
     uint32_t count_max; /* of all that is kept */
+    bool is_exact;      /* as in intake_spec */
 };
 
 /* Fills `out`. What never belongs to a project is left out and noted. A file that cannot be read is

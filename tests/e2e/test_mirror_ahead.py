@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-import os
 import random
 import subprocess
+import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -38,8 +38,7 @@ def run(node: Node, folder: Path, then: str) -> tuple[subprocess.CompletedProces
     project = write(root, {"pytest.ini": "[pytest]\n", "a.txt": "old", ".env": "KEY=secret\n",
                              "test_a.py": MODULE.format(gate=str(gate), then=then)})
     (project / "z.bin").write_bytes(random.Random(1).randbytes(5 * MIB))
-    for path in project.iterdir():
-        os.utime(path, (0, 0))
+    time.sleep(2)  # only settled files are sent ahead, and nothing can set a ctime
     with Tap(node.address) as tap, ThreadPoolExecutor() as pool:
         running = pool.submit(Caller(folder / "venv").run, project, "--mesh", tap.address)
         node.wait_until(lambda: sum(map(len, tap.requests)) > 4 * MIB, "the upload")

@@ -10,6 +10,7 @@ import random
 import shutil
 import stat
 import subprocess
+import sys
 import time
 import zipfile
 from collections.abc import Iterator
@@ -25,6 +26,10 @@ from mesh import Mesh
 from node import PROGRAM, ROOT, Answer, Node, environment, form
 from tap import Tap
 from workers import new_worker
+
+sys.path.insert(0, os.path.join(ROOT, "python"))
+
+from testmesh.plugin import listing
 
 Files = dict[str, bytes]  # content that begins with "->" is a link, with "#!" an executable
 
@@ -224,8 +229,7 @@ def test_tree():
 """
 
 
-@pytest.mark.soak
-@pytest.mark.parametrize("seed", range(2))
+@pytest.mark.parametrize("seed", [pytest.param(0, marks=pytest.mark.ci), pytest.param(1, marks=pytest.mark.soak)])
 def test_random_edits_give_the_files_and_the_hash_of_a_whole_upload(node: Node, seed: int) -> None:
     chance = random.Random(seed)
     files = {**project(f"random{seed}"), "r/a/a/a": b"1", "r/a/b": b"#!1", "r/b": b"->none", "r/a.b/a": b""}
@@ -241,7 +245,22 @@ def test_random_edits_give_the_files_and_the_hash_of_a_whole_upload(node: Node, 
         files["test_a.py"] = LOOKS.format(tree).encode()
         id = edit(node, id, {name: files[name] for name in (path, "test_a.py")}, *removed)
         assert passes(node, id) and "base" in stored(node, id)
-        assert stored(node, id)["tree"] == stored(node, send(node, files))["tree"]
+        assert stored(node, id)["tree"] == listing.digest(listing.read_zip(io.BytesIO(pack(files))))
+    assert stored(node, id)["tree"] == stored(node, send(node, files))["tree"]
+
+
+@pytest.mark.ci
+def test_an_exact_tree_loses_and_renames_nothing(node: Node) -> None:
+    files = {**project("exact"), **EDIT, "names.py": "'a\u0301'".encode(), **dict.fromkeys(
+        ("e\u0301", "\xe1", "__pycache__/a.pyc", "._a", "venv/pyvenv.cfg", "old/.testmesh-ignore"), b"")}
+    answer = post(node, "/evaluation", files, {**WHOLE, "exact": True})
+    id = finish(node, answer)
+    assert passes(node, id) and sources(node, id) == files
+    assert answer.json()["tree"] == listing.digest(listing.read_zip(io.BytesIO(pack(files))))
+    assert post(node, "/evaluation", files, {"exact": True}).json()["code"] == "bad-option"
+    kind, body = form([("options", None, None, json.dumps({**WHOLE, "exact": True}).encode()),
+                       *((field, "a.zip", "application/zip", pack(files)) for field in ("file", "tests"))])
+    assert node.request("POST", "/evaluation", body, {"Content-Type": kind}).json()["code"] == "bad-option"
 
 
 @pytest.mark.soak

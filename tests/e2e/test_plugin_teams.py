@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import os
 import re
 import signal
 import subprocess
@@ -96,7 +95,7 @@ def test_properties_arrive_and_written_files_are_named(node: Node, caller: Calle
     properties = [each.attrib for each in ElementTree.parse(tmp_path / "report.xml").iter("property")]
     assert properties == [{"name": "ticket", "value": "17"}, {"name": "key", "value": "***"}]
     assert done.returncode == 0 and "--mesh-replay" not in done.stdout
-    assert ("you are root here" in done.stdout) == (mode == "mirror" and os.geteuid() == 0)
+    assert "you are root here" not in done.stdout
 
 
 def test_results_of_allure_arrive_without_secrets(node: Node, tmp_path: Path) -> None:

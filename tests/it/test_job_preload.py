@@ -93,6 +93,7 @@ CASES = {
                                           "assert coverage.Coverage.current().get_data().lines(np.__file__)"),
                      arguments=("--cov=numpy", "--cov-report=")),
 }
+NEED_ONLY_NUMPY = ("own numpy", "mock", "filters of the import")
 
 
 def runner_with(folder: pathlib.Path, *packages: str) -> jobrun.Runner:
@@ -135,7 +136,13 @@ def test_a_session_and_its_second_run_fork_after_the_import(tmp_path: pathlib.Pa
     assert is_preloaded(runner.run("--module", "test_it.py", "--given", "--seed", "7")[0])
 
 
-@pytest.mark.parametrize("name", CASES)
+@pytest.mark.ci
+@pytest.mark.parametrize("name", NEED_ONLY_NUMPY)
+def test_outcomes_with_numpy_are_those_of_plain_pytest(tmp_path: pathlib.Path, name: str) -> None:
+    compare(runner_with(tmp_path, "numpy", "hypothesis"), CASES[name])
+
+
+@pytest.mark.parametrize("name", [name for name in CASES if name not in NEED_ONLY_NUMPY])
 def test_outcomes_are_those_of_plain_pytest(heavy: jobrun.Runner, name: str) -> None:
     compare(heavy, CASES[name])
 

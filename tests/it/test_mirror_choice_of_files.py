@@ -1,8 +1,9 @@
-"""Mirror mode's choice of the files and variables that leave the machine, without a node."""
+"""The plugin's choice of the files and variables that leave the machine, without a node."""
 
 from __future__ import annotations
 
 import os
+import random
 import subprocess
 import sys
 from pathlib import Path
@@ -14,7 +15,7 @@ import pytest
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "python"))
 
-from testmesh.plugin import sensitive  # noqa: E402
+from testmesh.plugin import gitignore, sensitive  # noqa: E402
 from testmesh.plugin.layout import OUTSIDE, Layout  # noqa: E402
 from testmesh.plugin.mirror import files, variables, withheld  # noqa: E402
 
@@ -49,7 +50,6 @@ def lay_out(top: Path, loaded: str = "", path: str = "", include: Iterable[str] 
     config: Any = SimpleNamespace(rootpath=top, inipath=None, invocation_params=SimpleNamespace(dir=top),
                                   option=SimpleNamespace(mesh_include=list(include)))
     layout = Layout(config)
-    files.drop_unsafe(layout)
     for name in path.split():
         layout.add_folder(Path(os.path.normpath(top / name)))
     paths = {os.path.normpath(top / name) for name in loaded.split()}
@@ -90,7 +90,7 @@ def test_no_link_brings_an_ignored_file_along(tmp_path):
                "app/lib.so.1 app/lib.so>lib.so.1", is_checkout=False)
     layout = lay_out(top, "app app/far app/far/a.py app/a.py app/b.py")
     assert sent(layout) == {"setup.py", "LICENSE", "app/__init__.py", "app/lib.so", "app/lib.so.1"}
-    assert [note.split()[2] for note in layout.notes] == ["LICENSE"]
+    assert [note.split()[2] for note in layout.details] == ["LICENSE"]
 
 
 def test_a_store_of_secrets_is_sent_only_if_git_tracks_it(tmp_path):
@@ -100,9 +100,42 @@ def test_a_store_of_secrets_is_sent_only_if_git_tracks_it(tmp_path):
     assert sent(lay_out(tmp_path)) == {".env.test", ".env.example", "settings.py"}
 
 
-def test_gitignore_counts_without_a_checkout(tmp_path):
-    make(tmp_path, "settings.py .env a/b/kept", "dump.sql data/rows a/b/left", is_checkout=False)
-    assert sent(lay_out(tmp_path)) == {"settings.py", "a/b/kept"}
+@pytest.mark.parametrize("is_checkout", [True, False])
+def test_private_keys_and_state_files_are_withheld(tmp_path, is_checkout):
+    secret = "tls/site.key site.pem a.p12 cloud.tfstate cloud.tfstate.backup .terraform/state deploy account.json"
+    make(tmp_path, secret + " id_rsa.pub main.tf LICENSE keys.py pyvenv.cfg bin/activate", is_checkout=is_checkout)
+    for name in ("deploy", "account.json", "keys.py"):
+        (tmp_path / name).write_text("-----BEGIN MADE UP PRIVATE KEY-----")
+    layout = lay_out(tmp_path)
+    assert sent(layout) == {"id_rsa.pub", "main.tf", "LICENSE", "keys.py"} and layout.withheld == set(secret.split())
+
+
+def test_gitignore_counts_without_a_checkout_and_without_git(tmp_path, monkeypatch):
+    monkeypatch.setenv("PATH", "")
+    make(tmp_path, "", "top/above outside", is_checkout=False)
+    top = make(tmp_path / "top", "settings.py .env a/b/kept link>../outside node_modules/a.js .DS_Store",
+               "dump.sql data/rows a/b/left", is_checkout=False)
+    make(top / "a", "", "below", is_checkout=False)
+    assert sent(lay_out(top)) == {"settings.py", "a/b/kept"}
+
+
+def test_random_patterns_mean_the_same_as_in_git(tmp_path):
+    chance = random.Random(1)
+    pieces = [*"aab**//?. #![\\", "/**/", "/**", "[ab]", "[!a]", "[a-c]", "[]a]", "[[:digit:]]", "\\ ", "\\!"]
+    names = [f"{n}/{folder}{name}" for n in range(100) for folder in ("", "a/", "a/a/", "ab/")
+             for name in ("b", "a.b", "1", "a ", "!a")]
+    for name in names:
+        (tmp_path / name).parent.mkdir(exist_ok=True)
+        (tmp_path / name).touch()
+    make(tmp_path, "")
+    for _ in range(10 if os.environ.get("TESTMESH_FULL") else 1):
+        for folder in (f"{n}/{below}" for n in range(100) for below in ("", "a")):
+            lines = [chance.choice(["", "", "!", "**/"]) + "".join(chance.choices(pieces, k=chance.randint(1, 3)))
+                     for _ in range(4)]
+            text = chance.choice(["", "\ufeff"]) + chance.choice(["\n", "\r\n"]).join(lines)
+            (tmp_path / folder / ".gitignore").write_text(text)
+        theirs = subprocess.check_output(["git", "-C", tmp_path, "ls-files", "-zoi", "--exclude-standard"], text=True)
+        assert set(filter(gitignore.Rules(tmp_path).ignores, names)) == set(theirs.split("\0")).intersection(names)
 
 
 def test_folders_of_the_import_path(tmp_path, monkeypatch):

@@ -2,7 +2,7 @@
 
 A child process sends the request, because the collection runs the project's code, which may patch sockets, or fork.
 The request stays incomplete until finish() adds the remaining files and the options, so an abandoned one stores
-nothing. The child reads two lines of JSON, [URL, files] and [files, fields], and prints [id, bytes sent].
+nothing. The child reads two lines of JSON, [URL, files] and [files, fields], and prints [response, bytes sent].
 """
 
 from __future__ import annotations
@@ -15,18 +15,14 @@ import sys
 import threading
 import time
 from pathlib import Path
-from typing import Iterator
+from typing import Any, Iterator
 
 from testmesh.plugin import tree
 from testmesh.plugin.client import Node, StreamedForm
-from testmesh.plugin.memory import SETTLED_NS
+from testmesh.plugin.memory import is_settled, stamp
 
 BYTES_MIN = 4 << 20  # packing less takes no longer than starting the child
 CHILD = f"import sys; sys.path += sys.argv[1:]; import {__name__} as ahead; ahead.send()"
-
-
-def stamp(found: os.stat_result) -> tuple[int, ...]:
-    return found.st_size, found.st_mtime_ns, found.st_ctime_ns, found.st_ino, found.st_mode
 
 
 class Ahead:
@@ -35,12 +31,12 @@ class Ahead:
     def __init__(self, node: Node) -> None:
         self.node = node
         self.child: subprocess.Popen[bytes] | None = None
-        self.begun: dict[str, tuple[str, tuple[int, ...]]] = {}  # the path and the stamp of each name
+        self.begun: dict[str, tuple[str, list[int]]] = {}  # the path and the stamp of each name
 
     def begin(self, files: dict[str, str]) -> None:
         with contextlib.suppress(OSError):
-            before = time.time_ns() - SETTLED_NS
-            settled = {name: found for name, path in files.items() if (found := os.lstat(path)).st_mtime_ns < before}
+            now = time.time_ns()
+            settled = {name: found for name, path in files.items() if is_settled(found := os.lstat(path), now)}
             if sum(found.st_size for found in settled.values()) < BYTES_MIN:
                 return
             self.begun = {name: (files[name], stamp(found)) for name, found in settled.items()}
@@ -49,15 +45,15 @@ class Ahead:
                 stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, env=self.node.environ)
             self._tell(self.node.url, {name: files[name] for name in settled})
 
-    def finish(self, files: dict[str, str], fields: dict[str, str]) -> str | None:
-        """Returns the id of the new evaluation. None: nothing was begun, a file has changed, or the request failed."""
+    def finish(self, files: dict[str, str], fields: dict[str, str]) -> dict[str, Any] | None:
+        """Returns the node's response. None: nothing was begun, a file has changed, or the request failed."""
         with contextlib.closing(self), contextlib.suppress(OSError, ValueError):
             if self.child and self.child.stdout and all(files.get(name) == path and stamp(os.lstat(path)) == then
                                                         for name, (path, then) in self.begun.items()):
                 self._tell({name: path for name, path in files.items() if name not in self.begun}, fields)
-                evaluation, sent = json.loads(self.child.stdout.readline())
+                response, sent = json.loads(self.child.stdout.readline())
                 self.node.sent += sent
-                return str(evaluation)
+                return dict(response)
         return None
 
     def close(self) -> None:
@@ -92,6 +88,6 @@ def send() -> None:
 
     threading.Thread(target=pack, daemon=True).start()
     try:
-        print(json.dumps([Node(url).ask("POST", "/evaluation", form)["id"], form.sent]), flush=True)
+        print(json.dumps([Node(url).ask("POST", "/evaluation", form), form.sent]), flush=True)
     finally:
         os._exit(0)  # Python aborts at its exit if a thread is still reading the standard input

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import stat
 import urllib.parse
 from typing import NamedTuple
 
@@ -19,17 +18,10 @@ class Base(NamedTuple):
     evaluation: str
     files: dict[str, tuple[str, str]]  # the kind and the digest of each path
 
-    def change(self, paths: dict[str, str], rows: dict[str, Row]) -> Change | None:
-        """`paths` and `rows` describe the local files. None: more than half of their bytes differ."""
-        changed = [name for name, row in rows.items() if self.files.get(name) != (kind_of(paths[name]), row[-1])]
-        if 2 * sum(rows[name][0] for name in changed) > sum(row[0] for row in rows.values()):
-            return None
+    def change(self, rows: dict[str, Row]) -> Change:
+        """`rows` describe the local files."""
+        changed = [name for name, row in rows.items() if self.files.get(name) != (row[0], row[2])]
         return Change(self.evaluation, changed, [name for name in self.files if name not in rows], is_rerun=False)
-
-
-def kind_of(path: str) -> str:
-    mode = tree.mode_on_mesh(path)
-    return "link" if stat.S_ISLNK(mode) else "executable" if mode & 0o111 else "file"
 
 
 def read(node: Node, evaluation: str) -> Base | None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import importlib.util
 import os
+import re
 import shlex
 from typing import Any, Callable, Iterable, Iterator, NamedTuple
 
@@ -17,6 +18,8 @@ OF_XDIST = frozenset(("-n", "--numprocesses", "--maxprocesses", "--dist", "--max
 REFUSED = {"usepdb": "--pdb", "trace": "--trace", "stepwise": "--stepwise", "stepwise_skip": "--stepwise-skip",
            "stepwise_reset": "--stepwise-reset", "looponfail": "--looponfail", "setuponly": "--setup-only",
            "setupplan": "--setup-plan"}
+# The options of pytest-cov and pytest-xdist, which need not be installed here.
+TOLERATED = re.compile("|".join(("--(no-)?cov(-.+)?|-d|--(tx|maxschedchunk|(no-)?loadscope-reorder)", *OF_XDIST)))
 OWN_NAMES = ("testmesh", "testmesh.plugin")
 
 
@@ -66,6 +69,7 @@ class Command:
         self.local = (grouped | LOCAL | OF_XDIST) - {"--full-trace", "--allure-no-capture"}
         self.settings: list[Word] = []  # of `addopts`, which the mesh reads itself
         self.typed: list[Word] = []     # with those of PYTEST_ADDOPTS
+        self.hidden: list[Word] = []    # those of `typed` that reach the mesh as secrets (addopts.py)
 
     def tolerate_settings(self) -> str | None:
         """Settings may speak of packages that only the mesh installs. There they are checked. Names the first lack."""
@@ -80,10 +84,14 @@ class Command:
             lacks.append("required plugins are missing here: " + str(error).partition(": ")[2])
         return next(iter(lacks), None)
 
-    def name_unknown(self) -> str | None:
-        """After read(): names the first option that belongs to no local plugin."""
-        return next((f"the option {word.name} is unknown here" for word in self.settings + self.typed
-                     if not word.is_known and not word.name.startswith("--mesh")), None)
+    def list_unknown(self) -> list[str]:
+        """After read(): the options that belong to no local plugin."""
+        return [word.name for word in self.settings + self.typed
+                if not word.is_known and not word.name.startswith("--mesh")]
+
+    def read_addopts(self, text: str) -> list[Word]:
+        """After read(): the items of `typed` that come from this value of PYTEST_ADDOPTS, and are for the mesh."""
+        return without(self.typed[:len(list(self._split(shlex.split(text))))], self._is_local)
 
     def read(self) -> list[str]:
         """Returns the words for the pytest here: without the options of plugins that it lacks."""
@@ -140,6 +148,7 @@ class Command:
         option = self.config.option
         plugins = [name.strip() for name in os.environ.get("PYTEST_PLUGINS", "").split(",") if name.strip()]
         words = without((*(Word("-p", "", [name]) for name in plugins), *self.typed), self._is_local)
+        words = without(words, lambda word: any(word is hidden for hidden in self.hidden))
         if any(word.name.startswith("--mesh") for word in self.settings):
             kept = [text for word in without(self.settings, self._is_local) for text in word.spell()]
             words.append(Word("-o", "", ["addopts=" + shlex.join(kept)]))

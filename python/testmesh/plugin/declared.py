@@ -123,7 +123,8 @@ def is_built_only_on_mesh(top: Path) -> bool:
 
 def find_offer(top: Path, names_service: bool) -> Offer:
     folders = [top, *(path for path in path_dependencies(top) if path.is_dir() and not path.is_relative_to(top))]
-    files = [relative(folder / name, top) for folder in folders for name in tree.list_files(str(folder))]
+    files = [relative(folder / name, top) for folder in folders
+             for name, (status, _) in tree.list_files(str(folder)).items() if status is not tree.Status.IGNORED]
 
     def text_of(pattern: re.Pattern[str]) -> str:
         return "\n".join(read_text(top / name) for name in files if pattern.search(name))

@@ -7,12 +7,13 @@ import functools
 import http.client
 import json
 import time
+import unicodedata
 import urllib.parse
 from typing import IO, Any, Callable, Iterator, NamedTuple
 
 import pytest
 
-from testmesh.plugin import base, mode, tree
+from testmesh.plugin import base, listing, mode, tree
 from testmesh.plugin.ahead import Ahead
 from testmesh.plugin.client import AWAY_S, ROOM_S, Busy, Form, Node, NoNode, Refused
 from testmesh.plugin.early import Early
@@ -60,11 +61,11 @@ class Progress:
             self.reporter.rewrite("", erase=True)
             self.reporter.rewrite("")
 
-    def alert(self, text: str) -> None:
+    def alert(self, text: str, is_failure: bool = True) -> None:
         """A line that stays, at every verbosity."""
         self._erase()
         if self.reporter:
-            self.reporter.write_line("mesh: " + text, red=True)
+            self.reporter.write_line("mesh: " + text, red=is_failure)
             self.reporter.flush()
 
     def end(self, text: str) -> None:
@@ -86,6 +87,11 @@ def failures(projects: dict[str, Any]) -> int:
     return sum((project.get("failed") or 0) + (project.get("errors") or 0) for project in projects.values())
 
 
+def lacks_exact(error: Refused) -> bool:
+    """Whether the node has a release before 0.3.0."""
+    return error.code == "bad-option" and 'unknown option "exact"' in str(error)
+
+
 class Evaluation:
     def __init__(self, config: pytest.Config, node: Node, files: dict[str, str], secrets: dict[str, str]) -> None:
         self.node, self.files = node, files
@@ -96,6 +102,8 @@ class Evaluation:
         self.memory = Memory(config)
         self.patterns = [pattern.rpartition("/")[2] for pattern in config.getini("python_files")]
         self.id = ""
+        self.tree: str | None = None  # the node's digest of the files; older nodes report none
+        self.has_sent_all = False
         self.cancelled = ""  # the last id that cancel() was called for
         self.ahead = Ahead(node)
         config.add_cleanup(self.ahead.close)
@@ -115,11 +123,51 @@ class Evaluation:
         first = "" if failed is None else self._choose_first(failed)
         if first:
             options = {**options, "variables": {**options.get("variables", {}), FIRST: first}}
-        self.id = (self._send_changes(options, self.memory.change())
-                   or self._send_changes(options, self._change_of_namesake()) or self._send_all(options))
+        try:
+            self._send_exact({**options, "exact": True})
+        except Refused as error:
+            if not lacks_exact(error):
+                raise
+            self._send_least(options)
+
+    def _send_exact(self, options: dict[str, Any]) -> None:
+        """Raises MeshFault if the mesh has other files even after it got all of them."""
+        self._send_least(options)
+        if self._has_same_tree():
+            return
+        self.cancel()
+        self.memory.keep(None)
+        with tree.pack(self.files) as archive:
+            self.memory.files = listing.read_zip(archive)  # a file that keeps changing is no fault of the mesh
+            self._send("/evaluation", json.dumps(options), archive, **self.naming)
+        if not self._has_same_tree():
+            self.cancel()
+            stored = base.read(self.node, self.id)
+            change = stored.change(self.memory.files) if stored else None
+            paths = mode.listed(change.changed + change.removed) if change else ""
+            raise MeshFault(f"its files differ from the ones that were sent: {paths or 'no listing shows where'}")
+
+    def _has_same_tree(self) -> bool:
+        return not self.tree or self.tree == listing.digest(self.memory.files)
+
+    def remember(self, document: dict[str, Any]) -> None:
+        """Makes this evaluation the base of the next, unless an older node may have dropped or renamed a file."""
+        is_same = self.tree or (not document.get("ignored") and unicodedata.is_normalized("NFC", "/".join(self.files)))
+        self.memory.keep(self.id if document.get("projects") and is_same else None)
+
+    def _send_least(self, options: dict[str, Any]) -> None:
+        if not (self._send_changes(options, self.memory.change())
+                or self._send_changes(options, self._change_of_namesake())):
+            self._send_all(options)
 
     def _change_of_namesake(self) -> Change | None:
-        return self.namesake.change(self.files, self.memory.files) if self.namesake else None
+        """None if more than half of the bytes differ."""
+        if not self.namesake:
+            return None
+        rows = self.memory.files
+        change = self.namesake.change(rows)
+        is_small = 2 * sum(rows[name][1] for name in change.changed) <= sum(row[1] for row in rows.values())
+        return change if is_small else None
 
     def _choose_first(self, failed: list[str]) -> str:
         """The files that are most likely to fail, as many as the mesh takes."""
@@ -132,45 +180,53 @@ class Evaluation:
                 text += path + ":"
         return text[:-1]
 
-    def _send_all(self, options: dict[str, Any]) -> str:
+    def _send_all(self, options: dict[str, Any]) -> None:
+        self.has_sent_all = True
         self.progress.show(f"sending {len(self.files)} files")
         if made := self.ahead.finish(self.files, {"options": json.dumps(options), **self.secrets, **self.naming}):
-            return made
+            self._take_response(made)
+            return
         with tree.pack(self.files) as archive:
-            return self._send("/evaluation", json.dumps(options), archive, **self.naming)
+            self._send("/evaluation", json.dumps(options), archive, **self.naming)
 
-    def _send_changes(self, options: dict[str, Any], change: Change | None) -> str | None:
-        """The mesh has the files of an earlier run. None: not any more, or too much is new."""
+    def _send_changes(self, options: dict[str, Any], change: Change | None) -> bool:
+        """The mesh has the files of an earlier run. False: not any more, or too much is new."""
         if not change:
-            return None
+            return False
         request: dict[str, Any] = {"options": options}
         files = change.changed
         if (change.removed or not change.is_rerun) and not files:  # an archive has at least one
-            files = [min(self.memory.files, key=lambda path: self.memory.files[path][0])]
+            files = [min(self.memory.files, key=lambda path: self.memory.files[path][1])]
         if not change.is_rerun:
             request = {**options, "changes": {"of": change.evaluation, "removed": change.removed}}
         elif files:
             request["changes"] = {"removed": change.removed}
         text = json.dumps(request)
         if len(text.encode()) > JSON_MAX:
-            return None
+            return False
         self.progress.show(f"sending {len(change.changed)} of {len(self.files)} files")
         archive = tree.pack({name: self.files[name] for name in files}) if files else None
         try:
-            if not change.is_rerun:
-                return self._send("/evaluation", text, archive, **self.naming)
-            return self._send(f"/evaluation/{change.evaluation}/rerun", text, archive)
+            if change.is_rerun:
+                self._send(f"/evaluation/{change.evaluation}/rerun", text, archive)
+            else:
+                self._send("/evaluation", text, archive, **self.naming)
+            return True
         except Refused as error:
-            if error.status >= SERVER_ERROR or (change.is_rerun and mode.by_refusal(error.code, str(error))):
+            is_older = lacks_exact(error) or (change.is_rerun and mode.by_refusal(error.code, str(error)))
+            if error.status >= SERVER_ERROR or is_older:
                 raise
-            return None  # the whole is sent, and what is wrong with it is told of that
+            return False  # the whole is sent, and what is wrong with it is told of that
         finally:
             if archive:
                 archive.close()
 
-    def _send(self, path: str, options: str, archive: IO[bytes] | None, **fields: str) -> str:
+    def _send(self, path: str, options: str, archive: IO[bytes] | None, **fields: str) -> None:
         form = Form({"options": options, **self.secrets, **fields}, archive, tree.ZIP_NAME)
-        return str(self.node.insist("POST", path, form, self.progress.show)["id"])
+        self._take_response(self.node.insist("POST", path, form, self.progress.show))
+
+    def _take_response(self, response: dict[str, Any]) -> None:
+        self.id, self.tree = str(response["id"]), response.get("tree")
 
     def follow(self, enough: int, early: Early, waits: bool) -> bool:
         """Until its end, or until so many tests have failed; 0: any number may. With `waits` only results count.

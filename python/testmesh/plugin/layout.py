@@ -13,7 +13,9 @@ import pytest
 
 from testmesh.plugin import sensitive, tree
 from testmesh.plugin.command import Word
-from testmesh.plugin.paths import join, relative
+from testmesh.plugin.paths import NOT_ON_MESH, join, relative
+from testmesh.plugin.tree import BUILD_FILES
+from testmesh.plugin.unignored import Selection
 
 if sys.version_info >= (3, 11):
     import tomllib
@@ -22,7 +24,6 @@ else:
 
 PROJECT = "/work/project"  # as the tests see it
 OUTSIDE = ".testmesh-outside"  # ../../lib is sent as OUTSIDE/_/_/lib (runner/describe/describe_local.py)
-BUILD_FILES = ("pyproject.toml", "setup.py", "setup.cfg")
 TEST_FOLDERS = ("tests", "test", "testing")
 PATH_LINE = re.compile(r"^\s*(?:(?:-e|--editable)[ =]*)?(?:file:)?(\.\./[^\s\[;#]*)", re.M)
 NO_PATHS = ("-k", "-m", "-p", "-o", "-W", "--deselect")
@@ -95,31 +96,52 @@ def expand(top: Path, pattern: str) -> Iterator[Path]:
                 yield file
 
 
+def local_name(name: str) -> str:
+    """Reverses Layout.place() for a message: the result is relative to the top."""
+    return re.sub(f"^{re.escape(OUTSIDE)}/((?:_/)*)", lambda found: found[1].replace("_", ".."), name)
+
+
 class Layout:
     def __init__(self, config: pytest.Config) -> None:
         self.root, self.here = config.rootpath, config.invocation_params.dir
         self.top = find_top(self.root, self.here)
         self.start = self.here if self.here.is_relative_to(self.top) else self.root  # of pytest on the mesh
         self.known_id: Callable[[str], str | None] = lambda name: None  # of a test that was collected here
-        self.notes = [] if self.top == self.root else [f"the project is {self.top}, above the rootdir"]
-        self.files = tree.gather(str(self.top), self.notes)  # by their names on the mesh
-        if not self.files:
-            raise pytest.UsageError(f"--mesh: {self.top} has no files")
-        self._add_dependencies()
+        self.notes: list[str] = []
+        self.details = [] if self.top == self.root else [f"the project is {self.top}, above the rootdir"]
+        self.files: dict[str, str] = {}  # the paths to send; all names here are those on the mesh
+        self.untracked: dict[str, tree.Status] = {}  # of the files that are sent unasked
+        self.withheld: set[str] = set()  # unless they are in `files`
+        self.misnamed: set[str] = set()  # files that are not sent, because no node can store their names
+        self._add_project(self.top)
         self.folders = [self.top]  # and, in mirror mode, those of the import path
         self.included = self._include(config.option.mesh_include)
-        self.files.update(self.included)
+        self.add_files(self.top, self.included)
+        if not self.files:
+            raise pytest.UsageError(f"--mesh: {self.top} has no files")
         if config.inipath and self.name(config.inipath) not in self.files:
-            raise pytest.UsageError(f"--mesh: {config.inipath} is not among the files of {self.top} that are sent")
+            raise pytest.UsageError(f"--mesh: {config.inipath} is not among the files of {self.top} that are sent; "
+                                    "--mesh-include sends more")
 
-    def _add_dependencies(self) -> None:
+    def _add_project(self, folder: Path) -> None:
+        selection = Selection(folder)
+        for name in selection.links:
+            if os.path.isdir(folder / name) and not os.path.exists(folder / name / "pyvenv.cfg"):
+                raise pytest.UsageError(f"--mesh: the link {folder / name} leads to a folder outside of {folder} or by "
+                                        "an absolute path; replace it, or have git ignore it")
+            self.details.append(f"the link {name} leads out of the project: "
+                                + ("the file that it names is sent" if name in selection.files else "it is not sent"))
+        self.add_selection(folder, selection)
+
+    def add_dependencies(self) -> None:
+        """For detect mode. In mirror mode, the import path decides on the folders outside."""
         folders = [self.top]
         for folder in folders:  # which grows by the dependencies of each
             folders += [found for found in dict.fromkeys(path_dependencies(folder))
                         if found not in folders and found.is_dir()]
         for folder in folders:
             if not folder.is_relative_to(self.top):
-                self.add_files(folder, tree.gather(str(folder), self.notes))
+                self._add_project(folder)
 
     def _include(self, patterns: list[str]) -> dict[str, str]:
         included = {}
@@ -133,7 +155,15 @@ class Layout:
     def add_files(self, folder: Path, files: dict[str, str]) -> None:
         """The names in `files` are relative to the folder."""
         prefix = self.prefix(folder)
-        self.files.update({prefix + name: path for name, path in files.items()})
+        named = {prefix + name: path for name, path in files.items()}
+        self.misnamed.update(filter(NOT_ON_MESH.search, named))
+        self.files.update({name: path for name, path in named.items() if name not in self.misnamed})
+
+    def add_selection(self, folder: Path, selection: Selection) -> None:
+        prefix = self.prefix(folder)
+        self.add_files(folder, selection.files)
+        self.untracked.update({prefix + name: status for name, status in selection.untracked.items()})
+        self.withheld.update(prefix + name for name in selection.withheld)
 
     def add_folder(self, path: Path) -> None:
         """Registers a folder or a module of the import path. mirror/files.py chooses its files."""

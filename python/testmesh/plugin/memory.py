@@ -2,20 +2,20 @@
 
 from __future__ import annotations
 
-import hashlib
 import json
 import os
-import stat
 import time
 from typing import Any, NamedTuple
 
 import pytest
 
+from testmesh.plugin import listing
+
 KEY = "testmesh/sent"
 SETTLED_NS = 2_000_000_000  # a file that changed just now may change again without a new time
 JSON_MAX = 16000            # that the node takes about a change
 
-Row = list[Any]  # size, time, inode, mode, digest
+Row = list[Any]  # the three items of a listing.Entry, and the stamp() of a settled file
 
 
 class Change(NamedTuple):
@@ -25,15 +25,14 @@ class Change(NamedTuple):
     is_rerun: bool = True  # False: the new evaluation takes only files from the earlier one
 
 
-def digest(path: str, mode: int) -> str:
-    state = hashlib.blake2b(digest_size=32)
-    if stat.S_ISLNK(mode):
-        state.update(os.fsencode(os.readlink(path)))
-        return state.hexdigest()
-    with open(path, "rb") as file:
-        for piece in iter(lambda: file.read(1 << 18), b""):
-            state.update(piece)
-    return state.hexdigest()
+def stamp(found: os.stat_result) -> list[int]:
+    """A program can restore the size and the mtime of a file, but not its ctime."""
+    return [found.st_size, found.st_mtime_ns, found.st_ctime_ns, found.st_ino, found.st_mode]
+
+
+def is_settled(found: os.stat_result, now_ns: int) -> bool:
+    """Whether any change after `now_ns` will change the stamp."""
+    return now_ns - max(found.st_mtime_ns, found.st_ctime_ns) > SETTLED_NS
 
 
 class Memory:
@@ -44,23 +43,23 @@ class Memory:
         self.files: dict[str, Row] = {}
 
     def look(self, files: dict[str, str]) -> None:
-        """Reads the files that are not as they were by size, time and inode."""
+        """Reads only the files whose stamp is new."""
         known = self.before.get("files", {})
         now = time.time_ns()
-        for path, whole in files.items():
-            found = os.lstat(whole)
-            facts = [found.st_size, found.st_mtime_ns, found.st_ino, found.st_mode]
-            row = known.get(path)
-            same = row and row[:4] == facts
-            facts[1] = facts[1] if now - found.st_mtime_ns > SETTLED_NS else 0
-            self.files[path] = [*facts, row[4] if same else digest(whole, found.st_mode)]
+        self.files = {}
+        for name, path in files.items():
+            found = os.lstat(path)
+            row = known.get(name)
+            if not row or row[3:] != stamp(found):
+                row = listing.read_file(path) + (stamp(found) if is_settled(found, now) else [])
+            self.files[name] = row
 
     def change(self) -> Change | None:
         """The changes since the last run; None if that run is not known."""
         known = self.before.get("files")
         if not known or not self.before.get("evaluation"):
             return None
-        changed = [path for path, row in self.files.items() if path not in known or known[path][3:] != row[3:]]
+        changed = [path for path, row in self.files.items() if path not in known or known[path][:3] != row[:3]]
         return Change(self.before["evaluation"], changed, [path for path in known if path not in self.files])
 
     def keep(self, evaluation: str | None) -> None:

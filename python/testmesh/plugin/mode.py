@@ -40,9 +40,9 @@ def normalise(name: str) -> str:
     return re.sub(r"[-_.]+", "-", name).lower()
 
 
-def listed(names: Iterable[str]) -> str:
+def listed(names: Iterable[str], most: int = NAMES_MAX) -> str:
     ordered = sorted(names)
-    return ", ".join(ordered[:NAMES_MAX]) + (f" and {len(ordered) - NAMES_MAX} more" if ordered[NAMES_MAX:] else "")
+    return ", ".join(ordered[:most]) + (f" and {len(ordered) - most} more" if ordered[most:] else "")
 
 
 def by_options(option: Any, python: str) -> str | None:

@@ -12,12 +12,13 @@ from pathlib import Path
 import pytest
 
 from testmesh.plugin.declared import ANY_LIST, read_text
-from testmesh.plugin.layout import BUILD_FILES, Layout, path_dependencies
+from testmesh.plugin.layout import Layout, path_dependencies
 from testmesh.plugin.mirror import markers
 from testmesh.plugin.mirror.import_path import is_site
 from testmesh.plugin.mirror.installed import Origin, Package, find_packages
 from testmesh.plugin.mirror.rejected import DIFFERENT, Rejected
 from testmesh.plugin.mode import normalise
+from testmesh.plugin.tree import BUILD_FILES
 
 NAME = r"(\w[\w.-]*)"
 STATED = re.compile(rf"""\bname\s*=\s*["']?{NAME}""")

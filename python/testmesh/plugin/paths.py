@@ -16,6 +16,12 @@ Local = TypeVar("Local", bound=PurePath)
 # A drive or a stream, a wildcard, a name that loses its last character, or a device.
 NOT_ON_WINDOWS = re.compile(r'.*([<>:"|?*\x00-\x1f].*|[. ])|(CON|PRN|AUX|NUL|CON(IN|OUT)\$|(COM|LPT)[0-9¹²³]) *(\..*)?',
                             re.I | re.S)
+# Bytes that are not UTF-8, control characters, a backslash, or a drive letter (runner/intake/name.c).
+NOT_ON_MESH = re.compile(r"[\ud800-\udfff\x00-\x1f\x7f-\x9f\\]|\A[A-Za-z]:")
+
+
+def printable(name: str) -> str:
+    return repr(name.encode(errors="surrogateescape"))[1:] if not name.isprintable() else name
 
 
 def join(folder: Local, word: str) -> Local:

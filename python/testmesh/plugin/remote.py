@@ -8,7 +8,7 @@ from typing import Any, Callable
 
 import pytest
 
-from testmesh.plugin import request, returned, signals, verdict
+from testmesh.plugin import addopts, notices, printed, request, returned, signals, verdict
 from testmesh.plugin.choice import Choice
 from testmesh.plugin.client import Node
 from testmesh.plugin.command import Command
@@ -16,6 +16,7 @@ from testmesh.plugin.early import Early, is_failure
 from testmesh.plugin.evaluation import Evaluation, Results
 from testmesh.plugin.journals import Journals
 from testmesh.plugin.layout import PROJECT, Layout
+from testmesh.plugin.mode import listed
 from testmesh.plugin.reports import Translator
 from testmesh.plugin.summary import Summary
 from testmesh.plugin.verdict import Fault, Record
@@ -32,6 +33,9 @@ class Remote:
         self.stops_itself = request.is_as_pytest(config) and not choice.failed  # the mesh's pytest applies --maxfail
         self.options: dict[str, Any] = {}  # override those of request.make_options()
         self.secrets = request.read_secrets(config.option.mesh_env)
+        added = command.read_addopts(node.environ.get(addopts.VARIABLE, ""))
+        command.hidden, carriers = addopts.split(added, self.secrets, node.environ)
+        self.secrets.update(carriers)
         self.translator = Translator(PROJECT, str(self.layout.top), self.layout.files)
         self.evaluation = Evaluation(config, node, self.layout.files, self.secrets)
         self.early = Early(config, self.layout, choice, self.translator, self.evaluation.progress.alert)
@@ -44,6 +48,7 @@ class Remote:
         self.faults: list[Fault] = []
         self.is_cut_short = False  # files were cancelled
         self.coverage_report = ""
+        self.printed: dict[str, str] = {}  # uncaptured output, by module
 
     def make_options(self) -> dict[str, Any]:
         options = {**request.make_options(self.config, self.command, self.layout, self.stops_itself), **self.options}
@@ -56,13 +61,18 @@ class Remote:
         """After a KeyboardInterrupt, `results` has the tests that had ended. `waits`: no early failure stops it."""
         layout, choice, evaluation, options = self.layout, self.choice, self.evaluation, self.make_options()
         self.summary.notes += layout.notes
+        self.summary.details += layout.details
+        notices.warn_of_names(layout, self.summary)
         if self.secrets and not self.node.is_private:
-            self.summary.notes.append(f"warning: the values of --mesh-env went to {self.node.name} without TLS")
+            source = addopts.VARIABLE if not self.config.option.mesh_env else "--mesh-env"
+            self.summary.notes.append(f"warning: the values of {source} went to {self.node.name} without TLS")
         self.early.forget()
         paths = [layout.name(layout.root / path) for path in choice.paths()]
         is_narrowed = paths and all(path in layout.files for path in paths)
         failed = sorted({layout.name(layout.root / nodeid.partition("::")[0]) for nodeid in choice.before})
         keeps_order = options.get("dist") == "no" or self.early.is_independent is False
+        if printed.is_asked_for(self.config) and not self.node.sent:
+            evaluation.progress.alert("the output of the tests arrives with the report", is_failure=False)
         evaluation.submit({**options, "paths": paths} if is_narrowed else options, None if keeps_order else failed)
         enough = 0 if choice.failed or request.is_as_pytest(self.config) else self.config.getoption("maxfail", 0)
         try:
@@ -86,7 +96,9 @@ class Remote:
         that were cancelled."""
         evaluation, layout = self.evaluation, self.layout
         document, tests, warned = evaluation.fetch()
-        evaluation.memory.keep(evaluation.id if document.get("projects") and not document.get("ignored") else None)
+        evaluation.remember(document)
+        if not evaluation.tree and (dropped := [row["path"] for row in document.get("ignored", ()) if row["path"]]):
+            self.summary.warn(f"a node of an older release has dropped {listed(dropped)}")
         self.check(document)
         modules = verdict.modules(document)
         ran = {path for path, module in modules.items() if module.get("outcome") != "cancelled"}
@@ -105,6 +117,10 @@ class Remote:
     def _note_results(self) -> None:
         document, tests, warned = self.results
         self.summary.notes += verdict.notes(document, tests, bool(self.config.option.mesh_python))
+        self.summary.details += verdict.details(document)
+        if verdict.has_breakpoint(tests, self.faults):
+            self.summary.notes.append("a breakpoint() has no terminal on the mesh; to run the tests here, add --pdb "
+                                      "or leave out --mesh")
         self.summary.faults += self.faults
         for record in warned:
             if "test" in record:
@@ -112,13 +128,13 @@ class Remote:
 
     def finish(self) -> None:
         """Takes the notes, faults, files and coverage data of the last evaluation."""
-        config, evaluation, notes = self.config, self.evaluation, self.summary.notes
+        config, evaluation = self.config, self.evaluation
         document, options = self.results.document, self.make_options()
         self._note_results()
-        notes += [] if "dist" in options else evaluation.suggestions(document, self.layout.local_id)
+        self.summary.details += [] if "dist" in options else evaluation.suggestions(document, self.layout.local_id)
         self._take_returned(returned.Returned(self.layout, evaluation.zips(document)), options)
-        if config.getoption("capture", None) in ("no", "tee-sys") or config.getoption("log_cli_level", None):
-            notes.append(f"the tests printed on the mesh; see: testmesh logs {evaluation.id} project MODULE")
+        if printed.is_asked_for(config):
+            self.printed = printed.fetch(self.node, evaluation.id, document)
         kilobytes = (self.node.sent + self.node.heard) / 1000
         evaluation.progress.end(
             f"evaluation {evaluation.id} took {time.monotonic() - self.begin:.1f} s and {kilobytes:.1f} kB")

@@ -6,15 +6,15 @@ import contextlib
 import os
 import sys
 from collections import Counter
-from typing import Any, Generator, Iterator
+from typing import Any, Collection, Generator, Iterator
 
 import pytest
 
-from testmesh.plugin import environ, mode, namesakes, verdict, write_line
+from testmesh.plugin import environ, mode, namesakes, notices, verdict, write_line
 from testmesh.plugin.attempt import Attempt, withdraw_collection
 from testmesh.plugin.choice import Choice
 from testmesh.plugin.client import Node, NoNode, Refused
-from testmesh.plugin.command import Command
+from testmesh.plugin.command import TOLERATED, Command
 from testmesh.plugin.detect import Detect
 from testmesh.plugin.evaluation import SERVER_ERROR, MeshFault
 from testmesh.plugin.mirror.run import Mirror
@@ -65,6 +65,9 @@ class MeshRun:
         self.mirror: Mirror | None = None
         self.detect: Detect | None = None
         self.remote: Remote | None = None
+        self.session: pytest.Session | None = None
+        self.mistyped: list[str] = []  # unknown options that no missing package explains
+        self.earlier: Collection[str] | None = None  # the files of the run before
         self._fall_back(mode.by_options(config.known_args_namespace, PYTHON))
         if not self.reason:
             environ.apply(config)
@@ -80,10 +83,22 @@ class MeshRun:
         if self.attempt and self.attempt.rescue(loaded):
             plugins._noconftest = True
         args[:] = self.command.read()
-        self._fall_back(self.command.name_unknown())
+        self._judge_unknown(self.command.list_unknown())
         plugins.register(self, "mesh-run")
         if self.mirror:
             plugins.register(self.attempt, "mesh-attempt")
+
+    def _judge_unknown(self, names: list[str]) -> None:
+        """After a fallback, the plugin or the conftest.py that has an option may not be loaded."""
+        if names and self.attempt and not self.reason:
+            self.mistyped = [] if self.attempt.absent else [name for name in names if not TOLERATED.fullmatch(name)]
+            self._fall_back(f"the option {names[0]} is unknown here")
+
+    def _make_remote(self, choice: Choice) -> Remote:
+        remote = Remote(self.config, self.node, self.command, choice, self.summary)
+        if self.earlier is None:  # a fallback may follow an upload
+            self.earlier = remote.evaluation.memory.before.get("files", ())
+        return remote
 
     def _fall_back(self, reason: str | None) -> None:
         """Leaves mirror mode if there is a reason. It is called in hook wrappers, which must not raise."""
@@ -93,6 +108,9 @@ class MeshRun:
 
     @pytest.hookimpl(hookwrapper=True, tryfirst=True)
     def pytest_cmdline_main(self) -> Generator[None, Any, None]:
+        if self.mistyped:
+            raise pytest.UsageError(f"--mesh: unrecognized arguments: {' '.join(self.mistyped)}; "
+                                    "for a plugin that only the mesh installs, add --mesh-mode=detect")
         option = self.config.option
         if hasattr(option, "numprocesses"):  # of pytest-xdist
             option.numprocesses, option.dist, option.tx = None, "no", []
@@ -104,12 +122,13 @@ class MeshRun:
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_collection(self, session: pytest.Session) -> bool | None:
+        self.session = session
         if not self.mirror:
             self._collect_on_mesh(session)
             return True
         choice = Choice(self.config)
         choice.failed.clear()  # pytest applies --lf itself
-        self.remote = Remote(self.config, self.node, self.command, choice, self.summary)
+        self.remote = self._make_remote(choice)
         self.remote.options.update(python=PYTHON, prefer_python=None)
         self.mirror.begin(self.remote)
         return None
@@ -121,7 +140,8 @@ class MeshRun:
         if self.is_forced:
             raise pytest.UsageError(f"--mesh-mode=mirror is not possible, because {self.reason}")
         self.summary.mode = f"detect mode, because {self.reason}"
-        self.remote = Remote(self.config, self.node, self.command, Choice(self.config), self.summary)
+        self.remote = self._make_remote(Choice(self.config))
+        self.remote.layout.add_dependencies()
         is_chosen = bool(mode.by_options(self.config.known_args_namespace, PYTHON))
         for warning in namesakes.check(self.config, self.remote.layout, is_chosen):
             self.summary.warn(warning)
@@ -189,6 +209,9 @@ class MeshRun:
 
     @pytest.hookimpl(hookwrapper=True, tryfirst=True)
     def pytest_terminal_summary(self, terminalreporter: Any) -> Generator[None, Any, None]:
+        for module, text in self.remote.printed.items() if self.remote else ():
+            terminalreporter.write_sep("-", f"output of {module}")
+            terminalreporter.write_line(self._localise(text))
         yield
         if self.remote and self.remote.coverage_report:
             terminalreporter.write_sep("-", "coverage")
@@ -198,21 +221,25 @@ class MeshRun:
     def pytest_unconfigure(self) -> Generator[None, Any, None]:
         """Last of all, and also without a summary: the line of totals does not show a fault."""
         yield
+        self.summary.has_failed = bool(self.session and self.session.exitstatus)
+        if self.remote and self.node.sent:
+            earlier = () if self.remote.evaluation.has_sent_all else self.earlier or ()
+            notices.name_files(self.remote.layout, earlier, self.summary)
         if self.remote:
             self.summary.notes += self.remote.last_notes()
         if self.mirror and self.remote:
             self._sum_up_mirror(self.mirror, self.remote)
-        for text, marks in self.summary.lines():
+        for text, marks in self.summary.lines(is_quiet=self.config.getoption("verbose", 0) < 0):
             write_line(self.config, self._localise(text), **marks)
 
     def _sum_up_mirror(self, mirror: Mirror, remote: Remote) -> None:
         assert self.attempt
         summary, absent = self.summary, self.attempt.absent
         summary.mode = "mirror mode, " + ("because --mesh-mode=mirror is given" if self.is_forced else "the default")
-        if remote.replayed and hasattr(os, "geteuid") and os.geteuid() == 0:
+        if remote.reported and hasattr(os, "geteuid") and os.geteuid() == 0:
             summary.notes.append("you are root here but not on the mesh, so tests of permissions may end differently")
         if absent:
-            summary.notes.append(f"declared, but installed neither here nor on the mesh: {mode.listed(absent)}")
+            summary.details.append(f"declared, but installed neither here nor on the mesh: {mode.listed(absent)}")
         mirror.proof.nodes = len(verdict.nodes(remote.results.document))
         summary.proof = str(mirror.proof)
 

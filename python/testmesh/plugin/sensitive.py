@@ -8,7 +8,8 @@ from __future__ import annotations
 import re
 
 STORE = re.compile(r"\.env(rc|[._-].*)?|.*\.env|\.?(secrets?|credentials?)(\..*)?|local_settings\.py|settings_local\.py"
-                   r"|\.(netrc|pypirc|npmrc|pgpass|git-credentials|ssh|aws|gnupg|kube)|id_(rsa|dsa|ecdsa|ed25519)",
+                   r"|\.(netrc|pypirc|npmrc|pgpass|git-credentials|ssh|aws|gnupg|kube)|id_(rsa|dsa|ecdsa|ed25519)"
+                   r"|\.terraform|.*\.(pem|key|p8|p12|pfx|ppk|jks|keystore|tfstate(\..*)?|tfvars(\.json)?)",
                    re.I | re.S)
 TEMPLATES = (".example", ".sample", ".template")
 IN_ANY_FILE = re.compile(r"setting|secret|credential", re.I)

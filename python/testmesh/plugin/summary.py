@@ -11,6 +11,8 @@ class Summary:
     def __init__(self, is_strict: bool) -> None:
         self.is_strict = is_strict  # mirror mode is forced
         self.mode = ""
+        self.has_failed = False  # pytest ends with another exit code than 0
+        self.details: list[str] = []  # notes that -q leaves out of a run without trouble
         self.notes: list[str] = []
         self.warnings: list[str] = []
         self.faults: list[Fault] = []
@@ -23,11 +25,12 @@ class Summary:
         else:
             self.warnings.append("warning: " + text)
 
-    def lines(self) -> Iterator[tuple[str, dict[str, bool]]]:
+    def lines(self, is_quiet: bool) -> Iterator[tuple[str, dict[str, bool]]]:
         """Yields each line with its colours."""
-        if self.mode:
+        is_brief = is_quiet and not (self.has_failed or self.warnings or self.faults)
+        if self.mode and not (is_brief and self.proof):
             yield "mesh: " + self.mode, {}
-        for note in dict.fromkeys(self.notes + self.warnings):
+        for note in dict.fromkeys(([] if is_brief else self.details) + self.notes + self.warnings):
             yield "mesh: " + note, {"yellow": True}
         for fault in dict.fromkeys(self.faults):
             if fault.detail.strip():

@@ -1,26 +1,33 @@
-"""Which files are sent: what git has or would take, else what the program's own client packs (cli/pack.c)."""
+"""Lists the files of a folder, and packs files. unignored.py chooses the ones that are sent."""
 
 from __future__ import annotations
 
+import enum
 import os
 import stat
 import subprocess
 import tempfile
 import zipfile
-from pathlib import PurePath
+from pathlib import Path
 from typing import IO, Iterable, Iterator
 
-import pytest
-
-from testmesh.plugin.paths import leaves
+from testmesh.plugin import gitignore
 
 # As in proto/base/folders.c and cli/skip.c; tests/it/test_skip.py compares them.
 FOLDERS = frozenset((".git", ".hg", ".svn", ".bzr", "__pycache__", ".tox", ".nox", ".pytest_cache", ".mypy_cache",
                      ".ruff_cache", ".hypothesis", ".ipynb_checkpoints", ".eggs", "node_modules", "__MACOSX"))
 FILES = frozenset((".DS_Store", "Thumbs.db", ".git"))
+BUILD_FILES = ("pyproject.toml", "setup.py", "setup.cfg")
 BEGIN = (1980, 1, 1, 0, 0, 0)  # the first date that a zip can have: the same files give the same archive
 ZIP_NAME = "project.zip"
 UNIX = 3  # the only system whose modes and links the node reads in a zip
+
+
+class Status(enum.Enum):
+    TRACKED = enum.auto()
+    UNTRACKED = enum.auto()  # in a checkout, and not ignored
+    LOOSE = enum.auto()      # in no checkout
+    IGNORED = enum.auto()    # in no checkout, and named by a .gitignore
 
 
 def walk(root: str, folder: str = "") -> Iterator[str]:
@@ -50,49 +57,38 @@ def run_git(folder: str, *words: str) -> bytes | None:
     return done.stdout if done.returncode == 0 else None
 
 
-def ask_git(root: str) -> list[str] | None:
+def ask_git(root: str) -> dict[str, Status] | None:
     """The files that git tracks, and new ones that it does not ignore; None where there is no checkout."""
-    names = run_git(root, "ls-files", "-z", "--cached", "--others", "--exclude-standard")
-    return None if names is None else sorted({os.fsdecode(name) for name in names.split(b"\0") if name})
+    lines = run_git(root, "ls-files", "-z", "-t", "--cached", "--others", "--exclude-standard")
+    return None if lines is None else {line[2:]: Status.UNTRACKED if line[0] == "?" else Status.TRACKED
+                                       for line in os.fsdecode(lines).split("\0") if line}
 
 
-def list_files(root: str) -> dict[str, bool]:
-    """Says for each path, relative to `root`, whether it is a link. A nested repository, which git lists only as a
-    folder, is walked through."""
+def list_without_git(root: str) -> dict[str, Status]:
+    names = [name.replace(os.sep, "/") for name in walk(root)]
+    return {**dict.fromkeys(names, Status.LOOSE), **dict.fromkeys(gitignore.select(Path(root), names), Status.IGNORED)}
+
+
+def list_files(root: str) -> dict[str, tuple[Status, bool]]:
+    """Gives each name, relative to `root` and with slashes, its status and whether it is a link. A nested repository,
+    which git lists only as a folder, is walked through."""
     prefix = os.path.join(root, "")
-    paths: dict[str, bool] = {}
-    for path in ask_git(root) or walk(root):  # no checkout, or a folder that git ignores
+    files: dict[str, tuple[Status, bool]] = {}
+    for name, status in sorted((ask_git(root) or list_without_git(root)).items()):  # git may ignore the whole folder
         try:
-            kind = stat.S_IFMT(os.lstat(prefix + path).st_mode)
+            kind = stat.S_IFMT(os.lstat(prefix + name).st_mode)
         except OSError:
             continue  # deleted since git heard of it
         if kind == stat.S_IFDIR:
-            inner = path.rstrip("/")
-            paths.update({os.path.join(inner, below): is_link for below, is_link in list_files(prefix + path).items()})
+            files.update({f"{name.rstrip('/')}/{below}": facts for below, facts in list_files(prefix + name).items()})
         # Byte code may have the secrets of an ignored module.
-        elif kind in (stat.S_IFREG, stat.S_IFLNK) and "__pycache__" not in path.split("/"):
-            paths[path] = kind == stat.S_IFLNK
-    return paths
-
-
-def gather(root: str, notes: list[str]) -> dict[str, str]:
-    """The paths of the files to send, by their names. A link that would be broken on the mesh is followed."""
-    files = {}
-    prefix = os.path.join(root, "")
-    for name, is_link in list_files(root).items():
-        path = prefix + name
-        if is_link and leaves(PurePath(name), os.readlink(path)):
-            if os.path.isdir(path) and not os.path.exists(os.path.join(path, "pyvenv.cfg")):
-                raise pytest.UsageError(f"--mesh: the link {path} leads to a folder outside of {root} or by an "
-                                        "absolute path; replace it, or have git ignore it")
-            is_file = os.path.isfile(path)
-            notes.append(f"the link {name} leads out of the project: "
-                         + ("the file that it names is sent" if is_file else "it is not sent"))
-            if not is_file:
-                continue
-            path = os.path.realpath(path)
-        files[name.replace(os.sep, "/")] = path
+        elif kind in (stat.S_IFREG, stat.S_IFLNK) and "__pycache__" not in name.split("/"):
+            files[name] = status, kind == stat.S_IFLNK
     return files
+
+
+def read_link(path: str) -> bytes:
+    return os.fsencode(os.readlink(path).replace(os.sep, "/"))
 
 
 def mode_on_mesh(path: str) -> int:
@@ -120,7 +116,7 @@ def write_zip(file: IO[bytes], files: Iterable[tuple[str, str]]) -> None:
             entry.create_system, entry.external_attr = UNIX, mode << 16
             entry.compress_type = zipfile.ZIP_DEFLATED
             if stat.S_ISLNK(mode):
-                archive.writestr(entry, os.fsencode(os.readlink(whole).replace(os.sep, "/")))
+                archive.writestr(entry, read_link(whole))
                 continue
             entry.file_size = os.path.getsize(whole)
             with open(whole, "rb") as source, archive.open(entry, "w") as target:

@@ -68,9 +68,18 @@ def is_echo(record: Record, found: list[Fault]) -> bool:
         record.get("message") == fault.message and fault.code != pytest.ExitCode.INTERRUPTED for fault in found)
 
 
+def details(document: Record) -> list[str]:
+    return [note for project in document["projects"].values() for note in project.get("notes", ())]
+
+
+def has_breakpoint(tests: list[Record], found: list[Fault]) -> bool:
+    """A debugger on the mesh reads the end of its input, and quits."""
+    messages = [record.get("message") or "" for record in tests] + [fault.message for fault in found]
+    return any("BdbQuit" in message or "Quitting debugger" in message for message in messages)
+
+
 def notes(document: Record, tests: list[Record], is_python_named: bool) -> list[str]:
-    found = [note for project in document["projects"].values() for note in project.get("notes", ())]
-    found += [f"{record['test']} {LISTED[record['passes_only']]}" for record in tests if "passes_only" in record]
+    found = [f"{record['test']} {LISTED[record['passes_only']]}" for record in tests if "passes_only" in record]
     found += [project["message"] for project in document["projects"].values()
               if project.get("message") and not tests and not project.get("faults")]
     found += [f"warning: {each['why']}" for each in document.get("warnings", ()) if each["kind"] in CAVEATS]

@@ -93,7 +93,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct archive_limits limits = ARCHIVE_LIMITS_DEFAULT;
     struct archive archive;
     struct err err = ERR_INIT;
-    if (archive_walk(&archive, &source, &limits, &err)) {
+    if (archive_walk(&archive, &source, &limits, size % 2 == 0, &err)) {
         assert(err.code == ERR_UNPROCESSABLE && err.reason && archive.count == 0);
         return 0;
     }

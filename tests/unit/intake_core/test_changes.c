@@ -62,6 +62,14 @@ static void what_is_removed_goes_with_its_folder(void **unused)
     comes_to("a.py|b/c/d.py|b/e.py", "a.py", "b/c/d.py", "a.py|b/e.py");
 }
 
+static void a_removed_path_is_spelled_like_a_sent_one(void **unused)
+{
+    (void)unused;
+    comes_to("a.py|e\xcc\x81", "a.py", "e\xcc\x81", "a.py");
+    comes_to("a.py|b\\c", "a.py", "b\\c", "a.py");
+    comes_to("a.py|e\xcc\x81|\xc3\xa9", "a.py", "e\xcc\x81", "a.py|\xc3\xa9");
+}
+
 static void files_and_folders_take_each_others_place(void **unused)
 {
     (void)unused;
@@ -74,6 +82,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(what_was_not_sent_stays),
         cmocka_unit_test(what_is_removed_goes_with_its_folder),
+        cmocka_unit_test(a_removed_path_is_spelled_like_a_sent_one),
         cmocka_unit_test(files_and_folders_take_each_others_place),
     };
     return cmocka_run_group_tests_name("changes", tests, NULL, NULL);

@@ -45,6 +45,19 @@ static void a_folder_loses_its_commit_or_version(void **unused)
         expect_lineage(kept[i], "a.zip", kept[i]);
 }
 
+static void a_project_of_the_plugin_has_the_name_of_its_evaluation(void **unused)
+{
+    (void)unused;
+    struct doc_project project = {.name = "project", .source = "project.zip"};
+    struct doc_req req = {.name = "shop-1.2", .projects = &project, .project_count = 1};
+    for (unsigned flags = 0; flags < 4; flags++) {
+        req.is_lasting = flags & 1;
+        req.options.has_own_command = flags & 2;
+        owned_mem char *lineage = lineage_of(&(struct doc){.req = &req}, 0);
+        assert_string_equal(lineage, flags == 3 ? "shop" : "project");
+    }
+}
+
 static void only_the_same_tests_of_an_instructor_are_kin(void **unused)
 {
     (void)unused;
@@ -68,6 +81,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(all_versions_of_a_repository_are_one),
         cmocka_unit_test(a_folder_loses_its_commit_or_version),
+        cmocka_unit_test(a_project_of_the_plugin_has_the_name_of_its_evaluation),
         cmocka_unit_test(only_the_same_tests_of_an_instructor_are_kin),
     };
     return cmocka_run_group_tests_name("lineage", tests, NULL, NULL);

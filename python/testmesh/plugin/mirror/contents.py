@@ -11,9 +11,9 @@ import sys
 from pathlib import Path
 from typing import Iterator
 
-from testmesh.plugin import sensitive, tree
+from testmesh.plugin import sensitive, tree, unignored
 from testmesh.plugin.layout import Layout
-from testmesh.plugin.mirror import record, relocate, unignored
+from testmesh.plugin.mirror import record, relocate
 from testmesh.plugin.mirror.import_path import LINK_TREE, as_in
 from testmesh.plugin.mirror.installed import Origin, Package, read_text
 from testmesh.plugin.mirror.loaded import LIBRARY, is_loadable
@@ -92,7 +92,8 @@ class Contents:
             return
         originals = {name: folder + name for name in copies for folder in SOURCE_FOLDERS
                      if os.path.isfile(source / folder / name)}
-        safe = unignored.gather(source) if originals else {}
+        selection = unignored.select_imported(source) if originals else None
+        safe = selection.files if selection else {}
         for name, original in originals.items():
             if original not in safe and self.layout.place(source / original) not in self.layout.included:
                 self.withheld[name] = self.layout.name(source / original)

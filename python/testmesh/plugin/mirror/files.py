@@ -10,10 +10,10 @@ from typing import Iterable
 
 import pytest
 
-from testmesh.plugin import request
+from testmesh.plugin import request, unignored
 from testmesh.plugin.declared import find_home, read_settings
-from testmesh.plugin.layout import OUTSIDE, Layout
-from testmesh.plugin.mirror import unignored, variables, withheld
+from testmesh.plugin.layout import Layout
+from testmesh.plugin.mirror import variables, withheld
 from testmesh.plugin.mirror.ignored import Folder
 from testmesh.plugin.mirror.loaded import LIBRARY, Loaded
 from testmesh.plugin.mirror.upload import Upload
@@ -21,17 +21,6 @@ from testmesh.plugin.remote import Remote
 
 KEY = "testmesh/added"  # the ignored files that a note has listed
 LISTED_MAX = 20
-
-
-def drop_unsafe(layout: Layout) -> None:
-    """Reduces a new layout to the files that mirror mode may send. Call it before anything is uploaded.
-
-    Declared path dependencies are dropped too, since the import path decides on the folders outside."""
-    inside = {name: path for name, path in layout.files.items() if not name.startswith(OUTSIDE + "/")}
-    layout.files.clear()
-    layout.files.update({**unignored.keep_safe(layout.top, inside), **layout.included})
-    outdated = tuple(f"the link {name} " for name in inside if name not in layout.files)
-    layout.notes[:] = [note for note in layout.notes if not note.startswith(outdated)]
 
 
 def sent_below(layout: Layout, folder: Path) -> set[str]:
@@ -45,7 +34,8 @@ def add_import_path(layout: Layout) -> None:
             if unignored.is_fit_target(os.path.realpath(path)):
                 layout.files.setdefault(layout.place(path), os.path.realpath(path))
         elif not (path.is_relative_to(layout.top) and sent_below(layout, path)):
-            layout.add_files(path, unignored.gather(path))
+            if selection := unignored.select_imported(path):
+                layout.add_selection(path, selection)
 
 
 def add_ignored(layout: Layout, loaded: Loaded) -> set[Path]:

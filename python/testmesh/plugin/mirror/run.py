@@ -7,7 +7,7 @@ import contextlib
 import pytest
 
 from testmesh.plugin import verdict
-from testmesh.plugin.mirror.files import Files, drop_unsafe
+from testmesh.plugin.mirror.files import Files
 from testmesh.plugin.mirror.import_path import read_start
 from testmesh.plugin.mirror.local import Local, flags_of, note_skips
 from testmesh.plugin.mirror.packages import NewPlan, Packages
@@ -30,7 +30,6 @@ class Mirror:
 
     def begin(self, remote: Remote) -> None:
         """Called before the collection."""
-        drop_unsafe(remote.layout)
         remote.evaluation.send_ahead()
 
     def run(self, session: pytest.Session, remote: Remote) -> None:
@@ -72,7 +71,7 @@ class Mirror:
                 document = remote.evaluate().document
                 break
         self.proof.equal = packages.count_equal(document)
-        remote.summary.notes += packages.notes(document)
+        remote.summary.details += packages.notes(document)
 
     def _report(self, session: pytest.Session, remote: Remote) -> list[pytest.Item]:
         """Reports the results of the mesh, and returns the tests without one."""

@@ -6,7 +6,6 @@ The list is part of the upload. It must not change from one run to the next, or 
 from __future__ import annotations
 
 import os
-import re
 from collections import Counter
 from pathlib import Path
 from typing import Iterable, Iterator
@@ -17,10 +16,10 @@ from testmesh.plugin import tree
 from testmesh.plugin.mirror.ignored import Folder, is_environment, list_entries
 from testmesh.plugin.paths import join
 from testmesh.plugin.request import REPORTS
+from testmesh.plugin.unignored import LITTER
 
 NAMES_MAX = 5000
 CACHES = (tree.FOLDERS | tree.FILES | {".benchmarks", ".idea", ".vscode"}) - {"node_modules"}
-LITTER = re.compile(r"\.coverage(\..*)?|\.testmondata.*|.*(\.py[co]|\.sw[a-p]|~)|\.#.*", re.S)
 OUTPUT_OPTIONS = ("xmlpath", "htmlpath", "log_file", "debug", "basetemp", "report_log", "json_report_file",
                   "allure_report_dir")
 

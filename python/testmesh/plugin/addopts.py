@@ -1,0 +1,51 @@
+"""Keeps the secrets in PYTEST_ADDOPTS out of the stored request. Pure.
+
+An option with a secret travels in a secret variable of that name. Its value is a secret variable too, so that the mesh
+masks it wherever it appears alone.
+"""
+
+from __future__ import annotations
+
+import re
+import shlex
+from typing import Iterator, Mapping
+
+from testmesh.plugin.command import Word
+
+VARIABLE = "PYTEST_ADDOPTS"
+MASK_MIN = 8  # VARIABLES_MASK_MIN of node/prepare/variables.h
+SECRET_NAME = re.compile(r"(token|secret|passw(or)?d|passphrase|credentials?|apikey|[-_](key|pass|auth|dsn))\Z", re.I)
+URL_PASSWORD = re.compile(r"://[^/:@\s]*:([^/\s]+)@")
+
+
+def find_secrets(name: str, value: str, known: list[str]) -> Iterator[str]:
+    key, _, assigned = value.partition("=")  # as in `-o api_key=...`
+    if SECRET_NAME.search(name):
+        yield value
+    elif assigned and SECRET_NAME.search(key):
+        yield assigned
+    yield from URL_PASSWORD.findall(value)
+    yield from (secret for secret in known if len(secret) >= MASK_MIN and secret in value)
+
+
+def split(words: list[Word], secrets: Mapping[str, str],
+          environ: Mapping[str, str]) -> tuple[list[Word], dict[str, str]]:
+    """Returns the words of the variable that must not be stored, and the secret variables that carry them instead.
+
+    `secrets` are those of --mesh-env. If they have the variable itself, all its options are secret."""
+    known = [*secrets.values(), *(value for name, value in environ.items() if SECRET_NAME.search(name))]
+    is_named = secrets.get(VARIABLE) == environ.get(VARIABLE, "")
+    hidden: list[Word] = []
+    found: list[str] = []
+    for word, following in zip(words, [*words[1:], Word("-", "", [])]):
+        # The value of an unknown option looks like a path.
+        option = [word] if word.is_known or word.values or following.name else [word, following]
+        values = [secret for value in option[-1].values for secret in find_secrets(word.name, value, known)]
+        if word.name and (values or is_named):
+            hidden += option
+            found += values
+    if not hidden and not is_named:
+        return [], {}
+    text = shlex.join(text for word in hidden for text in word.spell())
+    return hidden, {VARIABLE: text if is_named else f"{secrets.get(VARIABLE, '')} {text}".lstrip(),
+                    **{f"TESTMESH_MASKED_{number}": value for number, value in enumerate(dict.fromkeys(found))}}

@@ -1,0 +1,51 @@
+"""Describes a tree as a node does (runner/intake/listing.h), to prove that both sides have the same files."""
+
+from __future__ import annotations
+
+import hashlib
+import io
+import stat
+import struct
+import zipfile
+from typing import IO, Any, Mapping
+
+from testmesh.plugin import tree
+
+Entry = list[Any]  # kind, size in bytes, digest; more items may follow
+KINDS = {"file": b"f", "executable": b"x", "link": b"l"}
+HEAD = struct.Struct("<cQ32s")
+FOLDER = HEAD.pack(b"d", 0, b"")
+
+
+def describe(content: IO[bytes], mode: int) -> Entry:
+    state, size = hashlib.blake2b(digest_size=32), 0
+    while piece := content.read(1 << 18):
+        state.update(piece)
+        size += len(piece)
+    return ["link" if stat.S_ISLNK(mode) else "executable" if mode & 0o111 else "file", size, state.hexdigest()]
+
+
+def read_file(path: str) -> Entry:
+    mode = tree.mode_on_mesh(path)
+    with io.BytesIO(tree.read_link(path)) if stat.S_ISLNK(mode) else open(path, "rb") as content:
+        return describe(content, mode)
+
+
+def read_zip(file: IO[bytes]) -> dict[str, Entry]:
+    entries = {}
+    with zipfile.ZipFile(file) as archive:
+        for member in archive.infolist():
+            with archive.open(member) as content:
+                entries[member.filename] = describe(content, member.external_attr >> 16)
+    return entries
+
+
+def digest(entries: Mapping[str, Entry]) -> str:
+    """Pure."""
+    heads = {name: HEAD.pack(KINDS[entry[0]], entry[1], bytes.fromhex(entry[2])) for name, entry in entries.items()}
+    for name in entries:
+        folder = name
+        while (folder := folder.rpartition("/")[0]) and folder not in heads:
+            heads[folder] = FOLDER
+    names = sorted(heads, key=lambda name: name.replace("/", "\1"))
+    return hashlib.blake2b(b"".join(heads[name] + name.encode() + b"\0" for name in names), digest_size=32).hexdigest()

@@ -1,0 +1,39 @@
+"""Fetches the output that pytest did not capture, as with -s. The mesh keeps it in a log for each module."""
+
+from __future__ import annotations
+
+import http.client
+import re
+import urllib.parse
+from concurrent.futures import ThreadPoolExecutor
+from typing import Any
+
+import pytest
+
+from testmesh.plugin.client import SILENCE_S, Node, NoNode, Refused
+
+REQUESTS_AT_ONCE = 8
+# The header and the totals of a pytest on the mesh, and lines that only show its progress.
+OF_PYTEST = re.compile(r"^(=+ (test session starts|.* in [0-9.]+s.*) =+|platform \w+ -- Python .*|collected \d+ item.*"
+                       r"|(rootdir|configfile|testpaths|plugins|cachedir): .*|\S+\.py [.sxXFE]+|\.+)(\n|\Z)", re.M)
+
+
+def is_asked_for(config: pytest.Config) -> bool:
+    return config.getoption("capture", None) in ("no", "tee-sys") or bool(config.getoption("log_cli_level", None))
+
+
+def fetch(node: Node, evaluation: str, document: dict[str, Any]) -> dict[str, str]:
+    """Returns the text of each module that printed some, by its path on the mesh."""
+
+    def read(place: str) -> str:
+        try:
+            with node.open("GET", f"/evaluation/{evaluation}/logs/{urllib.parse.quote(place)}", None, SILENCE_S,
+                           {}) as response:
+                return OF_PYTEST.sub("", response.read().decode(errors="replace")).strip("\n")
+        except (OSError, http.client.HTTPException, NoNode, Refused) as error:
+            return "" if "printed nothing" in str(error) else f"mesh: the output is not available: {error}"
+
+    places = {path: f"{project}/{path}" for project, modules in document.get("module_results", {}).items()
+              for path, module in modules.items() if module.get("outcome") != "cancelled"}
+    with ThreadPoolExecutor(REQUESTS_AT_ONCE) as pool:
+        return {path: text for path, text in zip(places, pool.map(read, places.values())) if text}
