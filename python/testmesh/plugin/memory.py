@@ -59,7 +59,8 @@ class Memory:
         known = self.before.get("files")
         if not known or not self.before.get("evaluation"):
             return None
-        changed = [path for path, row in self.files.items() if path not in known or known[path][:3] != row[:3]]
+        changed = [path for path, row in self.files.items()
+                   if known.get(path) is not row and known.get(path, [])[:3] != row[:3]]
         return Change(self.before["evaluation"], changed, [path for path in known if path not in self.files])
 
     def keep(self, evaluation: str | None) -> None:

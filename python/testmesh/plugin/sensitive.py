@@ -5,11 +5,12 @@ A name is a relative path with slashes. Each of its folders counts as well, and 
 
 from __future__ import annotations
 
+import functools
 import re
 
-STORE = re.compile(r"\.env(rc|[._-].*)?|.*\.env|\.?(secrets?|credentials?)(\..*)?|local_settings\.py|settings_local\.py"
+STORE = re.compile(r"\.env(rc|[._-].*)?|\.?(secrets?|credentials?)(\..*)?|local_settings\.py|settings_local\.py"
                    r"|\.(netrc|pypirc|npmrc|pgpass|git-credentials|ssh|aws|gnupg|kube)|id_(rsa|dsa|ecdsa|ed25519)"
-                   r"|\.terraform|.*\.(pem|key|p8|p12|pfx|ppk|jks|keystore|tfstate(\..*)?|tfvars(\.json)?)",
+                   r"|\.terraform|.*\.(env|pem|key|p8|p12|pfx|ppk|jks|keystore|tfstate(\..*)?|tfvars(\.json)?)",
                    re.I | re.S)
 TEMPLATES = (".example", ".sample", ".template")
 IN_ANY_FILE = re.compile(r"setting|secret|credential", re.I)
@@ -20,7 +21,13 @@ IN_SOURCE = re.compile(r"config(?!__)|passw|apikey|(?<![a-z])(conf|cfg|creds?|en
 
 def is_store(name: str) -> bool:
     """Whether it is a usual place for secrets. This narrow rule is for files that are not ignored."""
-    return any(not part.endswith(TEMPLATES) for part in filter(STORE.fullmatch, name.split("/")))
+    folder, _, last = name.rpartition("/")
+    return bool(STORE.fullmatch(last) and not last.endswith(TEMPLATES)) or is_store_folder(folder)
+
+
+@functools.cache
+def is_store_folder(name: str) -> bool:
+    return bool(name) and is_store(name)
 
 
 def is_like_settings(name: str) -> bool:

@@ -45,7 +45,7 @@ def add_ignored(layout: Layout, loaded: Loaded) -> set[Path]:
         above = layout.prefix(path) if path.is_relative_to(layout.top) else path.name + "/"
         chosen = Folder(path).choose(loaded, sent_below(layout, path), above)
         layout.add_files(path, chosen)
-        added.update(path / name for name in chosen)
+        added.update(path / name for name in chosen if layout.place(path / name) in layout.files)
     return added
 
 

@@ -16,6 +16,7 @@ from testmesh.plugin.remote import Remote
 from testmesh.plugin.verdict import Record
 
 MARKER = "mesh_local"
+MARKED = f"it has the marker {MARKER}"
 REASON, WARNING, NOTE = "testmesh.reason", "testmesh.warning", "testmesh.note"  # categories of the mesh's warnings
 COUNT_NOTE = "tests left to the caller's machine"  # of node/report/document.c; here the last line has that count
 
@@ -65,7 +66,7 @@ class Local:
 
     def _find_reason(self, item: pytest.Item) -> str | None:
         if item.get_closest_marker(MARKER):
-            return f"it has the marker {MARKER}"
+            return MARKED
         return next(filter(None, (self.reasons.get(node.nodeid) for node in reversed(item.listchain()))), None)
 
     def run(self, session: pytest.Session, items: list[pytest.Item], why_missing: Callable[[pytest.Item], str]) -> None:
@@ -90,8 +91,9 @@ class Local:
                 if session.shouldstop:
                     raise session.Interrupted(session.shouldstop)
         finally:
-            self.remote.summary.notes += [f"ran here, because {reason}: {listed(ids)}"
-                                          for reason, ids in ran.items()]
+            for reason, ids in ran.items():
+                lines = self.remote.summary.details if reason == MARKED else self.remote.summary.notes
+                lines.append(f"ran here, because {reason}: {listed(ids)}")
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtest_setup(self) -> None:
