@@ -1,10 +1,10 @@
-# The image of a node: built in the first stage, run from the second, which has no compiler.
+# The image of a node: built in the first stages, run from the last, which has no compiler.
 #
 #     docker build -t testmesh .
 #
 # PIP_INDEX_URL and the proxies' variables may be given as build arguments; what else this machine's
-# network wants goes into deploy/docker/local/ (see there). Neither gets into the second stage.
-FROM debian:bookworm-slim AS build
+# network wants goes into deploy/docker/local/ (see there). Neither gets into the last stage.
+FROM debian:bookworm-slim AS tools
 
 ARG DEBIAN_FRONTEND=noninteractive
 COPY deps/debian.txt deps/python-tools.txt /src/deps/
@@ -26,7 +26,19 @@ RUN mkdir -p /out/bin \
         then cp /tools/bin/uv /out/bin/; \
         else echo "uv could not be installed: pip is used instead" >&2; fi
 
-# By folder, so that what belongs to the second stage or to the front does not make all of it anew.
+# A stage of its own, which BuildKit runs beside the compiler. A version that cannot be downloaded is left out.
+FROM tools AS pythons
+ARG TESTMESH_PYTHON_VERSIONS=
+ARG UV_PYTHON_INSTALL_MIRROR=
+COPY deps/pythons.sh /src/deps/
+RUN mkdir -p /usr/local/lib/testmesh-pythons \
+    && if [ -s /local/ca.crt ]; then \
+        cat /etc/ssl/certs/ca-certificates.crt /local/ca.crt >/tmp/ca.crt && export SSL_CERT_FILE=/tmp/ca.crt; fi \
+    && if [ -z "$UV_PYTHON_INSTALL_MIRROR" ]; then unset UV_PYTHON_INSTALL_MIRROR; fi \
+    && TESTMESH_UV=/out/bin/uv /src/deps/pythons.sh /usr/local/lib/testmesh-pythons "$TESTMESH_PYTHON_VERSIONS"
+
+FROM tools AS build
+# By folder, so that what belongs to the last stage or to the front does not make all of it anew.
 COPY CMakeLists.txt CMakePresets.json /src/
 COPY cmake /src/cmake
 COPY proto /src/proto
@@ -59,9 +71,11 @@ COPY --from=build /out/packages /tmp/packages
 RUN apt-get update -q \
     && xargs apt-get install -y -q --no-install-recommends \
         bubblewrap ca-certificates python3 python3-venv tini </tmp/packages \
+    && { apt-get install -y -q --no-install-recommends python3-tk || echo "tkinter could not be installed" >&2; } \
     && rm -rf /var/lib/apt/lists/* /tmp/packages \
     && useradd --uid 1000 --user-group --no-create-home --home-dir /var/lib/testmesh --shell /usr/sbin/nologin testmesh \
     && install -d -o testmesh -g testmesh -m 0700 /var/lib/testmesh /var/lib/testmesh-secrets
+COPY --from=pythons /usr/local/lib/testmesh-pythons /usr/local/lib/testmesh-pythons
 COPY --from=build /out/bin/ /usr/local/bin/
 COPY deploy/docker/entrypoint.sh deploy/docker/healthcheck.sh /usr/local/lib/testmesh/
 
@@ -73,6 +87,7 @@ LABEL org.opencontainers.image.title="testmesh" \
       org.opencontainers.image.revision="$REVISION" \
       org.opencontainers.image.licenses="MIT"
 ENV LANG=C.UTF-8 \
+    PATH=$PATH:/usr/local/lib/testmesh-pythons/bin \
     TESTMESH_OPERATOR_TOKEN_FILE=/var/lib/testmesh/operator.token
 USER 1000:1000
 WORKDIR /var/lib/testmesh

@@ -23,6 +23,8 @@ nodes_home=$state              # has the data folders of the nodes
 demo_tokens=$state/demo.tokens # exists while the nodes are a demonstration without a sandbox
 demo_header=$state/demo.header # the same token, for curl -H @FILE
 demo_options=()
+# Not in $state: that may be below /tmp or /work, which sandboxes cannot see.
+pythons=${XDG_DATA_HOME:-${HOME:-$state}/.local/share}/testmesh-pythons
 no_sandbox='' # the cause and the remedy
 jobs=${TESTMESH_JOBS:-$(nproc 2>/dev/null || echo 2)}
 # Of tests and checks. Debian's is built with optimisations that a version manager's usually lacks.
@@ -192,6 +194,27 @@ set_up() {
     fi
 }
 
+# Debian's Python lacks tkinter. Nodes work without it, so this never asks for a password.
+install_tkinter() {
+    local log=$state/apt-tk.log failed=$state/tkinter.failed
+    local -a sudo=()
+    [[ -f /etc/debian_version ]] && ! /usr/bin/python3 -Ic 'import tkinter' 2>/dev/null || return 0
+    [[ $EUID -eq 0 ]] || sudo=(sudo -n)
+    if [[ ! -e $failed ]]; then
+        step "installing python3-tk"
+        "${sudo[@]}" "$root/deps/install.sh" "$log" python3-tk >/dev/null 2>&1 && return 0
+        touch "$failed"
+    fi
+    say "    (tkinter could not be installed; as root, run: apt-get install python3-tk)"
+}
+
+install_pythons() {
+    [[ ${TESTMESH_PYTHON_VERSIONS:-} != none ]] || return 0
+    [[ -n ${TESTMESH_PROGRAM:-} ]] || install_tkinter # as in set_up
+    # With TESTMESH_PYTHON, nodes look for no others.
+    [[ -n ${TESTMESH_PYTHON:-} ]] || deps/pythons.sh "$pythons" "${TESTMESH_PYTHON_VERSIONS:-}"
+}
+
 # ---- building -----------------------------------------------------------------------------------
 
 # build PRESET TARGET…
@@ -205,6 +228,21 @@ build() {
         printf 'boot.sh: building %s failed; the full output is in %s\n' "$preset" "$log" >&2
         return 1
     fi
+}
+
+# For the commands that start nodes. The Pythons are downloaded while the compiler runs.
+build_with_pythons() {
+    local installing code=0
+    set_up
+    (
+        trap - INT # a background job would ignore Ctrl-C
+        install_pythons
+    ) </dev/null &
+    installing=$!
+    [[ -n ${TESTMESH_PROGRAM:-} ]] || build release testmesh || code=$?
+    wait "$installing" || true
+    [[ ${TESTMESH_PYTHON_VERSIONS:-} == none ]] || export PATH=$PATH:$pythons/bin
+    return "$code"
 }
 
 # ---- processes ----------------------------------------------------------------------------------
@@ -292,7 +330,7 @@ make_key() {
 launch() {
     local name=$1 at=$2 start_mark
     shift 2
-    start_mark="$(program_mark) $*"
+    start_mark="$(program_mark) $(echo "$pythons"/bin/*) $*" # a node finds Pythons only at its start
     if running "$name" >/dev/null; then
         [[ -f $state/$name.start && $(<"$state/$name.start") == "$start_mark" ]] && return 0
         say "    stopping $name, which has an older build or other options"
@@ -529,8 +567,7 @@ use_own_token() {
 }
 
 build_and_start() {
-    set_up
-    [[ -n ${TESTMESH_PROGRAM:-} ]] || build release testmesh
+    build_with_pythons
     prepare_start
     start_all
 }
@@ -572,7 +609,7 @@ END
 verb_assignment() {
     [[ -z ${TESTMESH_TOKEN_FILE:-} ]] ||
         die "TESTMESH_TOKEN_FILE is set, so ./boot.sh start is enough; then use testmesh assignment new"
-    verb_build
+    build_with_pythons
     prepare_start
     [[ -s $own_tokens ]] ||
         "$program" token new --scope evaluate,run --name instructor --token-file "$own_tokens" >/dev/null 2>&1 ||
@@ -714,8 +751,7 @@ verb_join() {
         die "the nodes of this folder already form a mesh; run ./boot.sh stop first"
     fi
     towards=$(address_towards "${target%:*}") || die "${target%:*}: unknown host, or no route to it"
-    set_up
-    [[ -n ${TESTMESH_PROGRAM:-} ]] || build release testmesh
+    build_with_pythons
     take_key "$key"
     advertise=${advertise:-$towards:$first_port}
     if [[ $towards == 127.* ]]; then
@@ -800,6 +836,7 @@ verb_clean() {
     verb_stop
     rm -rf "$root/build" "$state" "$(demo_home)"
     say "removed build/ and $state/"
+    [[ ! -d $pythons ]] || say "The Pythons in $pythons stay, because other clones may use them."
 }
 
 verb_help() {
@@ -841,6 +878,8 @@ HOST_REAL_IP            address of this machine for nodes on other machines, wit
                         (detected with --open or --token-file)
 TESTMESH_CA_BUNDLE      certificate authorities for package indexes and git hosts, with docker
 TESTMESH_WORKERS        number of nodes beside the four, with docker (0)
+TESTMESH_PYTHON_VERSIONS
+                        Pythons to install for the nodes, or none ("3.9 3.12 3.13 3.14")
 TESTMESH_STATE          folder for data, logs and tools (.testmesh)
 TESTMESH_PROGRAM        program to use instead of building one
 TESTMESH_JOBS           number of parallel compilers (number of cores)

@@ -9,6 +9,7 @@
 #include "proto/base/file.h"
 #include "proto/base/json.h"
 #include "proto/base/mem.h"
+#include "proto/base/uv_version.h"
 
 #include <errno.h>
 #include <sched.h>
@@ -128,13 +129,14 @@ static void check_python(const struct doctor_options *self, struct finding *out)
 {
     static const char script[] =
         "import sys; print('%d.%d.%d at %s' % (sys.version_info[:3] + (sys.executable,))); "
-        "sys.exit(sys.version_info < (3, 8))";
+        "sys.exit(sys.version_info < (3, 8) or 't' in sys.abiflags)";
     const char *const argv[] = {python_of(self), "-I", "-c", script, NULL};
     if (ask(argv, &out->found))
         find(out, GOOD, NULL);
     else
         find(out, BAD,
-             "install Python 3.8 or newer (apt install python3), or select one with --python");
+             "install Python 3.8 or newer, not a free-threaded build (apt install python3), "
+             "or select one with --python");
 }
 
 static void check_versions(const struct doctor_options *self, struct finding *out)
@@ -164,7 +166,8 @@ static void check_installer(const struct doctor_options *self, struct finding *o
     const char *const uv[] = {self->uv, "--version", NULL};
     const char *const pip[] = {python_of(self), "-m", "pip", "--version", NULL};
     if (ask(uv, &out->found)) {
-        find(out, GOOD, NULL);
+        bool is_old = uv_version_is_old(buf_str(&out->found));
+        find(out, is_old ? POOR : GOOD, is_old ? UV_VERSION_WARNING : NULL);
     } else if (buf_clear(&out->found), ask(pip, &out->found)) {
         find(out, POOR, "pip works; uv is several times faster (pip install uv, or set --uv)");
     } else {

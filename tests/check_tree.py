@@ -54,7 +54,7 @@ def test_files_are_short_enough_to_read():
 
 
 def test_shell_scripts_are_valid_and_strict():
-    for name in ("boot.sh", ".ci/run"):
+    for name in ("boot.sh", ".ci/run", "deps/pythons.sh"):
         path = os.path.join(ROOT, name)
         subprocess.run(["bash", "-n", path], check=True)
         assert os.access(path, os.X_OK), f"{name} is not executable"
@@ -71,3 +71,13 @@ def test_packages_are_one_a_line_sorted_and_once():
         seen += names
     assert len(seen) == len(set(seen))
     assert all(re.fullmatch(r"[a-z0-9][a-z0-9.+-]+", name) for name in seen)
+
+
+def test_the_tested_versions_of_tools_are_those_of_the_tests() -> None:
+    def find(name: str, pattern: str) -> str:
+        with open(os.path.join(ROOT, name), encoding="utf-8") as file:
+            return re.findall(pattern, file.read(), re.M)[0]
+
+    assert find("proto/base/uv_version.h", r'TESTED +"(.*)"') == find("deps/python-tools.txt", r"^uv==(.*)")
+    assert int(find("runner/env/pytest_bound.h", r"MAJOR (\d+)")) == \
+        int(find("deps/python-tests.txt", r"^pytest==(\d+)")) + 1

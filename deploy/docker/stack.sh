@@ -105,6 +105,7 @@ build_images() {
         tail -n 20 "$log" >&2
         die "an image could not be built; the full output is in $log"
     }
+    sed -nE 's|.*(    \(Python [0-9. ]+ could not be installed).*|\1 in the image; see docs/operators/docker.md)|p' "$log"
 }
 
 # put_secret VOLUME NAME: from standard input into a volume that only nodes see.

@@ -6,6 +6,10 @@
 #include <stdio.h>
 #include <string.h>
 
+/* Python 3.N appears N years after this day, from 3.8 on. */
+#define OCTOBER_2011_S UINT64_C(1317427200)
+#define YEAR_S         UINT64_C(31557600)
+
 static void set_error(struct aged *self, const char *text)
 {
     (void)snprintf(self->todays_error, sizeof self->todays_error, "%.*s",
@@ -15,10 +19,11 @@ static void set_error(struct aged *self, const char *text)
 void aged_init(struct aged *self, const struct doc_req *req, uint32_t committed_s)
 {
     bool has_given_tests = req->grading && req->grading->module_count > 0;
-    *self = (struct aged){.chooses_python = as_of_chooses_python(req)};
-    if (doc_has_recipes(req) && !req->options.has_strict_verdicts && !has_given_tests &&
-        as_of_commit(committed_s, req->created_ms, self->date))
-        self->state = AGED_OPEN;
+    *self = (struct aged){.committed_s = committed_s, .chooses_python = as_of_chooses_python(req)};
+    if (!doc_has_recipes(req) || req->options.has_strict_verdicts || has_given_tests)
+        return;
+    self->state = AGED_OPEN;
+    (void)as_of_commit(committed_s, req->created_ms, self->date);
 }
 
 void aged_bind(struct aged *self, const struct doc_choices *choices)
@@ -30,40 +35,80 @@ void aged_bind(struct aged *self, const struct doc_choices *choices)
     set_error(self, choices->todays_error);
 }
 
+static bool is_retried(const struct aged *self)
+{
+    return self->state == AGED_TRYING || self->state == AGED_KEPT;
+}
+
 const char *aged_date(const struct aged *self)
 {
-    return self->state == AGED_TRYING || self->state == AGED_KEPT ? self->date : NULL;
+    return is_retried(self) && !*self->python ? self->date : NULL;
+}
+
+const char *aged_python(const struct aged *self)
+{
+    return is_retried(self) && *self->python ? self->python : NULL;
+}
+
+/* The newest version that existed at the time of the commit, or else the oldest. */
+static void choose_python(struct aged *self, uint64_t minors)
+{
+    for (unsigned minor = 0; minor < 64; minor++) {
+        bool existed =
+            self->committed_s == 0 || OCTOBER_2011_S + minor * YEAR_S <= self->committed_s;
+        if ((minors >> minor & 1) && (existed || !*self->python))
+            (void)snprintf(self->python, sizeof self->python, "3.%u", minor);
+    }
+}
+
+/* Returns whether there is anything to try. */
+static bool choose_retry(struct aged *self, const struct aged_imports *imports)
+{
+    static const char syntax[] = "SyntaxError: ";
+    if (imports->failed <= imports->modules / 2)
+        return false;
+    if (imports->is_locked && *self->date && self->chooses_python &&
+        as_of_could_help(imports->error, true))
+        (void)snprintf(self->note, sizeof self->note,
+                       "most test modules cannot be imported; try --as-of %s, which keeps the "
+                       "locked versions and prefers a Python of that time",
+                       self->date);
+    if (imports->is_locked)
+        return false;
+    if (strncmp(imports->error, syntax, strlen(syntax)) == 0)
+        choose_python(self, imports->newer);
+    return *self->python || *self->date;
 }
 
 bool aged_take_imports(struct aged *self, const struct aged_imports *imports)
 {
     assert(self->state == AGED_OPEN || self->state == AGED_TRYING);
     if (self->state == AGED_OPEN) {
-        bool is_broken = imports->failed > imports->modules / 2;
-        self->state = is_broken && !imports->is_locked ? AGED_TRYING : AGED_TODAY;
-        if (is_broken && imports->is_locked && self->chooses_python &&
-            as_of_could_help(imports->error, true))
-            (void)snprintf(self->note, sizeof self->note,
-                           "most test modules cannot be imported; try --as-of %s, which keeps the "
-                           "locked versions and prefers a Python of that time",
-                           self->date);
+        self->state = choose_retry(self, imports) ? AGED_TRYING : AGED_TODAY;
         self->todays_imported = imports->imported;
         set_error(self, imports->error);
         return self->state == AGED_TRYING;
     }
-    if (imports->imported > self->todays_imported) {
-        self->state = AGED_KEPT;
-        return false;
+    if (imports->imported <= self->todays_imported) {
+        aged_give_up(self, imports->error);
+        return true;
     }
-    aged_give_up(self, imports->error);
-    return true;
+    self->state = AGED_KEPT;
+    if (*self->python)
+        (void)snprintf(self->note, sizeof self->note,
+                       "Python %s is used, because most test modules meet a SyntaxError with the "
+                       "default version; --python chooses another",
+                       self->python);
+    return false;
 }
 
 void aged_give_up(struct aged *self, const char *why)
 {
     assert(self->state == AGED_TRYING);
     self->state = AGED_TODAY;
-    (void)snprintf(self->note, sizeof self->note,
-                   "today's packages are used, because --as-of %s did not help%s%.*s", self->date,
-                   *why != '\0' ? ": " : "", (int)strcspn(why, "\r\n"), why);
+    (void)snprintf(self->note, sizeof self->note, "%s %s did not help%s%.*s",
+                   *self->python ? "the default Python is used, because --python"
+                                 : "today's packages are used, because --as-of",
+                   *self->python ? self->python : self->date, *why != '\0' ? ": " : "",
+                   (int)strcspn(why, "\r\n"), why);
 }

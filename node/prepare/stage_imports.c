@@ -1,13 +1,31 @@
-/* stage_imports: lets pytest import the test modules of an old commit, so that aged.h can decide
- * on the date of its packages. No test runs. */
+/* stage_imports: lets pytest import the test modules of an old commit or of a project with a
+ * syntax error, so that aged.h can decide on a retry. No test runs. */
 #include "node/prepare/stage.h"
 
 #include "proto/base/mem.h"
 
+/* As `aged_imports.newer`. A rerun keeps its Python. */
+static uint64_t newer_pythons(const struct prepare_work *work)
+{
+    if (!work->self.describe.may_need_newer || work->plan.python || !work->python)
+        return 0;
+    size_t count = 0;
+    uint64_t minors = 0;
+    const struct python *own = env_store_pythons(work->host->config.envs, &count);
+    for (size_t i = 0; i < count; i++) {
+        unsigned minor = doc_python_minor(own[i].version);
+        if (minor > doc_python_minor(work->python) && minor < 64)
+            minors |= UINT64_C(1) << minor;
+    }
+    return minors;
+}
+
 static size_t count_probes(const struct prepare_work *work)
 {
-    enum aged_state state = work->choices.aged.state;
-    return state == AGED_TRYING || (state == AGED_OPEN && work->self.describe.is_date_open);
+    const struct aged *aged = &work->choices.aged;
+    if (aged->state != AGED_OPEN)
+        return aged->state == AGED_TRYING;
+    return work->self.describe.is_date_open && (*aged->date || newer_pythons(work) != 0);
 }
 
 static enum stage_result start(struct prepare_work *work)
@@ -19,7 +37,7 @@ static enum stage_result start(struct prepare_work *work)
     return stage_start_job(work, &spec);
 }
 
-/* A job without a report has crashed or met a limit, which is no reason for another date. */
+/* A job without a report has crashed or met a limit, which is no reason for a retry. */
 static enum stage_result finish(struct prepare_work *work, const struct operation_end *end)
 {
     const struct job_result *result = end->job;
@@ -32,7 +50,8 @@ static enum stage_result finish(struct prepare_work *work, const struct operatio
                                          .imported = (size_t)json_in_int(report, "imported", 0),
                                          .failed = (size_t)json_in_int(report, "failed", 0),
                                          .error = error,
-                                         .is_locked = work->self.describe.is_locked};
+                                         .is_locked = work->self.describe.is_locked,
+                                         .newer = newer_pythons(work)};
     struct aged *aged = &work->choices.aged;
     if (aged_take_imports(aged, &imports))
         return STAGE_REVISED;

@@ -19,8 +19,13 @@ static enum stage_result start(struct prepare_work *work)
         return stage_fail(work, BLAME_CLUSTER,
                           "tox gives this node another environment than the node that prepared the "
                           "project first");
+    struct recipe_plan plan = work->plan;
+    if (aged_python(&work->choices.aged)) { /* as the plan will bind the other nodes */
+        plan.python = aged_python(&work->choices.aged);
+        plan.services = work->req->services;
+    }
     recipe_init(&work->self.recipe,
-                &(struct recipe_inputs){.project = project, .req = work->req, .plan = work->plan});
+                &(struct recipe_inputs){.project = project, .req = work->req, .plan = plan});
     return STAGE_DONE;
 }
 

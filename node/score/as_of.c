@@ -58,6 +58,7 @@ bool as_of_could_help(const char *message, bool is_locked)
                                          "; it is in ",
                                          " lists its package",
                                          "waits for input",
+                                         " lacks the standard module",
                                          "SyntaxError",
                                          "FileNotFoundError",
                                          "['git'"};

@@ -29,8 +29,9 @@
              "formats": [str]},     of runner/formats, which the project's own files call for
      "services": [{…}]|null,        servers to start beside the tests, see describe_services.py
      "requires_python": str|null,
-     "python": str|null,            the first of the VERSIONS that it takes
+     "python": str|null,            one of the VERSIONS, see describe_python.py
      "is_python_wish": bool,        another one may do: it is of the tools that the project uses
+     "may_need_newer": bool,        it names no Python, and has a syntax error that a newer one might accept
      "as_of": str|null, "is_date_open": bool, "is_locked": bool,     see describe_date.py
      "src_layout": bool, "editable": bool, "divides": bool,
      "build": {"requires": {"text", "rows"}, "backend": str, "path": [str],    how it is built (PEP 517)
@@ -52,7 +53,7 @@ import os
 import sys
 
 from describe_advice import find_advice, reword_for_url
-from describe_asked import add_asked, asked_python, read_asked, take_project
+from describe_asked import add_asked, read_asked, take_project
 from describe_backend import find_metadata
 from describe_better import find_better, note_unneeded
 from describe_build import choose_tag, find_build, name_versions
@@ -62,17 +63,17 @@ from describe_home import describe_upload
 from describe_local import find_parts, has_module, source_roots, without
 from describe_mirror import describe_mirror
 from describe_project import Project
+from describe_python import find_python, may_need_newer
 from describe_questions import load_answers
-from describe_reader import LEAST, LEAST_OF_RECIPES, choose_python, read_lines
+from describe_reader import LEAST, LEAST_OF_RECIPES, read_lines
 from describe_recipe import add_constraints, quote_settings
 from describe_requirements import find_requirements, own_dependencies
 from describe_run import find_run, find_tests, manifest_command
 from describe_services import find_services
-from describe_settings import find_mistake, load_files, nearest_files, read_python, read_settings
+from describe_settings import find_mistake, load_files, nearest_files, read_settings
 from describe_setup import find_setup
 from describe_simple import count_python, is_simple
 from describe_tests import find_candidates, find_error_filter, find_near, find_test_files, pytest_settings
-from describe_tools import wanted_python
 from describe_tox import find_tox
 from describe_tox_packages import tox_requirements
 from describe_uv import follow_uv
@@ -191,22 +192,10 @@ def describe_folder(project, asked, packages, ini_files):
     run["env"].update(find_variables(project, stated, testmesh, asked.given, services.stopped, tox and tox.passes))
     run.update(testmesh.run)
     run["paths"] = keep_own(project, own, lists) + source_roots(project) + run.get("paths", [])
-    required = testmesh.python or own.python
-    own_required, is_class = required, asked.class_python is not None
-    if is_class:
-        required = read_python(asked.class_python or "") or None
-    python = asked_python(asked, required)
-    is_decided = bool(python or asked.python)
-    requires_python = None if is_decided else required or (not is_class and wanted_python(project, versions)) or None
-    python = python if is_decided else choose_python(requires_python, versions)
-    releases = [version for version in asked.here if version.startswith(python + ".")] if python else []
-    if releases and required and not choose_python(required, releases):
-        project.note("the project asks for Python %s; %s is used" % (required, releases[0]))
-    python = choose_python(required, releases) or python
-    if is_class and python and not choose_python(own_required, [python]):
-        project.note("the project asks for Python %s, but the whole class runs on %s" % (own_required, python))
+    python = find_python(project, asked, testmesh, own.python, versions)
+    in_use = python.version or "".join(versions[:1])
     if asked.has_recipes and not testmesh.names_requirements:
-        follow_uv(project, lists, python or "".join(versions[:1]))
+        follow_uv(project, lists, in_use)
     add_constraints(project, testmesh, lists)
     least = LEAST_OF_RECIPES if asked.has_recipes else LEAST
     requirements = in_plain_form(requirements, project.notes, least)
@@ -216,7 +205,7 @@ def describe_folder(project, asked, packages, ini_files):
     if build["is_declared"]:
         run["build"] = name_versions(project)
     if is_as_author:
-        run["advice"] = find_advice(project, asked, (full or requirements)["text"], python or "".join(versions[:1]))
+        run["advice"] = find_advice(project, asked, (full or requirements)["text"], in_use)
     return {
         "name": own.name,
         "pytest": settings,
@@ -233,9 +222,10 @@ def describe_folder(project, asked, packages, ini_files):
         "grouped": widest and dict(widest, rows=beyond(widest, requirements)["rows"]),
         "run": run if any(run.values()) else None,
         "services": services.wanted or None,
-        "requires_python": requires_python,
-        "python": python or None,
-        "is_python_wish": not required and not is_decided and not is_class and not (tox and python),
+        "requires_python": python.requires,
+        "python": python.version or None,
+        "is_python_wish": python.is_wish and not (tox and python.version),
+        "may_need_newer": not project.questions and may_need_newer(project, asked, python),
         "as_of": date.day,
         "is_date_open": date.is_open,
         "is_locked": is_locked(better + [requirements]),

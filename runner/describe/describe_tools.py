@@ -1,8 +1,6 @@
 """The lists of Poetry, Pipenv, PDM and Hatch as plain requirements: a part of describe.py."""
-import re
 from typing import Any, Dict, Iterator, List, NamedTuple
 
-from describe_conda import environment
 from describe_poetry import platform_marker, python_marker, specifier
 from describe_project import Project, normalise, strings, table
 from describe_sources import from_source, pipfile, tables
@@ -79,27 +77,6 @@ def from_others(project: Project) -> Iterator[Group]:
         found = table(project.pyproject, "tool", "hatch", "envs", name)
         yield Group("[tool.hatch.envs.%s]" % name,
                     strings(found.get("dependencies")) + strings(found.get("extra-dependencies")), name)
-
-
-def wanted_python(project: Project, versions: List[str]) -> str:
-    """What the files that pyenv, uv, Pipenv, Poetry, Heroku and Conda read say of the interpreter, as a specifier.
-    Where a node has none of just that version, the nearest one stands for it."""
-    poetry = table(project.pyproject, "tool", "poetry", "dependencies").get("python")
-    if isinstance(poetry, str):
-        return specifier(poetry)[0].strip()
-    requires = table(pipfile(project), "requires")
-    texts = [str(requires.get("python_version") or requires.get("python_full_version") or "")] + [
-        project.read(name) or "" for name in map(project.nearest, (".python-version", "runtime.txt")) if name]
-    texts += re.findall(r"(?m)^python[ =]+(3.*)", "\n".join(environment(project)[1]))
-    found = next(filter(None, (re.search(r"(?m)^[^\S\n]*(?:c?python-)?3\.(\d+)", text) for text in texts)), None)
-    if found is None:
-        return ""
-    wanted = int(found.group(1))
-    minors = [int(version.split(".")[1]) for version in versions if re.match(r"3\.\d+", version)] or [wanted]
-    nearest = min(minors, key=lambda minor: (abs(minor - wanted), -minor))
-    if nearest != wanted:
-        project.note("the project asks for Python 3.%d; the nearest available version is 3.%d" % (wanted, nearest))
-    return "==3.%d.*" % nearest
 
 
 TOOLS = (from_poetry, from_pipfile, from_others)

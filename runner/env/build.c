@@ -9,6 +9,7 @@
 #include "runner/env/blame.h"
 #include "runner/env/build_inner.h"
 #include "runner/env/parcel.h"
+#include "runner/env/pytest_bound.h"
 #include "runner/env/requirements.h"
 
 #include <signal.h>
@@ -208,6 +209,11 @@ static void fail_by_words(struct build *self, const char *output)
         return;
     }
     build_blame_reach(self, &blame, &reach);
+    if (!self->is_unbounded && !blame.is_cluster && pytest_bound_is_exceeded(output)) {
+        self->is_unbounded = true; /* a plugin asks for it */
+        next(self, self->step);
+        return;
+    }
     if (build_may_sift(self, &blame)) {
         sift(self, output);
         return;
@@ -597,6 +603,9 @@ struct build *build_start(struct event_base *base, const struct build_spec *spec
     self->deadline_ms = clock_mono_ms() + spec->config->build_wall_ms;
     self->result.reason = "environment";
     err = err != NULL ? err : &local;
+    self->is_unbounded = pytest_bound_is_exceeded(spec->requirements) ||
+                         pytest_bound_is_exceeded(spec->constraints) ||
+                         pytest_bound_is_exceeded(spec->overrides);
     self->wanted = (struct omitted_lists){spec->requirements, spec->constraints};
     int rc = build_work_make(self, err);
     if (rc == 0)

@@ -4,6 +4,7 @@
 #include "runner/env/env_uv.h"
 #include "runner/env/indexes.h"
 #include "runner/env/pyc.h"
+#include "runner/env/pytest_bound.h"
 #include "runner/env/requirements.h"
 
 #include <assert.h>
@@ -197,6 +198,8 @@ static void take_lists(struct build_command *self, const struct build *build,
         arg(self, list_path(self, build, seen, "requirements.txt"));
         arg(self, "-c");
         arg(self, list_path(self, build, seen, "constraints.txt"));
+        if (!build->is_unbounded)
+            arg(self, keep(self, mem_printf("--constraint=%s/bound.txt", seen->in)));
         if (build_is_resolved(build))
             arg(self, "--no-deps");
         else if (build->spec.uv != NULL && *build->spec.overrides != '\0')
@@ -497,6 +500,9 @@ int build_inputs_write(const struct build *build, struct err *err)
         rc = write_list(build, "constraints.txt", build->spec.constraints, "", err);
     if (rc == 0)
         rc = write_list(build, "probe.txt", "pytest\n", "", err);
+    owned_mem char *bound = mem_printf("pytest<%d\n", PYTEST_BOUND_MAJOR);
+    if (rc == 0)
+        rc = write_list(build, "bound.txt", bound, "", err);
     if (rc == 0 && *build->spec.overrides != '\0')
         rc = write_list(build, "overrides.txt", build->spec.overrides, "", err);
     return rc == 0 ? write_list(build, "pins.txt", buf_str(&build->pins), "", err) : rc;

@@ -52,6 +52,7 @@ struct build {
     struct egress_client *gate; /* NULL unless a step runs behind one */
     struct build_reached reached;
     unsigned index_errors; /* steps that ended with one */
+    bool is_unbounded;     /* the lists or their packages need a pytest beyond pytest_bound.h */
     bool was_probed;       /* BUILD_PROBE has begun; it runs once at most */
     enum build_step after_probe;
     struct event *pause;   /* before such a step is repeated */

@@ -164,6 +164,7 @@ int describe_decode(struct describe *self, const char *json, size_t len, struct 
     self->name = dup_or_null(root, "name");
     self->requires_python = dup_or_null(root, "requires_python");
     self->python = dup_or_null(root, "python");
+    self->may_need_newer = json_in_bool(root, "may_need_newer", false);
     self->is_python_wish = json_in_bool(root, "is_python_wish", false);
     self->pytest_config = dup_or_null(json_object_get(root, "pytest"), "config_file");
     self->list = take_list(wanted);

@@ -82,6 +82,7 @@ struct describe {
     char *pytest_config;   /* the file that pytest takes its settings from, or NULL */
     bool editable;         /* testmesh.ini: install = editable */
     char as_of[sizeof "2020-08-07"]; /* the date of the packages; "" for today's */
+    bool may_need_newer;   /* it names no Python, and a file has a syntax error */
     bool is_date_open;     /* no setting has decided on the date */
     bool is_locked;        /* a lock file decides the versions */
     bool divides;          /* testmesh.ini: dist = load */

@@ -1,6 +1,7 @@
 #include "proto/base/file.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
+#include "proto/base/uv_version.h"
 #include "runner/env/env_inner.h"
 #include "runner/env/env_uv.h"
 #include "runner/env/indexes.h"
@@ -66,21 +67,26 @@ static char *ask_version(const char *const *argv, struct err *err)
     return mem_strndup(line, len < 60 ? len : 60);
 }
 
+static void add_warning(struct env_store *self, const char *text)
+{
+    owned_mem char *before = self->warning;
+    self->warning = before != NULL ? mem_printf("%s; %s", before, text) : mem_strdup(text);
+}
+
 static int find_installer(struct env_store *self, const struct env_config *config, struct err *err)
 {
     if (config->installer != ENV_INSTALLER_PIP) {
         self->uv = file_find_program(config->uv != NULL ? config->uv : "uv", NULL);
         const char *const argv[] = {self->uv, "--version", NULL};
         self->installer = self->uv != NULL ? ask_version(argv, err) : NULL;
+        if (self->installer != NULL && uv_version_is_old(self->installer))
+            add_warning(self, UV_VERSION_WARNING);
         if (self->installer != NULL)
             return 0;
         if (self->uv != NULL && err->code == ERR_TIMEOUT)
             return (int)err->code;
         free(steal_ptr(&self->uv));
-        char *before = steal_ptr(&self->warning);
-        self->warning = mem_printf("%s%suv was not found: pip is used, which is slower",
-                                   before != NULL ? before : "", before != NULL ? "; " : "");
-        free(before);
+        add_warning(self, "uv was not found: pip is used, which is slower");
         if (config->installer == ENV_INSTALLER_UV)
             return err_set(err, ERR_UNAVAILABLE, "uv cannot be run");
     }

@@ -28,7 +28,7 @@ static const char question[] =
     "    'implementation': sys.implementation.name, 'version': '%d.%d.%d' % sys.version_info[:3],\n"
     "    'abi': sysconfig.get_config_var('SOABI') or sys.implementation.cache_tag or '',\n"
     "    'platform': sysconfig.get_platform(), 'tag': sys.implementation.cache_tag or '',\n"
-    "    'lacks': lacks}\n"
+    "    'flags': getattr(sys, 'abiflags', ''), 'lacks': lacks}\n"
     "print('{%s}' % ','.join(quote(key) + ':' + quote(facts[key]) for key in facts))\n";
 
 /* Runs the question and returns the answer, owned, or NULL. */
@@ -92,6 +92,10 @@ static int take_answer(struct python *self, const json_t *answer, struct err *er
     if (strncmp(self->version, "3.", 2) == 0 && strtoul(self->version + 2, NULL, 10) < 8)
         return err_set(err, ERR_UNPROCESSABLE, "%s is Python %s; 3.8 or newer is needed",
                        self->asked, self->version);
+    /* A mesh knows a Python by its minor version, so both builds would run parts of one project. */
+    if (strchr(json_in_str(answer, "flags", ""), 't') != NULL)
+        return err_set(err, ERR_UNPROCESSABLE, "%s is a free-threaded Python, which is not supported",
+                       self->asked);
     const char *lacks = json_in_str(answer, "lacks", "");
     if (*lacks != '\0')
         return err_set(err, ERR_UNPROCESSABLE, "%s cannot import %s", self->asked, lacks);

@@ -38,7 +38,8 @@ struct python_query {
 };
 
 /* Asks one interpreter. Errors: ERR_NOT_FOUND, ERR_UNPROCESSABLE (older than 3.8, no CPython,
- * not runnable by the uid, a module is missing), ERR_TIMEOUT (10 s), ERR_INTERNAL (its answer makes no sense). */
+ * free-threaded, not runnable by the uid, a module is missing), ERR_TIMEOUT (10 s),
+ * ERR_INTERNAL (its answer makes no sense). */
 int python_probe(struct python *self, const struct python_query *query,
                  struct err *err) ERR_CHECKED;
 

@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Any, Dict, Iterable, Iterator, List, Optional,
 
 if TYPE_CHECKING:  # server.py supplies these at run time
     import describe_skip as skip
+    import interpreter
     import services
 
 CODE_SHOWN = 80
@@ -115,6 +116,9 @@ class Causes:
     def of_missing(self, error: BaseException) -> str:
         """What is to be known of a file that another module may have written, of a module that is in no
         package here, or of a variable that is not set; "" for any other error."""
+        of_python = interpreter.explain_import(chain(error)) or interpreter.explain_syntax(error, self.is_given)
+        if of_python:
+            return of_python
         if isinstance(error, ModuleNotFoundError):
             return of_option(error) or self._left_out(error) or self._unlisted(error)
         path = error.filename if isinstance(error, FileNotFoundError) else None
@@ -127,7 +131,8 @@ class Causes:
         if isinstance(error, SyntaxError) and error.filename:
             place = " at %s:%s" % (self._name(error.filename) or error.filename, error.lineno or 1)
             code = (error.text or "").strip()[:CODE_SHOWN]
-            return "%s: %s%s%s" % (name, error.msg, place, ": " + code if code else "")
+            return "%s: %s%s%s%s" % (name, error.msg, place, ": " + code if code else "",
+                                     interpreter.explain_syntax(error, self.is_given))
         text = str(error).strip()
         if name == "UsageError":
             return usage(text)
@@ -139,7 +144,8 @@ class Causes:
             return "%s%s waits for input, but there is none" % (frame[2], place)
         first = text.split("\n")[0]
         return "%s%s%s%s%s" % (self._hidden(error), name, ": " + first if first else "", place,
-                               self._near(error) or of_limit(error) or of_service(error) or self._unset(error))
+                               interpreter.explain_import(chain(error)) or self._near(error) or of_limit(error) or
+                               of_service(error) or self._unset(error))
 
     def _near(self, error: BaseException) -> str:
         """Where a module that is not found lies, or under which name."""

@@ -24,6 +24,8 @@ def run(job, fds, root, parts):
         parts["script"].run(job, root)
     stream = records.Stream(fds[0], job.get("sent", 0))
     status = 3
+    if job["kind"] in NEED_PYTEST:
+        parts["mismatch"].watch(job, root)
     try:
         trees = {} if stream.number else begin(job, root, stream, parts)
         if job["kind"] in WITH_VARIABLES and job["asked"]["is_mirror"]:
@@ -49,6 +51,7 @@ def run(job, fds, root, parts):
             parts["preload"].move(fds[0])
         status = KINDS[job["kind"]](job, root, stream, parts)
     except BaseException as error:
+        parts["mismatch"].end_if_ours(stream, error)
         message, text = parts["cause"].Causes(root).of(error)
         stream.send(records.INTERNAL, records.cut(message + "\n\n" + text, records.LONGREPR_MAX))
         os.write(2, text.encode("utf-8", "backslashreplace"))

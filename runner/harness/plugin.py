@@ -19,6 +19,7 @@ MAJOR = int(pytest.__version__.split(".")[0])
 r = None  # records.py; server.py loads these files without sys.modules and hands them over
 causes = None  # cause.py
 ending = None  # ending.py
+mismatch = None  # mismatch.py
 load_slices = None  # returns slices.py
 load_selection = None  # returns selection.py
 load_handback = None  # returns handback.py
@@ -214,7 +215,13 @@ class Watcher:
 
     def tell(self, error):
         if not self.told:
+            if not self.collected and not self.has_failures:
+                mismatch.end_if_ours(self.stream, error)
             self.say("%s\n\n%s" % self.causes.of(error))
+
+    def pytest_exception_interact(self, call):
+        if call.when == "collect" and not self.collected and not self.has_failures:
+            mismatch.end_if_ours(self.stream, call.excinfo.value)
 
     def pytest_configure(self, config):
         config.addinivalue_line("markers", "mesh_local: with --mesh, run this test on the caller's machine")

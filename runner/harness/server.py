@@ -118,6 +118,8 @@ def load_parts():
     parts.update({name: load(name, skip=parts["skip"]) for name in ("compiler", "cause", "source")})
     parts["services"] = load("services", servers=load("describe_servers"))
     parts["cause"].services = parts["services"]
+    parts["cause"].interpreter = load("interpreter")
+    parts["mismatch"] = load("mismatch", cause=parts["cause"], records=parts["records"])
     parts["syntax"] = load("syntax", source=parts["source"])
     parts["hidden"] = lambda: load("hidden", source=parts["source"])
     parts["commands"] = lambda: load("commands", payload=parts["payload"], skip=parts["skip"])
@@ -140,6 +142,7 @@ def load_parts():
 def load_plugin(parts, will_serve):
     blake2b = parts["compiler"].blake2b  # an import from here on may find a file of the project
     parts["plugin"] = load("plugin", blake2b=blake2b)
+    parts["plugin"].mismatch = parts["mismatch"]
     parts["ending"] = load("ending")
     parts["plugin"].setup(parts["records"], parts["cause"], parts["ending"], lambda: load("slices", blake2b=blake2b),
                           lambda: load("selection", plugin=parts["plugin"], identity=load("identity")))

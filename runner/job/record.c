@@ -115,6 +115,7 @@ static size_t read_fields(struct cursor *in, struct record *out)
         read_problem(in, out);
         return 4;
     case RECORD_INTERNAL:
+    case RECORD_MISMATCH:
         cursor_str(in, RECORD_LONGREPR_MAX, &out->internal.text);
         return 1;
     case RECORD_END:

@@ -35,6 +35,8 @@
  *  19 sliced      digest                     of the tests that a sliced module collected (slices.h)
  *  20 spent       slice, duration us         a phase of a test of that slice
  *  21 missing     text                       a line of `job_result.missing`, without its end
+ *  22 mismatch    text                       as `internal`, but the harness itself has failed before
+ *                                            any code of the project ran
  */
 #ifndef RUNNER_JOB_RECORD_H
 #define RUNNER_JOB_RECORD_H
@@ -89,6 +91,7 @@ enum record_kind {
     RECORD_SLICED,
     RECORD_SPENT,
     RECORD_MISSING,
+    RECORD_MISMATCH,
     RECORD_KINDS,
 };
 

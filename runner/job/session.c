@@ -157,7 +157,8 @@ static void end_without(struct session *self, size_t at, enum outcome outcome, c
 {
     struct job_result result = {
         .verdict = {.outcome = outcome,
-                    .blame = outcome == OUTCOME_LOST ? BLAME_CLUSTER : BLAME_NONE,
+                    .blame = outcome == OUTCOME_CANCELLED ? BLAME_NONE : BLAME_CLUSTER,
+                    .may_be_node_fault = outcome == OUTCOME_SETUP_FAILED,
                     .exit_code = -1}};
     snprintf(result.verdict.message, sizeof result.verdict.message, "%s", why);
     self->plan.modules[at] = SESSION_OVER;
@@ -239,7 +240,7 @@ static void settle(struct session *self, size_t at, struct job_result *result)
 {
     struct part *part = &self->parts[at];
     enum outcome outcome = result->verdict.outcome;
-    bool is_cut_off = outcome == OUTCOME_LOST || outcome == OUTCOME_CANCELLED;
+    bool is_cut_off = result->verdict.blame == BLAME_CLUSTER || outcome == OUTCOME_CANCELLED;
     if (!is_cut_off)
         learn(self, at, result->wall_ms);
     if (is_cut_off || is_good(outcome) || result->verdict.tampered || !needs_start(self, at)) {
@@ -432,7 +433,8 @@ static void on_shared_done(void *arg, struct job *job, struct job_result *result
     struct ending *ending = keep_ending(self, result);
     forget_job(self, job);
     end_unwanted(self);
-    if (outcome == OUTCOME_LOST && (together->now == 0 || self->together.holds)) {
+    if (result->verdict.blame == BLAME_CLUSTER &&
+        (result->records->is_mismatch || together->now == 0 || self->together.holds)) {
         end_shared(self, outcome, result->verdict.message);
     } else {
         session_plan_shared(&self->plan, together, self->places, result->verdict.exit_code >= 0);

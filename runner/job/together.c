@@ -162,6 +162,7 @@ bool together_take(struct together *self, struct verdict *process, const struct 
         return false;
     case RECORD_BEGIN:
     case RECORD_INTERNAL:
+    case RECORD_MISMATCH:
     case RECORD_END:
     case RECORD_MODULE:
     case RECORD_BLOB:

@@ -297,6 +297,15 @@ static bool take_missing(struct verdict *self, struct cursor_text text)
     return false;
 }
 
+/* Whether the records prove it. From then on, the project cannot trade its mark for a mismatch. */
+static bool has_run_project(const struct verdict *self)
+{
+    for (size_t i = 0; self->together && i < self->together->count; i++)
+        if (self->together->modules[i].verdict.problem_count > 0)
+            return true;
+    return self->turns > 0 || self->processes > 0 || self->case_count + self->problem_count > 0;
+}
+
 bool verdict_take_record(struct verdict *self, const struct record *record)
 {
     switch (record->kind) {
@@ -316,6 +325,8 @@ bool verdict_take_record(struct verdict *self, const struct record *record)
     case RECORD_PROBLEM:
         return take_problem(self, record);
     case RECORD_INTERNAL:
+    case RECORD_MISMATCH:
+        self->is_mismatch = record->kind == RECORD_MISMATCH && !has_run_project(self);
         buf_clear(&self->internal);
         buf_append(&self->internal, record->internal.text.data, record->internal.text.len);
         return false;

@@ -136,6 +136,7 @@ struct verdict {
     struct record_order order;
     const char *tampered; /* static text, NULL while all records fit */
     bool begun;
+    bool is_mismatch; /* `internal` is a failure of the harness, which is the fault of the mesh */
     bool is_counted; /* the collection came to its end */
     bool ended;
     bool was_stopped; /* for the sake of other modules: the test that ran has not failed */

@@ -54,7 +54,8 @@ void verdict_take_fault(struct verdict *self, struct job_end *end, const char *o
     struct verdict_result why = {0};
     owned_buf text = BUF_INIT;
     if (!self->begun || self->tampered || end->foreign_record || end->cancelled || end->lost ||
-        end->setup_failed || end->struck == JOB_LIMIT_OUTPUT || !is_past_tests(self))
+        end->setup_failed || end->struck == JOB_LIMIT_OUTPUT || self->is_mismatch ||
+        !is_past_tests(self))
         return;
     int code = shell_code(end->wait_status);
     if (self->internal.len > 0) {

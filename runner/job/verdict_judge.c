@@ -176,6 +176,10 @@ static bool judge_records(const struct verdict *self, const struct job_end *end,
         out->tampered = true;
         return true;
     }
+    if (self->is_mismatch) {
+        say(out, OUTCOME_SETUP_FAILED, BLAME_CLUSTER, buf_str(&self->internal));
+        return true;
+    }
     if (self->ended)
         return false;
     if (WIFSIGNALED(end->wait_status)) {
@@ -439,7 +443,7 @@ void verdict_conclude(struct verdict *self, const struct job_end *end, const cha
         return;
     }
     bool judged = verdict_judge_end(self, end, out) || judge_pytest(self, out);
-    out->may_be_node_fault = out->outcome == OUTCOME_LOST || has_failed_to_start(self, out);
+    out->may_be_node_fault = out->blame == BLAME_CLUSTER || has_failed_to_start(self, out);
     if (self->given)
         verdict_miss_functions(self, out->message, output);
     if (judged)

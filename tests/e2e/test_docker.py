@@ -51,7 +51,7 @@ class Stack(Node):
         env = {**environment(), **self.engine.env, "TESTMESH_STATE": os.path.join(self.folder, "state"),
                "TESTMESH_PORT": str(self.first), "HTTP_PORT": self.address.rpartition(":")[2],
                "COMPOSE_PROJECT_NAME": PROJECT, "TESTMESH_IMAGE": PROJECT, "TESTMESH_JOBS": "2",
-               "TESTMESH_FRONT_IMAGE": PROJECT + "-front"}
+               "TESTMESH_FRONT_IMAGE": PROJECT + "-front", "TESTMESH_PYTHON_VERSIONS": "none"}
         done = subprocess.run([os.path.join(ROOT, "boot.sh"), *words], stdin=subprocess.DEVNULL,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, env=env,
                               timeout=UP_S, cwd="/")
@@ -267,7 +267,8 @@ def test_it_goes_without_a_trace(stack):
 def test_compose_alone_forms_a_mesh_with_the_address_of_the_machine(stack):
     """As users of the older system start it. The ports stay on the loopback, where that address does not lead."""
     env = {**environment(), **stack.engine.env, "COMPOSE_PROJECT_NAME": PROJECT, "TESTMESH_IMAGE": PROJECT,
-           "TESTMESH_FRONT_IMAGE": PROJECT + "-front", "HTTP_PORT": stack.address.rpartition(":")[2],
+           "TESTMESH_FRONT_IMAGE": PROJECT + "-front", "TESTMESH_PYTHON_VERSIONS": "none",
+           "HTTP_PORT": stack.address.rpartition(":")[2],
            **{f"NODE_{n + 1}_PORT": str(stack.first + n) for n in range(4)},
            "HOST_REAL_IP": subprocess.check_output(["hostname", "-I"], text=True).split()[0]}
     compose = ["docker", "compose"] if stack.engine.run("compose", "version")[0] == 0 else ["docker-compose"]

@@ -43,7 +43,8 @@ def save_images(found: engine.Engine, archive: str) -> None:
         if given:
             found.docker("tag", given, IMAGE)
         else:  # without an index the image has pip; test_docker.py builds it with uv
-            found.docker("build", "--tag", IMAGE, "--build-arg", "PIP_INDEX_URL=file:///none", ROOT, timeout=3600)
+            found.docker("build", "--tag", IMAGE, "--build-arg", "PIP_INDEX_URL=file:///none",
+                         "--build-arg", "TESTMESH_PYTHON_VERSIONS=none", ROOT, timeout=3600)
         enclosure.must("docker", "build", "--tag", PAUSE, "-", env={**os.environ, **found.env},
                        input=f'FROM {IMAGE}\nENTRYPOINT ["tini", "--", "sleep", "infinity"]\n')
         found.docker("save", "--output", archive, IMAGE, PAUSE)

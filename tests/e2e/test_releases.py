@@ -134,7 +134,7 @@ def test_a_fresh_machine_builds_it_and_grades_the_examples(machine: Machine) -> 
     shutil.copytree(ROOT, machine.root + "/testmesh", symlinks=True,
                     ignore=shutil.ignore_patterns("build", ".testmesh", ".git", "__pycache__"))
     said = machine.run("/testmesh/boot.sh", TESTMESH_PORT=str(ports_in_a_row(NODES)), HTTP_PORT=str(free_ports(1)[0]),
-                       TESTMESH_UID_BASE=str(UID_BASE))
+                       TESTMESH_UID_BASE=str(UID_BASE), TESTMESH_PYTHON_VERSIONS="none")
     print(said, file=sys.stderr)
     assert re.search(r"^calculator +13 +0 +0 +0 +20\.00 ", said, re.M)
     assert re.search(r"^all together .* mean mark ", said, re.M)

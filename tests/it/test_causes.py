@@ -225,3 +225,25 @@ def test_names_inside_a_package_start_nothing_anew(jail):
     assert jail.module("import sys\ndef test(): assert 'asyncio' in sys.modules")["outcome"] == "passed"
     jail.write("queue.py", "")
     assert jail.module("import sys\ndef test(): assert 'asyncio' not in sys.modules")["outcome"] == "passed"
+
+
+def test_a_standard_module_that_the_node_lacks(jail):
+    """None in sys.modules would count as loaded, so a finder hides the module."""
+    jail.write("conftest.py", "import sys\nclass Without:\n    def find_spec(name, *rest):\n"
+                              "        if name == 'tkinter': raise ModuleNotFoundError(name, name=name)\n"
+                              "sys.meta_path.insert(0, Without)\n")
+    lack = "lacks the standard module tkinter, which is no fault of the project: the operator must install"
+    assert lack in jail.module("import tkinter")["message"]
+    late, typo = jail.module("def test_a(): import tkinter\ndef test_b(): from zlib import nothing")["cases"]
+    assert lack in late["message"] and "operator" not in typo["message"]
+
+
+@pytest.mark.parametrize("conftest, test", [
+    ("import pytest\ndel pytest.Session, pytest.Package, pytest.File\n"
+     "def pytest_collection_modifyitems(items): items.append(0)", "def test(): pass"),
+    ("", "import gc, os\ndef test():\n"
+         "    stream = next(each for each in gc.get_objects() if type(each).__module__ == 'testmesh_records')\n"
+         "    stream.send(22, 'forged'), stream.flush(), os._exit(3)")])
+def test_a_project_that_breaks_the_harness_keeps_the_blame(jail, conftest, test):
+    jail.write("conftest.py", conftest)
+    assert jail.module(test)["blame"] in ("project", "tests")

@@ -329,3 +329,28 @@ def test_the_python_that_tools_are_told(project: Describe, tmp_path: pathlib.Pat
     note = "the project asks for Python %s; the nearest available version is %s"
     assert got["notes"] == ([note % ("3.14", "3.13")] if text == "3.14" else
                             [note % ("3.6", "3.8")] if "3.6" in text else [])
+
+
+RANGE = '[project]\nname = "a"\nversion = "1"\nrequires-python = "%s"\n'
+POETRY_RANGE = '[tool.poetry.dependencies]\npython = "%s"\n'
+
+
+@needs_toml
+@pytest.mark.parametrize("settings, pin, flag, python, is_wish, note", [
+    (RANGE % ">=3.9", "3.12", "", "3.12", True, ""),
+    (POETRY_RANGE % "^3.9", "3.12", "", "3.12", True, ""),
+    (POETRY_RANGE % "^3.12", "3.12", "", "3.12", False, ""),
+    (RANGE % "<3.14", "3.13", "", "3.12", True, "nearest available version is 3.12"),
+    (RANGE % ">=3.11", "3.9", "", "3.11", True, "the pinned Python 3.9 is ignored"),
+    (RANGE % ">=3.9", "3.12", "--as-of=2022-01-01", "3.12", True, ""),
+    (RANGE % ">=3.9", "", "--as-of=2022-01-01", "3.9", True, ""),
+    (RANGE % ">=3.9", "3.12", "--python=3.14", "3.14", False, ""),
+    (RANGE % ">=3.9", "3.12", "--prefer-python=3.9", "3.9", False, ""),
+    (RANGE % ">=3.9", "3.12", "--tox=py314-web", "3.14", False, ""),
+    (RANGE % ">=3.12", "3.12", "--class-python=", "3.11", False, "the whole class runs on 3.11")])
+def test_the_order_of_pythons(project: Describe, tmp_path: pathlib.Path, settings: str, pin: str, flag: str,
+                              python: str, is_wish: bool, note: str) -> None:
+    project({"pyproject.toml": settings, ".python-version": pin, "test_a.py": TEST})
+    got = describe.describe(str(tmp_path / "p"), ["3.11", "3.14", "3.12", "3.9", "--recipes", *flag.split()])
+    assert (got["python"], got["is_python_wish"]) == (python, is_wish)
+    assert [note in text for text in got["notes"] if "Python" in text] == [True] * bool(note)

@@ -34,7 +34,7 @@ class Boot:
     def run(self, *words: str, **env: str) -> tuple[int, str]:
         variables = {**environment(), "TESTMESH_PROGRAM": PROGRAM, "TESTMESH_STATE": self.state,
                      "TESTMESH_PORT": str(self.first), "HTTP_PORT": str(self.front),
-                     "TESTMESH_UID_BASE": str(UID_BASE), **env}
+                     "TESTMESH_UID_BASE": str(UID_BASE), "TESTMESH_PYTHON_VERSIONS": "none", **env}
         done = subprocess.run([*self.prefix, BOOT, *words], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                               stderr=subprocess.STDOUT, text=True, env=variables, timeout=BOOT_S,
                               cwd="/", check=False)

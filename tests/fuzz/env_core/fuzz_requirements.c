@@ -2,6 +2,7 @@
  * allowed, whatever way an installer splits its lines. */
 #include "proto/base/mem.h"
 #include "runner/env/omitted.h"
+#include "runner/env/pytest_bound.h"
 #include "runner/env/requirements.h"
 
 #include <assert.h>
@@ -47,6 +48,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct err err = ERR_INIT;
     owned_buf pins = BUF_INIT;
     requirements_put_pins(text, &pins);
+    (void)pytest_bound_is_exceeded(text);
     assert(requirements_check(buf_str(&pins), false, &err) != ERR_UNPROCESSABLE);
     int rc = requirements_check(text, allow_urls, &err);
     assert(rc == 0 || (err.code == rc && err.text[0] != '\0'));

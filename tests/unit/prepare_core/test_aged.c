@@ -29,13 +29,15 @@ static bool take(struct aged *aged, size_t imported, size_t failed)
                                                           .error = "ImportError: x\nmore"});
 }
 
-static void only_an_old_commit_in_default_mode_is_open(void **unused)
+static void only_an_old_commit_in_default_mode_gets_a_date(void **unused)
 {
     (void)unused;
     assert_int_equal(begin(a_year_later, AUGUST_2020_S).state, AGED_OPEN);
-    assert_int_equal(begin(a_year_later, AUGUST_2020_S + 1).state, AGED_TODAY);
-    assert_int_equal(begin(a_year_later, UINT32_MAX).state, AGED_TODAY);
-    assert_int_equal(begin(a_year_later, 0).state, AGED_TODAY);
+    const uint32_t not_old[] = {AUGUST_2020_S + 1, UINT32_MAX, 0};
+    for (size_t i = 0; i < 3; i++) {
+        struct aged aged = begin(a_year_later, not_old[i]);
+        assert_false(take(&aged, 0, 4));
+    }
     struct doc_req others[] = {a_year_later, a_year_later, a_year_later};
     others[0].rules = DOC_RULES;
     others[1].options.has_strict_verdicts = true;
@@ -99,6 +101,39 @@ static void a_lock_gets_a_date_only_if_another_python_could_help(void **unused)
     }
 }
 
+static const struct aged_imports newer_syntax = {
+    .modules = 4, .failed = 3, .error = "SyntaxError: x", .newer = 7 << 12};
+
+static void a_syntax_error_gets_the_python_of_the_commit(void **unused)
+{
+    (void)unused;
+    const uint32_t times[] = {AUGUST_2020_S, AUGUST_2020_S + 5 * YEAR_S, 0};
+    const char *const versions[] = {"3.12", "3.13", "3.14"};
+    for (size_t i = 0; i < 3; i++) {
+        struct aged aged = begin(a_year_later, times[i]);
+        assert_true(aged_take_imports(&aged, &newer_syntax));
+        assert_string_equal(aged_python(&aged), versions[i]);
+        assert_null(aged_date(&aged));
+        assert_true(take(&aged, 0, 4));
+        assert_null(aged_python(&aged));
+        assert_int_equal(aged.state, AGED_TODAY); /* no second retry */
+    }
+}
+
+static void other_errors_and_locks_keep_the_python(void **unused)
+{
+    (void)unused;
+    struct aged_imports cases[] = {newer_syntax, newer_syntax, newer_syntax};
+    cases[0].error = "ImportError: x";
+    cases[1].is_locked = true;
+    cases[2].newer = 0;
+    for (size_t i = 0; i < 3; i++) {
+        struct aged aged = begin(a_year_later, 0);
+        assert_false(aged_take_imports(&aged, &cases[i]));
+        assert_string_equal(aged.note, "");
+    }
+}
+
 static void a_plan_decides(void **unused)
 {
     (void)unused;
@@ -113,7 +148,9 @@ static void a_plan_decides(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_an_old_commit_in_default_mode_is_open),
+        cmocka_unit_test(only_an_old_commit_in_default_mode_gets_a_date),
+        cmocka_unit_test(a_syntax_error_gets_the_python_of_the_commit),
+        cmocka_unit_test(other_errors_and_locks_keep_the_python),
         cmocka_unit_test(half_is_not_most),
         cmocka_unit_test(a_lock_gets_a_date_only_if_another_python_could_help),
         cmocka_unit_test(a_date_that_helps_is_kept),

@@ -1,0 +1,14 @@
+/* pytest_bound: keeps installers below the first major version of pytest that the harness is not
+ * tested with. The bound is no part of an environment's lists or key. Pure. */
+#ifndef ENV_PYTEST_BOUND_H
+#define ENV_PYTEST_BOUND_H
+
+#include <stdbool.h>
+
+#define PYTEST_BOUND_MAJOR 10
+
+/* Whether `text` has a requirement that excludes every pytest below the bound, such as
+ * "pytest<11,>=10". Takes any text: a list in plain form, or the output of an installer. */
+bool pytest_bound_is_exceeded(const char *text);
+
+#endif

@@ -1,0 +1,36 @@
+"""Advice for errors that the node's Python may have caused: newer syntax, or a standard module that it lacks."""
+import sys
+from typing import Iterable
+
+# Standard modules that a build or a distribution may leave out, by the Debian package that has them.
+PACKAGED = {"tkinter": "python3-tk", "_tkinter": "python3-tk", "turtle": "python3-tk", "_gdbm": "python3-gdbm",
+            "ensurepip": "python3-venv", "idlelib": "idle"}
+if sys.version_info < (3, 12):
+    PACKAGED.update(distutils="python3-distutils", lib2to3="python3-lib2to3")
+OPTIONAL = {*PACKAGED, "_bz2", "_ctypes", "_curses", "_curses_panel", "_dbm", "_hashlib", "_lzma", "_sqlite3", "_ssl",
+            "_zstd", "curses", "pyexpat", "readline", "sqlite3", "zlib"}
+VERSION = "%d.%d" % sys.version_info[:2]
+
+
+def explain_syntax(error: BaseException, is_given: bool) -> str:
+    """The end of the message for a SyntaxError in a file; else "". `is_given`: the tests are an instructor's."""
+    if type(error) is not SyntaxError or not str(error.filename).endswith(".py"):
+        return ""
+    choice = "the instructor chooses one with `python` in testmesh.ini" if is_given else "choose one with --python"
+    return "; the code may need a newer Python than %s: %s, and the operator adds one with `uv python install` and a " \
+           "restart of the node" % (VERSION, choice)
+
+
+def explain_import(errors: Iterable[BaseException]) -> str:
+    """The end of the message for a chain of exceptions that a missing standard module has caused; else ""."""
+    for error in errors:
+        if not isinstance(error, ImportError):
+            break
+        name = str(error.name)
+        name = "distutils" if name.startswith("distutils.") else name  # Debian keeps a stub of this package.
+        if name in OPTIONAL and error.name not in sys.modules:  # A loaded module only lacks the imported name.
+            is_packaged = name in PACKAGED and sys.base_prefix == "/usr"
+            return "; the node's Python %s lacks the standard module %s, which is no fault of the project: the " \
+                   "operator must install %s" % (VERSION, name, PACKAGED[name] + " (Debian's name)" if is_packaged else
+                                                 "a complete Python, such as one from `uv python install`")
+    return ""

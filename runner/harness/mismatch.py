@@ -1,0 +1,66 @@
+"""Recognises a failure of the harness itself, as when a new pytest has renamed a private method.
+
+Only a failure before any code of the project has run counts: afterwards, that code may have caused it.
+"""
+import os
+import re
+import sys
+from typing import TYPE_CHECKING, Any, Dict, Set
+
+if TYPE_CHECKING:  # server.py supplies these at run time
+    import cause
+    import records
+
+HARNESS = os.path.dirname(__file__)
+# The project's files and the limits cause other types: OSError, SyntaxError, UnicodeError, MemoryError.
+OF_INTERFACES = (AttributeError, TypeError, LookupError, NameError, ImportError)
+
+root = ""  # ends with a slash; empty in a job without pytest
+given: Set[str] = set()  # the paths of the instructor's files
+
+
+def watch(job: Dict[str, Any], folder: str) -> None:
+    global root
+    root = folder + os.sep
+    given.update(root + path for path in (job["given"]["files"] if job["given"] else ()))
+
+
+def end_if_ours(stream: Any, error: BaseException) -> None:
+    """Reports a failure of the harness and ends the process. Returns for any other error."""
+    try:
+        error = cause.unwrap(error)
+        if not root or not is_of_harness(error) or has_project_run(error):
+            return
+        text = "testmesh failed with pytest %s before any code of the project ran: %s: %s" % (
+            getattr(sys.modules.get("pytest"), "__version__", "?"), type(error).__name__, error)
+    except Exception:  # The project's exceptions and modules may have any attributes.
+        return
+    stream.send(records.MISMATCH, records.cut(text, records.MESSAGE_MAX))
+    stream.flush()
+    os._exit(3)
+
+
+def is_of_harness(error: BaseException) -> bool:
+    if type(error).__name__ == "PluginValidationError":  # A hook has another name or other parameters.
+        return type(vars(error)["plugin"]).__module__.startswith("testmesh_")
+    call = re.match(r"(?:\S+\.)?(\w*[a-z])\(\) (takes|got|missing) ", str(error))
+    if isinstance(error, TypeError) and call and defines(call[1]):  # The traceback ends in the caller of our wrapper.
+        return True
+    path, _ = list(cause.walk(error.__traceback__))[-1]
+    return os.path.dirname(path) == HARNESS and (isinstance(error, OF_INTERFACES) or "values to unpack" in str(error))
+
+
+def defines(function: str) -> bool:
+    for name in os.listdir(HARNESS):
+        if name.endswith(".py"):
+            with open(os.path.join(HARNESS, name), encoding="utf-8") as file:
+                if "def %s(" % function in file.read():
+                    return True
+    return False
+
+
+def has_project_run(error: BaseException) -> bool:
+    """A module whose import has failed is only in the tracebacks."""
+    loaded = {str(getattr(module, "__dict__", {}).get("__file__")) for module in list(sys.modules.values())} - given
+    running = {path for each in cause.chain(error) for path, _ in cause.walk(each.__traceback__)}
+    return any(path.startswith(root) for path in loaded | running)
