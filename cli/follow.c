@@ -474,10 +474,23 @@ static void show_end(struct follow *self)
     terminal_print(&self->terminal, &table);
 }
 
+static bool may_need_token(const struct result *result)
+{
+    static const char *const reasons[] = {"(repo-not-found)", "(repo-forbidden)", "(repo-redirect)",
+                                          "(repo-rate-limit)"};
+    for (size_t p = 0; p < result->project_count; p++)
+        for (size_t i = 0; i < countof(reasons); i++)
+            if (strstr(result->projects[p].note, reasons[i]) != NULL)
+                return true;
+    return false;
+}
+
 static int finish(struct follow *self)
 {
     if (self->result.final) {
         show_end(self);
+        if (self->options->token_hint != NULL && may_need_token(&self->result))
+            fprintf(stderr, "testmesh: hint: %s\n", self->options->token_hint);
         return result_exit_code(&self->result, self->options->fail_under);
     }
     if (self->result.id != NULL)

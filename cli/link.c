@@ -1,7 +1,8 @@
 #include "cli/link.h"
 
 #include <ctype.h>
-#include <stddef.h>
+#include <fnmatch.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* "host.org/owner/name": a name with a dot in it, whose last part has letters only. */
@@ -28,4 +29,42 @@ bool link_is_repository(const char *text)
     return has_host(text);
 }
 
-bool link_may_be_of(const char *text, const char *host) { return strcasestr(text, host) != NULL; }
+struct host {
+    char name[256];     /* in lower case; empty if there is none */
+    unsigned long port; /* of https; 0 if the link is for ssh, whose port says nothing about it */
+};
+
+/* Must find the same host as split() of runner/git/url.c, or none. */
+static struct host host_of(const char *text)
+{
+    struct host host = {.port = 0};
+    const char *scheme_end = strstr(text, "://");
+    bool is_web = strncasecmp(text, "https://", 8) == 0 || strncasecmp(text, "http://", 7) == 0;
+    bool is_ssh = strncasecmp(text, "ssh://", 6) == 0 || strncasecmp(text, "git://", 6) == 0;
+    const char *at = scheme_end ? scheme_end + 3 : text;
+    const char *user_end = memrchr(at, '@', strcspn(at, "/?#"));
+    at = user_end ? user_end + 1 : at;
+    size_t len = strcspn(at, ":/?#");
+    if ((scheme_end && !is_web && !is_ssh) || len >= sizeof host.name)
+        return host;
+    for (size_t i = 0; i < len; i++)
+        host.name[i] = (char)tolower((unsigned char)at[i]);
+    if (is_web || (!is_ssh && !user_end))
+        host.port = at[len] == ':' ? strtoul(at + len + 1, NULL, 10) : 443;
+    return host;
+}
+
+bool link_is_of_github(const char *text, const char *const *servers, size_t count)
+{
+    static const char *const patterns[] = {"github.?*", "www.github.com", "?*.ghe.com"};
+    const struct host host = host_of(text);
+    for (size_t i = 0; i < sizeof patterns / sizeof *patterns; i++)
+        if (fnmatch(patterns[i], host.name, 0) == 0)
+            return true;
+    for (size_t i = 0; i < count && host.name[0]; i++) {
+        const struct host server = host_of(servers[i] ? servers[i] : "");
+        if (strcmp(host.name, server.name) == 0 && (host.port == 0 || host.port == server.port))
+            return true;
+    }
+    return false;
+}

@@ -5,11 +5,13 @@
 #define CLI_LINK_H
 
 #include <stdbool.h>
+#include <stddef.h>
 
 /* "https://…", "ssh://…", "git@host:…", and "host.org/owner/name" as browsers show it. */
 bool link_is_repository(const char *text);
 
-/* Whether it leads to that host. Says yes where the name is anywhere in it. */
-bool link_may_be_of(const char *text, const char *host);
+/* Whether its host is named "github.…" or "….ghe.com", or is one of `servers`. These are URLs,
+ * HOST[:PORT] or NULL. */
+bool link_is_of_github(const char *text, const char *const *servers, size_t count);
 
 #endif

@@ -72,11 +72,18 @@ static int take_token(void *arg, const char *text, struct err *err)
     return 0;
 }
 
-/* It would go to whoever the first URL names: to another company's host it does not. */
+/* The node sends a token to the host of the first URL. */
 static int read_variable(struct repositories *self, struct err *err)
 {
     const char *value = getenv("GITHUB_TOKEN");
-    if (value == NULL || link_may_be_of(self->urls.items[0], "gitlab.com"))
+    const char *const servers[] = {getenv("GITHUB_SERVER_URL"), getenv("GH_HOST")};
+    if (value == NULL || value[0] == '\0')
+        return 0;
+    for (size_t i = 0; i < self->urls.count; i++)
+        if (!link_is_of_github(self->urls.items[i], servers, countof(servers)))
+            self->token_hint = "$GITHUB_TOKEN goes only to the host of the first URL, and only if "
+                               "that is GitHub or $GH_HOST; use --git-token-file for another host";
+    if (!link_is_of_github(self->urls.items[0], servers, countof(servers)))
         return 0;
     self->token_words = "the token in $GITHUB_TOKEN";
     return tokens_each(value, strlen(value), take_token, self, err) == 0

@@ -171,7 +171,7 @@ static const struct opt_row rows[] = {
      .type = OPT_STRING,
      .metavar = "PATH",
      .help = "File with the token for private repositories, readable only by you; by default "
-             "$GITHUB_TOKEN",
+             "$GITHUB_TOKEN, which goes only to GitHub",
      .offset = offsetof(struct run_options, token_file)},
     {.flag = "statuses",
      .type = OPT_BOOL,
@@ -281,6 +281,8 @@ static int prepare_repositories(const struct run_options *options, const struct 
     int rc = repositories_read(repositories, operands, options->token_file, err);
     if (rc != 0)
         return rc;
+    if (options->statuses && repositories->token == NULL && repositories->token_hint != NULL)
+        return err_set(err, ERR_INVALID, "--statuses needs a token: %s", repositories->token_hint);
     if (options->statuses && repositories->token == NULL)
         return err_set(err, ERR_INVALID, "--statuses needs --git-token-file or $GITHUB_TOKEN");
     union {
@@ -504,6 +506,7 @@ static int run(const void *options, const struct opt_list *operands, const struc
         tell_sources(&sources, http);
     struct follow_options follow = {.timeout_ms = self->shared.timeout_ms,
                                     .fail_under = (double)self->fail_under,
+                                    .token_hint = sources.repositories.token_hint,
                                     .json = self->shared.json};
     return run_upload(http, &sources.upload, &follow, self->wait);
 }

@@ -44,6 +44,7 @@ struct doc_project graft_files(const struct doc_project *student, const struct d
     project.tree = files->tree;
     project.bytes = files->bytes;
     project.files = files->files;
+    project.lacks = files->lacks;
     project.student.is_late |= files->student.is_late;
     return project;
 }

@@ -136,6 +136,12 @@ struct doc_fault {
     int32_t exit_code;
 };
 
+/* Facts of a clone that can leave its project without a mark. They need `doc_req.is_lasting`. */
+struct doc_lacks {
+    bool access;    /* it failed because the host refused the sender's token */
+    bool submodule; /* the repository has one, whose files are not in the bundle */
+};
+
 struct doc_project {
     const char *name;   /* unique within the evaluation */
     const char *source; /* the uploaded file's name, or the repository's URL */
@@ -145,6 +151,7 @@ struct doc_project {
     uint32_t files;
     const char *failure; /* why it cannot be run at all; NULL if it can */
     bool is_clusters;    /* the cluster is to blame for it, and not the project */
+    struct doc_lacks lacks;
     struct student_facts student; /* stored only with `doc_req.rules` */
     struct doc_standing standing;
     /* The rest is stored only with doc_has_recipes(). */
@@ -240,6 +247,7 @@ struct doc_source {
     const char *tags;     /* of the commit (runner/git/refs.h); or NULL. Needs DOC_RULES_BUILDS */
     const char *failure;
     bool is_clusters;
+    struct doc_lacks lacks;
     const struct doc_ignored *ignored; /* paths as in the request's; cut at DOC_SOURCE_ROWS_MAX */
     size_t ignored_count;
     const struct doc_ignored *remarks; /* likewise */

@@ -26,6 +26,12 @@ static struct doc_fault take_fault(struct take *in, const json_t *object)
                 : (struct doc_fault){0};
 }
 
+static struct doc_lacks take_lacks(struct take *in, const json_t *from)
+{
+    return (struct doc_lacks){.access = take_flag(in, from, "lacks_access"),
+                              .submodule = take_flag(in, from, "lacks_submodule")};
+}
+
 static void take_projects(struct take *in, const json_t *req, struct doc_req *out)
 {
     const json_t *array = take_array(in, req, "projects", DOC_PROJECTS_MAX, &out->project_count);
@@ -40,6 +46,7 @@ static void take_projects(struct take *in, const json_t *req, struct doc_req *ou
         to[i].files = (uint32_t)take_uint(in, from, "files", UINT32_MAX);
         to[i].failure = take_optional(in, from, "failure", DOC_TEXT_MAX);
         to[i].is_clusters = take_flag(in, from, "clusters");
+        to[i].lacks = take_lacks(in, from);
         to[i].student = (struct student_facts){
             .platform = take_optional(in, from, "platform", STUDENT_FACT_MAX),
             .id = take_optional(in, from, "platform_id", STUDENT_FACT_MAX),
@@ -152,6 +159,7 @@ static void take_source(struct take *in, const json_t *from, struct doc_source *
     to->committed_s = (uint32_t)take_uint(in, from, "committed_s", UINT32_MAX);
     to->failure = take_optional(in, from, "failure", DOC_TEXT_MAX);
     to->is_clusters = take_flag(in, from, "clusters");
+    to->lacks = take_lacks(in, from);
     to->ignored = take_ignored(in, from, "ignored", DOC_SOURCE_ROWS_MAX, &to->ignored_count);
     to->remarks = take_ignored(in, from, "remarks", DOC_SOURCE_ROWS_MAX, &to->remark_count);
     if (doc_hash_is_set(&to->bundle) == (to->failure != NULL))

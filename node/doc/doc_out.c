@@ -23,6 +23,12 @@ static void put_fault(struct json_out *json, const struct doc_fault *fault)
     json_out_close_object(json);
 }
 
+static void put_lacks(struct json_out *json, struct doc_lacks lacks)
+{
+    put_flag(json, "lacks_access", lacks.access);
+    put_flag(json, "lacks_submodule", lacks.submodule);
+}
+
 static void put_project(struct json_out *json, const struct doc_project *project)
 {
     json_out_open_object(json);
@@ -34,6 +40,7 @@ static void put_project(struct json_out *json, const struct doc_project *project
     put_count(json, "files", project->files);
     put_optional(json, "failure", project->failure);
     put_flag(json, "clusters", project->is_clusters);
+    put_lacks(json, project->lacks);
     put_optional(json, "platform", project->student.platform);
     put_optional(json, "platform_id", project->student.id);
     put_optional(json, "display_name", project->student.name);
@@ -129,6 +136,7 @@ static void put_source_content(struct json_out *json, const struct doc_source *s
     put_optional(json, "tags", source->tags);
     put_optional(json, "failure", source->failure);
     put_flag(json, "clusters", source->is_clusters);
+    put_lacks(json, source->lacks);
     if (source->ignored_count > 0)
         put_ignored(json, "ignored", source->ignored, source->ignored_count);
     if (source->remark_count > 0)

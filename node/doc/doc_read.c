@@ -84,6 +84,7 @@ void doc_project(const struct doc *self, uint32_t p, struct doc_project *out)
     out->tags = source->tags;
     out->failure = source->failure;
     out->is_clusters = source->is_clusters;
+    out->lacks = source->lacks;
 }
 
 bool doc_is_uncloned(const struct doc *self, uint32_t p)

@@ -1,7 +1,12 @@
 testmesh_room(eval
     SOURCES attempt.c batch.c shift.c clones.c clones_source.c executor.c project.c secret.c statuses.c
             early.c divide.c
-    USES prepare git suite_core)
+    USES prepare git suite_core pauses_core)
+
+# Pure: how long git hosts want no requests.
+testmesh_room(pauses_core
+    SOURCES pauses.c
+    USES git_core)
 
 # Pure: which modules may share a session.
 testmesh_room(suite_core

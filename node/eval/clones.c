@@ -4,6 +4,7 @@
 #include "proto/base/clock.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
+#include "runner/git/reason.h"
 #include "runner/intake/documents.h"
 
 #include <event2/event.h>
@@ -12,7 +13,7 @@
 
 #define HAND_IN_TIMEOUTS 5 /* so many times the limit of one clone may a hand-in wait for it */
 
-enum clone_state { CLONE_WAITING, CLONE_FETCHING, CLONE_ADOPTING, CLONE_OVER };
+enum clone_state { CLONE_WAITING, CLONE_PAUSED, CLONE_FETCHING, CLONE_ADOPTING, CLONE_OVER };
 
 /* One repository. In ADOPTING it outlives a stop: the store holds on to it. */
 struct clone {
@@ -30,6 +31,11 @@ struct clone {
     char tags[GIT_TAGS_MAX + 1]; /* `found` borrows them */
     char *folder; /* of the child; gone at the end */
     struct fetch *fetch;
+    bool has_token;
+    bool is_lasting; /* only then may the document have `lacks` */
+    uint64_t pause_key;
+    uint64_t paused_ms;   /* in all, since its evaluation last got a repository with this key */
+    struct event *resume; /* ends CLONE_PAUSED */
     struct found found; /* from the end of the fetch */
 };
 
@@ -82,11 +88,57 @@ static void unlink_clone(struct clone *self)
     struct group **group = group_at(self->owner, self->work.eval);
     struct clone **at = clone_at(*group, self->work.p);
     *at = self->next;
+    event_free(steal_ptr(&self->resume));
     if ((*group)->clones)
         return;
     struct group *empty = *group;
     *group = empty->next;
     free(empty);
+}
+
+/* ---- pauses ---------------------------------------------------------------------------------- */
+
+static void on_resume(evutil_socket_t fd, short what, void *arg)
+{
+    struct clone *self = arg;
+    (void)fd;
+    (void)what;
+    found_fini(&self->found);
+    self->state = CLONE_WAITING;
+    kick(self->owner);
+}
+
+/* Returns false, and does nothing, if the clone would wait for longer than its limit. */
+static bool pause_clone(struct clone *self, uint64_t wait_ms)
+{
+    const struct clones_config *config = &self->owner->config;
+    if (self->paused_ms + wait_ms > config->timeout_ms)
+        return false;
+    self->paused_ms += wait_ms;
+    self->state = CLONE_PAUSED;
+    event_add(self->resume, &(struct timeval){.tv_sec = (time_t)(wait_ms / 1000),
+                                              .tv_usec = (suseconds_t)(wait_ms % 1000) * 1000});
+    config->events->progress(config->arg, &self->work,
+                             &(struct fetch_progress){.phase = FETCH_WAITING});
+    return true;
+}
+
+/* Holds back all clones with this host and token. Returns as pause_clone(). */
+static bool pause_host(struct clone *self, uint32_t wait_s)
+{
+    uint64_t now_ms = clock_mono_ms(), wait_ms = wait_s * UINT64_C(1000);
+    log_info("repository_waits", "host=%s next_s=%u", self->url.host, wait_s);
+    pauses_add(self->owner->config.pauses, (struct pause){self->pause_key, now_ms + wait_ms},
+               now_ms);
+    return pause_clone(self, wait_ms);
+}
+
+/* A class may need many pauses, and gets them as long as it makes progress. */
+static void reset_waits(const struct clone *self)
+{
+    for (struct clone *at = (*group_at(self->owner, self->work.eval))->clones; at; at = at->next)
+        if (at->pause_key == self->pause_key)
+            at->paused_ms = 0;
 }
 
 /* ---- its end --------------------------------------------------------------------------------- */
@@ -155,10 +207,15 @@ static void on_fetched(void *arg, struct intake_result *result, const struct fet
     self->state = CLONE_OVER;
     owner->running--;
     kick(owner);
+    if (!result && facts->retry_after_s > 0 && pause_host(self, facts->retry_after_s))
+        return;
     if (!result) {
         found_fail(&self->found, buf_str(&source), err);
+        self->found.source.lacks.access =
+            self->is_lasting && self->has_token && git_reason_is_denial(err->reason);
         return;
     }
+    reset_waits(self);
     log_info("repository_fetched", "source=%s bytes=%" PRIu64 " tries=%u", buf_str(&source),
              facts->received_bytes, facts->tries);
     owner->stats.bytes += facts->received_bytes;
@@ -173,6 +230,7 @@ static void on_fetched(void *arg, struct intake_result *result, const struct fet
     self->found.source.tags = self->keeps_tags && *self->tags ? self->tags : NULL;
     if (!self->found.path)
         return;
+    self->found.source.lacks.submodule = self->is_lasting && facts->has_submodule;
     self->state = CLONE_ADOPTING;
     store_adopt_blob(self->store, self->found.path, &self->found.source.bundle, STORE_EXT_BUNDLE,
                      on_adopted, self);
@@ -188,6 +246,40 @@ static void on_progress(void *arg, const struct fetch_progress *progress)
 
 static void remove_later(void *arg, const char *path) { store_remove_tmp(arg, path); }
 
+/* Leaves the clone fetching or paused, unless it fails. */
+static int fetch_or_pause(struct clone *self, const char *token, struct err *err)
+{
+    struct clones *owner = self->owner;
+    self->has_token = token != NULL;
+    self->pause_key = pauses_key(PAUSE_CLONES, &self->url, token);
+    uint64_t now_ms = clock_mono_ms();
+    uint64_t until_ms = pauses_until_ms(owner->config.pauses, self->pause_key);
+    if (until_ms > now_ms && pause_clone(self, until_ms - now_ms))
+        return 0;
+    if (until_ms > now_ms)
+        return err_refuse(err, ERR_UNAVAILABLE, "repo-rate-limit",
+                          "%s accepts no requests %s for another %" PRIu64 " s", self->url.host,
+                          token ? "with this token" : "without a token",
+                          (until_ms - now_ms + 999) / 1000);
+    free(self->folder);
+    self->folder = mem_printf("%s/clone-%" PRIu64, store_tmp_dir(self->store), ++owner->folders);
+    self->fetch = fetch_start(owner->config.base,
+                              &(struct fetch_spec){.policy = &owner->config.policy,
+                                                   .url = &self->url,
+                                                   .token = token,
+                                                   .out_dir = self->folder,
+                                                   .timeout_ms = owner->config.timeout_ms,
+                                                   .remove = remove_later,
+                                                   .remove_arg = self->store,
+                                                   .on_progress = on_progress},
+                              on_fetched, self, err);
+    if (!self->fetch)
+        return err->code;
+    self->state = CLONE_FETCHING;
+    owner->running++;
+    return 0;
+}
+
 /* The token goes to the host that it was given for, and to no other. */
 static int start_child(struct clone *self, const struct doc_req *req, struct err *err)
 {
@@ -199,6 +291,7 @@ static int start_child(struct clone *self, const struct doc_req *req, struct err
         return err_refuse(err, ERR_UNAVAILABLE, "repo-timeout",
                           "the mesh did not begin to clone it within %" PRIu64 " s of the hand-in, "
                           "and it may have changed since", wait_ms / 1000);
+    self->is_lasting = req->is_lasting;
     self->max_bytes = req->hand_in.max_bytes;
     self->needs_code = req->hand_in.needs_code;
     self->has_recipes = doc_has_recipes(req);
@@ -213,19 +306,9 @@ static int start_child(struct clone *self, const struct doc_req *req, struct err
     }
     bool is_its_host =
         secret.host && strcmp(secret.host, self->url.host) == 0 && secret.port == self->url.port;
-    self->folder = mem_printf("%s/clone-%" PRIu64, store_tmp_dir(self->store), ++owner->folders);
-    self->fetch = fetch_start(owner->config.base,
-                              &(struct fetch_spec){.policy = &owner->config.policy,
-                                                   .url = &self->url,
-                                                   .token = is_its_host ? secret.token : NULL,
-                                                   .out_dir = self->folder,
-                                                   .timeout_ms = owner->config.timeout_ms,
-                                                   .remove = remove_later,
-                                                   .remove_arg = self->store,
-                                                   .on_progress = on_progress},
-                              on_fetched, self, err);
+    rc = fetch_or_pause(self, is_its_host ? secret.token : NULL, err);
     secret_close(&secret);
-    return self->fetch ? 0 : err->code;
+    return rc;
 }
 
 /* What another node took this one may not fetch: that is no fault of the project's. */
@@ -248,11 +331,8 @@ static void start(struct clone *self)
     }
     if (!rc)
         rc = start_child(self, doc->req, &err);
-    if (!rc) {
-        self->state = CLONE_FETCHING;
-        self->owner->running++;
+    if (!rc)
         return;
-    }
     found_fail(&self->found, project.source, &err);
     self->state = CLONE_OVER;
     kick(self->owner);
@@ -324,6 +404,7 @@ void clones_start(struct clones *self, const struct work *work)
     if (!*at) {
         *at = mem_new(sizeof **at);
         (*at)->owner = self;
+        (*at)->resume = evtimer_new(self->config.base, on_resume, *at);
         (*at)->store = self->config.secrets.store;
     }
     (*at)->work = *work;

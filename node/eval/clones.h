@@ -7,10 +7,12 @@
  *
  *   clones_start ─ its turn ─ the token is opened ─ the child ─ the bundle is adopted ─> cloned
  *
+ * While its host wants a pause, a repository waits without a child, and then has another turn.
  * Which repository, and whether somebody still wants it, is the mesh's word (mesh.h). */
 #ifndef NODE_EVAL_CLONES_H
 #define NODE_EVAL_CLONES_H
 
+#include "node/eval/pauses.h"
 #include "node/eval/secret.h"
 #include "proto/wire/work.h"
 #include "runner/git/fetch.h"
@@ -32,7 +34,8 @@ struct clones_config {
     struct event_base *base;
     struct fetch_policy policy; /* borrows */
     unsigned at_once;
-    uint64_t timeout_ms; /* of one repository, from its turn */
+    uint64_t timeout_ms; /* of one repository, from its turn; and of its pauses together */
+    struct pauses *pauses; /* borrowed */
     struct secret_place secrets;
     const struct clones_events *events; /* borrowed */
     void *arg;

@@ -23,17 +23,11 @@ struct token {
     struct token *next;
 };
 
-/* A host that asked for patience. */
-struct pause {
-    char *url; /* of its API */
-    uint64_t until_ms;
-    struct pause *next;
-};
-
 struct item {
     struct statuses *owner;
     struct item *next;
     uint64_t key; /* of the repository, the commit and the name */
+    uint64_t pause_key;
     struct status_base base;
     char *path;
     char commit[GIT_OID_HEX];
@@ -52,7 +46,6 @@ struct statuses {
     size_t count;
     struct item *running[STATUSES_AT_ONCE]; /* NULL: free */
     struct token *tokens;
-    struct pause *pauses;
     struct event *turn;
     uint64_t sent, failed, dropped;
 };
@@ -142,47 +135,10 @@ static struct item *item_new(struct statuses *self, const struct status_spec *sp
                     spec->target_url, &body);
     item->body = buf_steal(&body);
     item->key = key_of(item, spec->context);
+    item->pause_key = pauses_key(PAUSE_STATUSES, spec->url, spec->token);
     item->token = token_take(self, spec->token);
     item->end_ms = clock_mono_ms() + LIFE_MS;
     return item;
-}
-
-/* ---- pauses ---------------------------------------------------------------------------------- */
-
-static uint64_t paused_until(const struct statuses *self, const char *url)
-{
-    for (const struct pause *at = self->pauses; at; at = at->next)
-        if (strcmp(at->url, url) == 0)
-            return at->until_ms;
-    return 0;
-}
-
-static void forget_pauses(struct statuses *self, uint64_t now_ms)
-{
-    for (struct pause **at = &self->pauses; *at;) {
-        struct pause *pause = *at;
-        if (pause->until_ms > now_ms) {
-            at = &pause->next;
-            continue;
-        }
-        *at = pause->next;
-        free(pause->url);
-        free(pause);
-    }
-}
-
-static void pause_host(struct statuses *self, const char *url, uint64_t until_ms)
-{
-    struct pause *at = self->pauses;
-    while (at && strcmp(at->url, url) != 0)
-        at = at->next;
-    if (!at) {
-        at = mem_new(sizeof *at);
-        *at = (struct pause){.url = mem_strdup(url), .next = self->pauses};
-        self->pauses = at;
-    }
-    if (at->until_ms < until_ms)
-        at->until_ms = until_ms;
 }
 
 /* ---- one of them ----------------------------------------------------------------------------- */
@@ -215,7 +171,7 @@ static void on_done(void *arg, const struct status_answer *told)
     bool is_passing = status_is_passing(&answer, item->tries);
     uint64_t wait_ms = status_wait_s(&answer, item->tries) * UINT64_C(1000);
     if (status_is_of_host(&answer))
-        pause_host(self, item->base.url, now_ms + wait_ms);
+        pauses_add(self->config.pauses, (struct pause){item->pause_key, now_ms + wait_ms}, now_ms);
     event_active(self->turn, 0, 0);
     if (is_passing && is_outdated(item)) {
         item_free(item);
@@ -281,7 +237,7 @@ static bool is_host_busy(const struct statuses *self, const struct item *item)
 
 static uint64_t when(const struct statuses *self, const struct item *item)
 {
-    uint64_t until_ms = paused_until(self, item->base.url);
+    uint64_t until_ms = pauses_until_ms(self->config.pauses, item->pause_key);
     return until_ms > item->due_ms ? until_ms : item->due_ms;
 }
 
@@ -316,7 +272,6 @@ static void on_turn(evutil_socket_t fd, short what, void *arg)
     struct item *item;
     (void)fd;
     (void)what;
-    forget_pauses(self, now_ms);
     while (find_place(self, NULL) && (item = find_next(self, now_ms, &later_ms))) {
         if (item->tries >= TRIES_MAX || now_ms >= item->end_ms)
             give_up(item);
@@ -347,7 +302,6 @@ void statuses_free(struct statuses *self)
         return;
     while (self->items)
         item_free(self->items);
-    forget_pauses(self, UINT64_MAX);
     event_free(self->turn);
     free(self);
 }

@@ -7,6 +7,7 @@
 #ifndef NODE_EVAL_STATUSES_H
 #define NODE_EVAL_STATUSES_H
 
+#include "node/eval/pauses.h"
 #include "runner/git/status.h"
 
 #define STATUSES_MAX     4096 /* that wait; more are dropped, with a word in the log */
@@ -21,6 +22,7 @@ struct statuses_config {
     struct status_policy policy; /* borrows */
     const char *const *apis;     /* "NAME[:PORT]=URL", checked; borrowed */
     size_t api_count;
+    struct pauses *pauses; /* borrowed */
 };
 
 struct status_spec {

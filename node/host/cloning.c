@@ -47,6 +47,7 @@ void host_open_clones(struct host *self)
     struct clones_config config = self->config.clones;
     config.base = self->config.base;
     config.secrets = host_secrets(self);
+    config.pauses = &self->git_pauses;
     config.events = &events;
     config.arg = self;
     self->clones = clones_new(&config);

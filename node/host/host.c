@@ -410,6 +410,7 @@ void host_free(struct host *self)
     blob_check_watch(self->config.store, NULL, NULL);
     clones_free(self->clones);
     host_free_statuses(self);
+    pauses_fini(&self->git_pauses);
     blobs_free(self->blobs);
     net_free(self->net);
     executor_free(self->executor);

@@ -107,6 +107,7 @@ struct host {
     struct blobs *blobs;
     struct executor *executor;
     struct clones *clones;
+    struct pauses git_pauses; /* of clones and statuses */
     unsigned watched;  /* seconds, since secrets were swept */
     struct mesh *mesh; /* NULL before host_start() */
     struct statuses *statuses;

@@ -66,7 +66,10 @@ static void tell_project(struct host *self, const struct doc *doc,
     const char *given = self->config.public_url;
     owned_mem char *target =
         mem_printf("%s%s/evaluation/%s", given ? "" : "http://", given ? given : self->address, id);
-    owned_mem char *context = mem_printf("testmesh/%s", project->name);
+    /* Not the project's name for a folder: its number depends on the other links of the request. */
+    owned_mem char *context = url.folder[0]
+                                  ? mem_printf("testmesh/%s/%s", git_url_name(&url), url.folder)
+                                  : mem_printf("testmesh/%s", project->name);
     struct status_spec spec = *what;
     spec.url = &url;
     spec.commit = url.commit;
@@ -195,6 +198,7 @@ void host_open_statuses(struct host *self)
 {
     struct statuses_config config = self->config.statuses;
     config.base = self->config.base;
+    config.pauses = &self->git_pauses;
     self->statuses = statuses_new(&config);
     self->statuses_timer = evtimer_new(self->config.base, on_timer, self);
     self->leave_timer = evtimer_new(self->config.base, on_leave, self);

@@ -11,6 +11,9 @@
 #include <inttypes.h>
 #include <string.h>
 
+#define RUNNING   "no result yet: the evaluation is still running"
+#define CANCELLED "no result: the evaluation was cancelled"
+
 /* Text or an attribute's value. XML has no way to write U+FFFE and U+FFFF; they become U+FFFD. */
 static void put_text(struct buf *to, const char *raw, bool is_attribute)
 {
@@ -60,13 +63,26 @@ void junit_begin(struct junit *self)
     buf_puts(self->to, ">\n");
 }
 
+/* Returns NULL for a module with a result. */
+static const char *why_no_result(const struct summary_module *module)
+{
+    if (module->phase != SUMMARY_FINISHED)
+        return RUNNING;
+    if (module->blame == BLAME_CLUSTER)
+        return "no result: a fault of the mesh, not of the tests";
+    return module->outcome == OUTCOME_CANCELLED ? CANCELLED : NULL;
+}
+
 static void begin(void *state, const struct summary_module *module)
 {
     struct junit *self = state;
     buf_puts(self->to, "<testsuite");
     put_attribute(self->to, "name", module->path);
     put_attribute(self->to, "package", self->summary->projects[module->p].name);
-    put_counts(self->to, &module->tally, module->ms);
+    struct summary_tally tally =
+        module->phase == SUMMARY_FINISHED ? module->tally : (struct summary_tally){0};
+    tally.errors += why_no_result(module) != NULL;
+    put_counts(self->to, &tally, module->ms);
     if (module->rec) {
         char when[CLOCK_TEXT];
         put_attribute(self->to, "timestamp", clock_format(module->rec->start_ms, when));
@@ -170,43 +186,102 @@ static void put_test(void *state, const struct summary_module *module, const jso
     buf_puts(self->to, "</testcase>\n");
 }
 
+/* A case in error that stands for no test. Build servers read only cases. */
+struct error_case {
+    const char *owner; /* the name of a project, or of the evaluation */
+    const char *name;
+    const char *text;
+};
+
+static void put_error(struct junit *self, struct error_case error)
+{
+    owned_mem char *message = mem_strndup(error.text, strcspn(error.text, "\n"));
+    buf_puts(self->to, "<testcase");
+    put_attribute(self->to, "classname", error.owner);
+    put_attribute(self->to, "name", error.name);
+    buf_puts(self->to, " time=\"0\">");
+    put_element(self->to, "error", message, error.text);
+    buf_puts(self->to, "</testcase>\n");
+}
+
+static void begin_errors(struct junit *self, const char *owner, size_t count)
+{
+    buf_puts(self->to, "<testsuite name=\"outside of the tests\"");
+    put_attribute(self->to, "package", owner);
+    put_counts(self->to, &(struct summary_tally){.errors = count}, 0);
+    buf_puts(self->to, ">\n");
+}
+
+static void put_error_suite(struct junit *self, struct error_case error)
+{
+    begin_errors(self, error.owner, 1);
+    put_error(self, error);
+    buf_puts(self->to, "</testsuite>\n");
+}
+
 static void end(void *state, const struct summary_module *module, bool is_whole)
 {
     struct junit *self = state;
-    if (module->blame == BLAME_CLUSTER)
-        put_element(self->to, "system-err", NULL,
-                    "no result: a fault of the mesh, not of the tests");
-    else if (!is_whole)
-        put_element(self->to, "system-err", NULL, "the tests are on no reachable node");
+    const char *owner = self->summary->projects[module->p].name, *why = why_no_result(module);
+    if (why)
+        put_error(self, (struct error_case){owner, module->path, why});
     buf_puts(self->to, "</testsuite>\n");
+    if (!why && !is_whole)
+        put_error_suite(
+            self, (struct error_case){owner, module->path, "the tests are on no reachable node"});
 }
 
 static void put_faults(struct junit *self, const struct summary_project *project)
 {
-    buf_puts(self->to, "<testsuite name=\"outside of the tests\"");
-    put_attribute(self->to, "package", project->name);
-    put_counts(self->to, &(struct summary_tally){.errors = project->fault_count}, 0);
-    buf_puts(self->to, ">\n");
+    begin_errors(self, project->name, project->fault_count);
     for (size_t i = 0; i < project->fault_count; i++) {
-        const char *text = project->faults[i]->text;
-        owned_mem char *message = mem_strndup(text, strcspn(text, "\n"));
-        buf_puts(self->to, "<testcase");
-        put_attribute(self->to, "classname", project->name);
-        buf_printf(self->to, " name=\"error %zu outside of the tests\" time=\"0\">", i + 1);
-        put_element(self->to, "error", message, text);
-        buf_puts(self->to, "</testcase>\n");
+        owned_mem char *name = mem_printf("error %zu outside of the tests", i + 1);
+        put_error(self, (struct error_case){project->name, name, project->faults[i]->text});
     }
     buf_puts(self->to, "</testsuite>\n");
 }
 
+/* Returns NULL if the cases of the project's modules and faults say all. */
+static const char *why_no_project_result(const struct summary_project *project)
+{
+    bool has_cases = project->fault_count > 0 ||
+                     (project->module_count > 0 && project->outcome != OUTCOME_NO_TESTS);
+    if (has_cases && !project->is_ungraded)
+        return NULL;
+    if (project->message)
+        return project->message;
+    if (project->phase != SUMMARY_FINISHED)
+        return RUNNING;
+    return project->outcome == OUTCOME_CANCELLED ? CANCELLED : "no result: no tests ran";
+}
+
+static void end_project(struct junit *self, const struct summary_project *project)
+{
+    for (size_t i = 0; i < project->module_count; i++) {
+        const struct summary_module *module = &self->summary->modules[project->first_module + i];
+        if (module->phase != SUMMARY_FINISHED) {
+            begin(self, module);
+            end(self, module, true);
+        }
+    }
+    bool is_told = self->is_strict && project->tally.errors > 0;
+    if (project->fault_count > 0 && !is_told)
+        put_faults(self, project);
+    const char *why = why_no_project_result(project);
+    if (why)
+        put_error_suite(self, (struct error_case){project->name, "project", why});
+}
+
 void junit_end(struct junit *self)
 {
-    for (size_t p = 0; p < self->summary->project_count; p++) {
-        const struct summary_project *project = &self->summary->projects[p];
-        bool is_told = self->is_strict && project->tally.errors > 0;
-        if (project->fault_count > 0 && !is_told && (!self->project || self->project == project))
-            put_faults(self, project);
-    }
+    const struct summary *summary = self->summary;
+    for (size_t p = 0; p < summary->project_count; p++)
+        if (!self->project || self->project == &summary->projects[p])
+            end_project(self, &summary->projects[p]);
+    if (summary->status == SUMMARY_CANCELLED)
+        put_error_suite(self, (struct error_case){summary->name, "evaluation", CANCELLED});
+    else if (summary->status < SUMMARY_DONE)
+        put_error_suite(self, (struct error_case){summary->name, "evaluation", RUNNING});
     buf_puts(self->to, "</testsuites>\n");
 }
 

@@ -17,7 +17,9 @@ struct junit {
 
 void junit_begin(struct junit *self);
 
-/* Adds a suite for each project whose errors outside of the tests no module has told. */
+/* Call it after the finished modules. Adds a case in error for each other module, each project
+ * without a result, each error outside of the tests that no module has told, and an evaluation
+ * that still runs or was cancelled. */
 void junit_end(struct junit *self);
 extern const struct teller junit_teller; /* its self is a struct junit */
 

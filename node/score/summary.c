@@ -347,6 +347,20 @@ static void end_project(struct summary_project *self, const struct doc *doc,
         self->blame = BLAME_CLUSTER;
 }
 
+/* A refused token says nothing about the project, and a test that skips itself without the files of
+ * a submodule might fail with them. */
+static void check_lacks(struct summary_project *self, struct doc_lacks lacks, bool is_strict)
+{
+    if (self->phase != SUMMARY_FINISHED || !self->has_nota)
+        return;
+    self->needs_submodule = lacks.submodule && is_strict && self->tally.skipped > 0;
+    if (self->needs_submodule)
+        self->message = "no mark: a submodule is missing and tests were skipped; upload a clone "
+                        "with its submodules";
+    self->is_ungraded = lacks.access || self->needs_submodule;
+    self->has_nota = !self->is_ungraded;
+}
+
 static void fill_project(struct summary *self, const struct doc *doc, uint32_t p)
 {
     struct summary_project *project = &self->projects[p];
@@ -374,6 +388,7 @@ static void fill_project(struct summary *self, const struct doc *doc, uint32_t p
     for (size_t i = 0; i < project->module_count; i++)
         summary_count_module(project, &self->modules[project->first_module + i], self->scale);
     end_project(project, doc, &from, plan, awaits_second(self, project));
+    check_lacks(project, from.lacks, doc->req->options.has_strict_verdicts);
     as_of_fill(project, &self->modules[project->first_module], doc);
     project->marks = summary_marks_of(&project->tally, self->scale);
     project->tests_passed = summary_good(&project->tally);

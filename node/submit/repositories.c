@@ -140,6 +140,11 @@ int repositories_name(const struct git_request *request, const struct git_hosts 
     }
     names_fini(&names);
     qsort(out->projects, out->project_count, sizeof *out->projects, by_name);
+    if (good > 0 && request->token && git_url_has_other_host(token_for, request->urls[0], hosts))
+        return err_refuse(
+            err, first.code, first.reason,
+            "%.420s; correct or move this URL, because the token is for the first host",
+            first.text);
     if (good > 0)
         return 0;
     *err = first;

@@ -12,7 +12,8 @@
 
 /* Fills `out` (intake_result_fini in any case) with a project a URL, by name; those that are to be
  * cloned have a source, and neither bundle nor failure. `token_for`: the first of them, whose host
- * is the one that sees the token. Errors, where there is none: the first URL's. */
+ * is the one that sees the token. Errors: the first URL's, if there is none, or if that URL is
+ * invalid and the token would go to another host in its place. */
 int repositories_name(const struct git_request *request, const struct git_hosts *hosts,
                       struct intake_result *out, struct git_url *token_for,
                       struct err *err) ERR_CHECKED;

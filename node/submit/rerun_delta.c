@@ -51,12 +51,13 @@ static bool is_wanted(const struct rerun *self, const struct entry *entry)
     return self->request->is_failed || self->sent->project_count == 0;
 }
 
-/* A repository that could not be cloned may be there now. */
+/* A repository that could not be cloned may be there now. But a rerun has no token. */
 static void open_again(const struct rerun *self, struct entry *entry)
 {
     uint32_t p = (uint32_t)entry->earlier;
     const struct doc_source *source = doc_source(self->earlier, p);
-    if (source && source->failure && (source->is_clusters || is_wanted(self, entry)))
+    if (source && source->failure && !source->lacks.access &&
+        (source->is_clusters || is_wanted(self, entry)))
         entry->project = self->earlier->req->projects[p];
 }
 
@@ -406,6 +407,11 @@ static void build(const struct rerun *self, struct delta *out)
     say_what_came(self, &told);
     add_rows(self, &told, before->remarks, before->remark_count, self->sent->remarks,
              self->sent->remark_count);
+    for (uint32_t p = 0; p < before->project_count; p++) {
+        const struct doc_source *source = doc_source(self->earlier, p);
+        if (source)
+            add_rows(self, &told, source->remarks, source->remark_count, NULL, 0);
+    }
     struct doc_req req = renew_request(self);
     req.projects = projects;
     req.project_count = total;

@@ -152,6 +152,9 @@ static void choose_order(struct submit *self, const struct submit_facts *facts)
     struct doc_req *req = &self->announced_req;
     size_t count = 0;
     req->is_lasting = facts->version >= DOC_VERSION_LASTING;
+    /* Earlier releases would give marks to these projects of a rerun, so they must not get it. */
+    for (size_t p = 0; p < req->project_count; p++)
+        req->is_lasting |= req->projects[p].lacks.access || req->projects[p].lacks.submodule;
     self->remarks = mem_resize(self->remarks, req->remark_count + 1, sizeof *self->remarks);
     for (size_t i = 0; i < req->remark_count; i++)
         if (!strstr(req->remarks[i].why, OLD_ORDER))

@@ -4,5 +4,5 @@ testmesh_room(egress_core
     SOURCES target.c policy.c head.c upstream.c
     USES git_core wire_core)
 testmesh_room(egress
-    SOURCES egress.c connect.c relay.c tunnel.c
+    SOURCES authorities.c egress.c connect.c relay.c tunnel.c
     USES egress_core PkgConfig::EVENT)

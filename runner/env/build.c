@@ -361,7 +361,7 @@ static void take_pins(struct build *self, const struct buf *text)
     struct err err = ERR_INIT;
     buf_clear(&self->pins);
     buf_append(&self->pins, buf_str(text), text->len);
-    if (requirements_check(buf_str(&self->pins), self->spec.config->allow_urls, &err) != 0) {
+    if (requirements_check(buf_str(&self->pins), &err) != 0) {
         buf_printf(&self->message,
                    "the installer selected something that cannot be installed here: %s", err.text);
         fail(self, BLAME_PROJECT, err_name(&err));

@@ -34,7 +34,7 @@ extern const unsigned char venv_pkg_resources_py[];
  * and about requests that it repeats. */
 #define UV_LOG "RUST_LOG=uv_client::registry_client=debug,uv_client::retry=debug,uv_resolver=warn"
 
-#define SYSTEM_CERTIFICATES "/etc/ssl/certs/ca-certificates.crt"
+#define AUTHORITIES "authorities.pem"
 
 static bool is_jailed(const struct build *build) { return build->spec.config->runtime_dir != NULL; }
 
@@ -132,13 +132,14 @@ static void bind_all(struct build_command *self, const struct build *build)
         bind_path(self, &(struct jail_bind){.source = spec->uv, .target = ENV_UV});
     for (size_t i = 0; i < spec->settings->bind_count; i++) {
         const char *path = spec->settings->binds[i];
-        /* A jail has its own copy of the machine's certificates, and /usr. */
+        /* A jail has its own /etc, and /usr. */
         if (strncmp(path, "/usr/", 5) != 0 && strncmp(path, "/etc/", 5) != 0)
             bind_path(self, &(struct jail_bind){.source = path, .optional = true});
     }
 }
 
-static void take_vars(struct build_command *self, const struct build *build, const char *temp)
+static void take_vars(struct build_command *self, const struct build *build,
+                      const struct seen *seen)
 {
     static const char *const always[] = {
         "PATH=/usr/local/bin:/usr/bin:/bin",
@@ -152,13 +153,12 @@ static void take_vars(struct build_command *self, const struct build *build, con
     };
     for (size_t i = 0; i < countof(always); i++)
         var(self, always[i]);
+    const char *temp = build->step == BUILD_COMPILE ? "/tmp" : seen->temp;
     var(self, keep(self, mem_printf("HOME=%s", temp)));
     var(self, keep(self, mem_printf("TMPDIR=%s", temp)));
-    /* The machine's certificates, a company's own among them, rather than the installer's. */
-    if (!build->spec.settings->has_certificates && file_exists(SYSTEM_CERTIFICATES)) {
-        var(self, "SSL_CERT_FILE=" SYSTEM_CERTIFICATES);
-        var(self, "PIP_CERT=" SYSTEM_CERTIFICATES);
-    }
+    static const char *const bundles[] = {"SSL_CERT_FILE", "PIP_CERT", "REQUESTS_CA_BUNDLE"};
+    for (size_t i = 0; i < countof(bundles) && build->spec.settings->authorities.len > 0; i++)
+        var(self, keep(self, mem_printf("%s=%s/" AUTHORITIES, bundles[i], seen->in)));
     /* The operator's proxies, and their passwords, are for the node's own one: a gate names that.
      */
     bool has_gate = is_jailed(build) && build->spec.config->egress != NULL;
@@ -377,7 +377,7 @@ int build_command_init(struct build_command *self, const struct build *build, st
         take_plugins(self, build);
         return 0;
     }
-    take_vars(self, build, build->step == BUILD_COMPILE ? "/tmp" : seen.temp);
+    take_vars(self, build, &seen);
     if (build->step == BUILD_COMPILE)
         take_compile(self, build, &seen);
     if (build->step == BUILD_SIFT)
@@ -485,6 +485,8 @@ static int write_mirror(const struct build *build, struct err *err)
 int build_settings_write(const struct build *build, struct err *err)
 {
     int rc = build->spec.mirror != NULL ? write_mirror(build, err) : 0;
+    if (rc == 0)
+        rc = write_list(build, AUTHORITIES, buf_str(&build->spec.settings->authorities), "", err);
     if (rc != 0)
         return rc;
     if (build->spec.uv == NULL)

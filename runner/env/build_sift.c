@@ -85,14 +85,13 @@ static int use_lists(struct build *self, char *requirements_owned, char *constra
                      struct err *err)
 {
     struct omitted *omitted = &self->result.omitted;
-    bool allow_urls = self->spec.config->allow_urls;
     free(self->requirements);
     free(self->constraints);
     self->spec.requirements = self->requirements = requirements_owned;
     self->spec.constraints = self->constraints = constraints_owned;
-    int rc = requirements_check(self->requirements, allow_urls, err);
+    int rc = requirements_check(self->requirements, err);
     if (rc == 0)
-        rc = requirements_check(self->constraints, allow_urls, err);
+        rc = requirements_check(self->constraints, err);
     if (rc != 0)
         return rc;
     buf_clear(&omitted->lines);

@@ -291,7 +291,6 @@ int env_store_read(const struct env_store *self, const struct describe_list *lis
 {
     const struct list_policy policy = {.settings = &self->settings,
                                        .allowed_indexes = self->config.allowed_indexes,
-                                       .allow_urls = self->config.allow_urls,
                                        .is_strict = is_strict};
     if (self->uv == NULL && list->overrides != NULL && *list->overrides != '\0' &&
         !list->is_resolved)
@@ -317,11 +316,11 @@ static int read_request(const struct env_store *self, const struct env_request *
     bool adds_pytest = request->mirror == NULL && !requirements_have(wanted, "pytest");
     out->requirements = mem_printf("%s%s", wanted, adds_pytest ? "pytest\n" : "");
     out->overrides = mem_strdup(request->overrides != NULL ? request->overrides : "");
-    int rc = requirements_check(out->requirements, self->config.allow_urls, err);
+    int rc = requirements_check(out->requirements, err);
     out->is_resolved = rc == 0 && request->is_resolved && requirements_are_pins(out->requirements);
     if (rc == 0)
-        rc = requirements_check(out->overrides, false, err);
-    return rc == 0 ? requirements_check(out->constraints, self->config.allow_urls, err) : rc;
+        rc = requirements_check(out->overrides, err);
+    return rc == 0 ? requirements_check(out->constraints, err) : rc;
 }
 
 static int check_date(const struct env_store *self, const char *as_of, struct err *err)

@@ -142,7 +142,6 @@ struct env_config {
     const char *shared;          /* a folder in which nodes of this user share what they installed
                                     (lend.h); NULL: none. Not without jails */
     const struct env_peers *peers; /* borrowed; NULL: none. See env_store_set_peers() */
-    bool allow_urls;             /* name @ https://… */
     struct egress *egress;       /* the way out of those who install in a jail; NULL: the machine's
                                     network. Borrowed for the life of the store */
     const char *const *index_hosts; /* HOST or HOST:PORT, of which an index serves files */

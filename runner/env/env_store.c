@@ -2,6 +2,7 @@
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
 #include "proto/base/uv_version.h"
+#include "runner/egress/authorities.h"
 #include "runner/env/env_inner.h"
 #include "runner/env/env_uv.h"
 #include "runner/env/indexes.h"
@@ -113,6 +114,19 @@ int env_cache_make(struct env_store *self, struct err *err)
     return 0;
 }
 
+static int read_settings(struct env_store *self, const struct env_config *config, struct err *err)
+{
+    struct env_settings *settings = &self->settings;
+    const char *const *variables =
+        config->settings != NULL ? config->settings : (const char *const *)environ;
+    env_settings_init(settings, variables, self->uv != NULL);
+    authorities_add_machine(&settings->authorities);
+    env_settings_add_authorities(settings, variables, authorities_add);
+    for (const char *at = buf_str(&settings->ignored); *at != '\0'; at += strcspn(at, "\n") + 1)
+        log_warn("variable_ignored", "%.*s", (int)strcspn(at, "\n"), at);
+    return settings->error != NULL ? err_set(err, ERR_INVALID, "%s", settings->error) : 0;
+}
+
 /* The hosts of the operator's index, or of the one that installers have built in; and the one that
  * PyPI's files come from, and those of most of its mirrors. */
 static int find_reach(struct env_store *self, const struct env_config *config, struct err *err)
@@ -197,10 +211,9 @@ static int open_store(struct env_store *self, const struct env_config *config, s
         rc = complete_pythons(self, config, err);
     if (rc != 0)
         return rc;
-    const char *const *settings =
-        config->settings != NULL ? config->settings : (const char *const *)environ;
-    env_settings_init(&self->settings, settings, self->uv != NULL);
-    rc = find_reach(self, config, err);
+    rc = read_settings(self, config, err);
+    if (rc == 0)
+        rc = find_reach(self, config, err);
     if (rc == 0)
         rc = reach_allowed(self, err);
     if (rc != 0)

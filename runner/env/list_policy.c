@@ -117,16 +117,11 @@ static int apply_row(const struct list_policy *self, const struct describe_row *
         if (take_offer(self, row, text, notes))
             return 0;
         break;
-    case DESCRIBE_ROW_URL:
-        if (self->allow_urls) {
-            buf_printf(text, "%s\n", row->value);
-            return 0;
-        }
-        break;
     case DESCRIBE_ROW_SPARE:
         if (indexes_allow(self->allowed_indexes, row->value) && take_index(self, row->value, text))
             return 0;
         break;
+    case DESCRIBE_ROW_URL:
     case DESCRIBE_ROW_SOURCE:
     case DESCRIBE_ROW_SYNTAX:
         break;

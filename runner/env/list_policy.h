@@ -24,7 +24,6 @@
 struct list_policy {
     const struct env_settings *settings;
     const struct opt_list *allowed_indexes; /* may be NULL */
-    bool allow_urls;
     bool is_strict;
 };
 

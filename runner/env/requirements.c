@@ -44,7 +44,7 @@ static bool is_hash(const struct line *line, size_t at)
     return false;
 }
 
-static bool is_plain(const struct line *line, bool allow_urls)
+static bool is_plain(const struct line *line)
 {
     size_t at = line->name_len;
     if (at == 0 || line->text[0] == '-')
@@ -54,9 +54,8 @@ static bool is_plain(const struct line *line, bool allow_urls)
         if (line->text[at++] != ']')
             return false;
     }
-    bool is_url = allow_urls && begins(line, at, " @ https://");
     if (at < line->len && strchr("<>=!~", line->text[at]) == NULL && !begins(line, at, " ; ") &&
-        !begins(line, at, " --hash=") && !is_url)
+        !begins(line, at, " --hash="))
         return false;
     for (; at < line->len; at++) {
         const char *c = line->text + at;
@@ -67,7 +66,7 @@ static bool is_plain(const struct line *line, bool allow_urls)
     return true;
 }
 
-int requirements_check(const char *text, bool allow_urls, struct err *err)
+int requirements_check(const char *text, struct err *err)
 {
     struct line line;
     if (strlen(text) > REQUIREMENTS_MAX_BYTES)
@@ -76,7 +75,7 @@ int requirements_check(const char *text, bool allow_urls, struct err *err)
     if (strncmp(text, REQUIREMENTS_PRE, strlen(REQUIREMENTS_PRE)) == 0)
         text += strlen(REQUIREMENTS_PRE);
     while (next_line(&text, &line)) {
-        if (!is_plain(&line, allow_urls))
+        if (!is_plain(&line))
             return err_refuse(err, ERR_UNPROCESSABLE, "requirement-syntax",
                               "the list of packages has an unsupported line: %.*s",
                               line.len < 100 ? (int)line.len : 100, line.text);

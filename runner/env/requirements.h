@@ -6,7 +6,6 @@
  *
  *   --pre                                               the first line only
  *   name[extra,…]>=1,<2 ; marker --hash=sha256:…        names in small letters, digits and "-"
- *   name @ https://host/…                               where the policy allows URLs
  *
  * That text is both the installer's input and a part of the environment's key. Pure. */
 #ifndef ENV_REQUIREMENTS_H
@@ -21,7 +20,7 @@
 #define REQUIREMENTS_PRE       "--pre\n"
 
 /* Errors: ERR_UNPROCESSABLE ("requirement-syntax"), ERR_TOO_LARGE ("requirement-limit"). */
-int requirements_check(const char *text, bool allow_urls, struct err *err) ERR_CHECKED;
+int requirements_check(const char *text, struct err *err) ERR_CHECKED;
 
 /* Appends the lines NAME==VERSION of any text in plain form, and skips all other lines. */
 void requirements_put_pins(const char *text, struct buf *out);

@@ -4,6 +4,7 @@
 #include "runner/env/indexes.h"
 
 #include <ctype.h>
+#include <fnmatch.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,7 +15,6 @@
 
 enum value_kind {
     VALUE_PLAIN,
-    VALUE_FILE,  /* a host path */
     VALUE_URL,   /* may hold a password */
     VALUE_PLACES /* blank-separated URLs and host paths */
 };
@@ -28,10 +28,6 @@ static const struct setting {
     enum value_kind kind;
     bool is_index; /* decides what is installed: a part of the key */
 } table[] = {
-    {"SSL_CERT_FILE", "SSL_CERT_FILE", "SSL_CERT_FILE", VALUE_FILE, false},
-    {"SSL_CERT_DIR", "SSL_CERT_DIR", "SSL_CERT_DIR", VALUE_FILE, false},
-    {"REQUESTS_CA_BUNDLE", "REQUESTS_CA_BUNDLE", "SSL_CERT_FILE", VALUE_FILE, false},
-    {"PIP_CERT", "PIP_CERT", "SSL_CERT_FILE", VALUE_FILE, false},
     {"PIP_INDEX_URL", "PIP_INDEX_URL", "UV_DEFAULT_INDEX", VALUE_URL, true},
     {"UV_INDEX_URL", "PIP_INDEX_URL", "UV_DEFAULT_INDEX", VALUE_URL, true},
     {"UV_DEFAULT_INDEX", "PIP_INDEX_URL", "UV_DEFAULT_INDEX", VALUE_URL, true},
@@ -48,6 +44,27 @@ static const struct setting {
     {"https_proxy", "HTTPS_PROXY", "HTTPS_PROXY", VALUE_URL, false},
     {"http_proxy", "HTTP_PROXY", "HTTP_PROXY", VALUE_URL, false},
     {"no_proxy", "NO_PROXY", "NO_PROXY", VALUE_PLAIN, false},
+};
+
+/* Variables with which uv or pip would reach an index in another way, and which they do not get. */
+static const struct {
+    const char *pattern, *advice;
+} ignored[] = {
+    {"UV_INDEX", "use PIP_EXTRA_INDEX_URL"},
+    {"UV_EXTRA_INDEX_URL", "use PIP_EXTRA_INDEX_URL"},
+    {"UV_FIND_LINKS", "use PIP_FIND_LINKS"},
+    {"UV_NO_INDEX", "use PIP_NO_INDEX"},
+    {"UV_OFFLINE", "use PIP_NO_INDEX"},
+    {"UV_INSECURE_HOST", "use PIP_TRUSTED_HOST"},
+    {"PIP_PYPI_URL", "use PIP_INDEX_URL"},
+    {"UV_CONFIG_FILE", "name the index with PIP_INDEX_URL"},
+    {"PIP_CONFIG_FILE", "name the index with PIP_INDEX_URL"},
+    {"UV_INDEX_STRATEGY", "the node sets the order of indexes"},
+    {"UV_INDEX_*_USERNAME", "put the credentials into the URL of the index"},
+    {"UV_INDEX_*_PASSWORD", "put the credentials into the URL of the index"},
+    {"*_KEYRING_PROVIDER", "put the credentials into the URL of the index"},
+    {"PIP_CLIENT_CERT", "client certificates are not supported"},
+    {"SSL_CLIENT_CERT", "client certificates are not supported"},
 };
 
 static const char *find(const char *const *environ_, const char *name)
@@ -133,12 +150,13 @@ static void take(struct env_settings *self, const struct setting *setting, const
                  bool for_uv, size_t *count)
 {
     const char *name = for_uv ? setting->uv : setting->pip;
-    if (name == NULL || value_of(self, name) != NULL || *count == ENV_SETTINGS_MAX)
+    const char *earlier = name != NULL ? value_of(self, name) : NULL;
+    if (setting->is_index && earlier != NULL && strcmp(earlier, value) != 0)
+        buf_printf(&self->ignored, "%s: another variable names the main index\n", setting->name);
+    if (name == NULL || earlier != NULL || *count == ENV_SETTINGS_MAX)
         return;
     owned_mem char *text = for_uv ? in_uv_words(setting, value) : mem_strdup(value);
     self->vars[(*count)++] = mem_printf("%s=%s", name, text);
-    if (setting->kind == VALUE_FILE)
-        add_bind(self, value, strlen(value));
     if (setting->kind == VALUE_PLACES)
         add_places(self, value);
     if (setting->kind == VALUE_URL || setting->kind == VALUE_PLACES)
@@ -161,20 +179,67 @@ static unsigned read_timeout_s(const char *text, bool for_uv)
     return seconds < UINT_MAX ? (unsigned)seconds : UINT_MAX;
 }
 
+/* The words of pip's strtobool(). */
+static void read_no_index(struct env_settings *self, const char *value)
+{
+    static const char *const words[][2] = {{"0", "1"},    {"n", "y"},        {"no", "yes"},
+                                           {"f", "t"},    {"false", "true"}, {"off", "on"}};
+    bool is_false = value == NULL || *value == '\0';
+    for (size_t i = 0; i < countof(words) && !is_false; i++) {
+        is_false = strcasecmp(value, words[i][0]) == 0;
+        self->no_index |= strcasecmp(value, words[i][1]) == 0;
+    }
+    if (!is_false && !self->no_index)
+        self->error = "PIP_NO_INDEX must be 1, yes, true or on, or else 0, no, false or off";
+}
+
+static void list_ignored(struct env_settings *self, const char *const *environ_)
+{
+    for (; *environ_ != NULL; environ_++) {
+        owned_mem char *name = mem_strndup(*environ_, strcspn(*environ_, "="));
+        bool has_value = strlen(*environ_) > strlen(name) + 1;
+        for (size_t i = 0; i < countof(ignored) && has_value; i++)
+            if (fnmatch(ignored[i].pattern, name, 0) == 0)
+                buf_printf(&self->ignored, "%s: %s\n", name, ignored[i].advice);
+    }
+}
+
+void env_settings_add_authorities(struct env_settings *self, const char *const *environ_,
+                                  env_authorities_fn *add)
+{
+    static const char *const names[] = {"SSL_CERT_FILE", "SSL_CERT_DIR", "PIP_CERT",
+                                        "REQUESTS_CA_BUNDLE"};
+    for (size_t i = 0; i < countof(names); i++) {
+        const char *value = find(environ_, names[i]);
+        owned_mem char *paths = mem_strdup(value != NULL ? value : "");
+        for (char *rest = paths; rest != NULL;) {
+            const char *path = strsep(&rest, strcmp(names[i], "SSL_CERT_DIR") == 0 ? ":" : "");
+            if (*path != '\0' && (*path != '/' || !add(&self->authorities, path)))
+                buf_printf(&self->ignored, "%s: %s is no absolute path of PEM certificates\n",
+                           names[i], path);
+        }
+    }
+}
+
 void env_settings_init(struct env_settings *self, const char *const *environ_, bool for_uv)
 {
     *self = (struct env_settings){.bind_count = 0};
     owned_buf index = BUF_INIT;
     size_t count = 0;
+    read_no_index(self, find(environ_, "PIP_NO_INDEX"));
+    list_ignored(self, environ_);
     for (size_t i = 0; i < countof(table); i++) {
         const char *value = find(environ_, table[i].name);
-        if (value == NULL || *value == '\0' || strlen(value) > 4096)
+        if (value == NULL || *value == '\0' ||
+            (!self->no_index && strcmp(table[i].name, "PIP_NO_INDEX") == 0))
             continue;
+        if (strlen(value) > 4096) {
+            buf_printf(&self->ignored, "%s: it is too long\n", table[i].name);
+            continue;
+        }
         take(self, &table[i], value, for_uv, &count);
         if (for_uv && strcmp(table[i].name, "PIP_EXTRA_INDEX_URL") == 0)
             take_uv_indexes(self, value);
-        self->no_index = self->no_index || strcmp(table[i].name, "PIP_NO_INDEX") == 0;
-        self->has_certificates = self->has_certificates || table[i].kind == VALUE_FILE;
         if (table[i].is_index)
             buf_printf(&index, "%s=%s\n", table[i].pip, value);
     }
@@ -192,6 +257,8 @@ void env_settings_fini(struct env_settings *self)
         free(self->secrets[i]);
     free(self->index);
     free(self->uv_config);
+    buf_fini(&self->authorities);
+    buf_fini(&self->ignored);
     *self = (struct env_settings){.bind_count = 0};
 }
 

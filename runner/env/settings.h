@@ -20,7 +20,9 @@ struct env_settings {
     char *binds[ENV_BINDINGS_MAX];  /* host paths that must be readable in the jail as they are */
     size_t bind_count;
     bool no_index;         /* PIP_NO_INDEX, which uv takes on its command line only */
-    bool has_certificates; /* the operator says which */
+    struct buf authorities; /* PEM: all that installers trust; empty: they use their own list */
+    struct buf ignored;     /* a line "NAME: advice" for each variable that has no effect */
+    const char *error;      /* static: why a variable is invalid; or NULL */
     char *index; /* canonical text of index and find-links, for the key; no secrets hidden */
     char *secrets[ENV_BINDINGS_MAX]; /* "user:password" parts of the URLs, to be blotted out */
     size_t secret_count;
@@ -31,6 +33,11 @@ struct env_settings {
 /* Reads the node's `environ` for uv or for pip. */
 void env_settings_init(struct env_settings *self, const char *const *environ_, bool for_uv);
 void env_settings_fini(struct env_settings *self);
+
+/* Adds the operator's certificates to `authorities`. `add` reads them, as authorities_add(). */
+typedef bool env_authorities_fn(struct buf *bundle, const char *path);
+void env_settings_add_authorities(struct env_settings *self, const char *const *environ_,
+                                  env_authorities_fn *add);
 
 /* Appends `text` without secrets: the user part of every URL becomes "***". */
 void env_settings_redact(const struct env_settings *self, const char *text, size_t len,

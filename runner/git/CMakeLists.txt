@@ -2,7 +2,7 @@
 # that fetches one, and the edge that starts it.
 testmesh_room(git_core
     SOURCES address.c answer.c hosts.c names.c page.c pkt.c refs.c reason.c status_text.c token.c treename.c
-            url.c
+            url.c attributes.c refusal.c
     USES intake_core)
 testmesh_room(git
     SOURCES transport.c client.c objects.c export.c request.c progress.c locked.c helper_fetch.c fetch.c

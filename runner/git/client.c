@@ -81,7 +81,11 @@ static int find_refs(struct transport *transport, const struct git_url *url, str
     if (!is_absent)
         return rc;
     transport_drop_git(transport);
-    return ask_refs(transport, url, refs, &other) ? rc : 0;
+    if (ask_refs(transport, url, refs, &other) == 0)
+        return 0;
+    if (strcmp(err_name(&other), "repo-rate-limit") == 0)
+        *err = other;
+    return err->code;
 }
 
 int client_fetch(struct transport *transport, const struct git_url *url, struct objects *objects,

@@ -1,6 +1,8 @@
 #include "runner/git/export.h"
 
 #include "proto/base/mem.h"
+#include "proto/base/path.h"
+#include "runner/git/attributes.h"
 #include "runner/git/treename.h"
 
 #include <errno.h>
@@ -13,6 +15,33 @@
 #define TEMPORARY       "bundle.tmp"
 #define LFS_POINTER_MAX 1024 /* bytes */
 
+static void remark(struct export *self, const char *path, const char *why)
+{
+    layout_note_add(&self->remarks, path, strlen(path), why);
+}
+
+/* Remarks on the attributes in `tree`, if they convert files. `folder` is its path in the project,
+ * or NULL for a folder above the project. */
+static void look_for_attributes(struct export *self, const struct objects *objects,
+                                const git_tree *tree, const char *folder)
+{
+    const git_tree_entry *entry = git_tree_entry_byname(tree, ATTRIBUTES_FILE);
+    git_odb_object *content;
+    if (!entry || git_tree_entry_type(entry) != GIT_OBJECT_BLOB ||
+        git_odb_read(&content, objects->odb, git_tree_entry_id(entry)))
+        return;
+    const char *attribute =
+        attributes_find_conversion(git_odb_object_data(content), git_odb_object_size(content));
+    git_odb_object_free(content);
+    if (!attribute)
+        return;
+    owned_buf path = BUF_INIT;
+    git_treename_show(folder ? folder : "", ATTRIBUTES_FILE, &path);
+    owned_mem char *why = mem_printf("%s%s is not applied, so files may differ from a clone",
+                                     attribute, folder ? "" : ", set in a parent folder,");
+    remark(self, path.data, why);
+}
+
 /* ---- the walk -------------------------------------------------------------------------------- */
 
 struct walk {
@@ -20,16 +49,15 @@ struct walk {
     const struct objects *objects;
     const struct archive_limits *limits;
     char path[ARCHIVE_PATH_MAX + ARCHIVE_PART_MAX + 2]; /* of the folder under way */
+    uint32_t depth;      /* of its items, from 1 */
+    uint64_t item_count; /* so far, including those that are left out */
+    size_t skipped_count; /* of the archive's entries */
 };
 
 static int add_entry(struct walk *self, size_t len, enum archive_kind kind, const git_oid *oid,
                      struct err *err)
 {
     struct archive *archive = &self->to->archive;
-    if (archive->count >= self->limits->entry_count)
-        return REFUSED("archive-too-many-entries",
-                       "the repository has more than %" PRIu32 " files and folders",
-                       self->limits->entry_count);
     archive->name_bytes += len + 1;
     if (archive->name_bytes > self->limits->name_bytes)
         return REFUSED("archive-too-large", "the repository's names have more than %" PRIu64 " MiB",
@@ -51,6 +79,30 @@ static int add_entry(struct walk *self, size_t len, enum archive_kind kind, cons
     return 0;
 }
 
+/* The entry stays in the list, so that a duplicate of it is found. */
+static void leave_out_last(struct walk *self, const char *why)
+{
+    self->to->archive.entries[self->to->archive.count - 1].skipped = true;
+    self->skipped_count++;
+    remark(self->to, self->path, why);
+}
+
+static int check_link(struct walk *self, const git_oid *oid, size_t size, struct err *err)
+{
+    git_odb_object *content;
+    if (size > ARCHIVE_LINK_MAX) {
+        leave_out_last(self, "left out: the target of this link is too long");
+        return 0;
+    }
+    if (git_odb_read(&content, self->objects->odb, oid))
+        return objects_error(self->path, err);
+    owned_mem char *target = mem_strndup(git_odb_object_data(content), git_odb_object_size(content));
+    git_odb_object_free(content);
+    if (strlen(target) != size || !layout_link_stays(self->path, target))
+        leave_out_last(self, "left out: this link may lead out of the project");
+    return 0;
+}
+
 /* A file or a link: its size is in its header, so that nothing large is read yet. */
 static int add_blob(struct walk *self, size_t len, const git_tree_entry *from, struct err *err)
 {
@@ -69,28 +121,30 @@ static int add_blob(struct walk *self, size_t len, const git_tree_entry *from, s
     struct archive_entry *entry = &self->to->archive.entries[self->to->archive.count - 1];
     entry->size_bytes = entry->packed_bytes = size;
     entry->executable = !is_link && (mode & 0100);
-    if (is_link && size > ARCHIVE_LINK_MAX)
-        return REFUSED("archive-bad-name", "%.200s is a link with %zu bytes", self->path, size);
-    return 0;
+    return is_link ? check_link(self, oid, size, err) : 0;
 }
 
 static int walk_tree(struct walk *self, const git_oid *oid, size_t len, struct err *err);
 
 static int add_item(struct walk *self, size_t len, const git_tree_entry *from, struct err *err)
 {
+    const git_oid *oid = git_tree_entry_id(from);
+    int rc;
     switch ((unsigned)git_tree_entry_filemode_raw(from) & 0170000) {
     case 0100000:
     case 0120000:
         return add_blob(self, len, from, err);
-    case 0040000: {
-        int rc = add_entry(self, len, ARCHIVE_FOLDER, git_tree_entry_id(from), err);
-        return rc ? rc : walk_tree(self, git_tree_entry_id(from), len, err);
-    }
-    case 0160000: /* another repository: what is in it is not fetched, and a clone has a folder, too
-                   */
-        return add_entry(self, len, ARCHIVE_FOLDER, git_tree_entry_id(from), err);
+    case 0040000:
+        rc = add_entry(self, len, ARCHIVE_FOLDER, oid, err);
+        return rc ? rc : walk_tree(self, oid, len, err);
+    case 0160000: /* a plain clone has an empty folder, too */
+        remark(self->to, self->path, "is a submodule: its files were not downloaded");
+        return add_entry(self, len, ARCHIVE_FOLDER, oid, err);
     default:
-        return add_entry(self, len, ARCHIVE_SPECIAL, git_tree_entry_id(from), err);
+        rc = add_entry(self, len, ARCHIVE_SPECIAL, oid, err);
+        if (!rc)
+            leave_out_last(self, "left out: it is not a file, a folder or a link");
+        return rc;
     }
 }
 
@@ -98,31 +152,59 @@ static int walk_item(struct walk *self, const git_tree_entry *item, size_t len, 
 {
     const char *name = git_tree_entry_name(item);
     size_t name_len = strlen(name);
-    if (name_len > ARCHIVE_PART_MAX || len + name_len + 1 > ARCHIVE_PATH_MAX)
-        return REFUSED("archive-bad-name", "the repository has a path of more than %d bytes",
-                       ARCHIVE_PATH_MAX);
-    if (strchr(name, '/') || name_len == 0)
-        return REFUSED("archive-escape", "the repository contains an invalid name");
+    owned_buf shown = BUF_INIT;
+    self->path[len] = '\0';
+    git_treename_show(self->path, name, &shown);
+    if (self->item_count++ >= self->limits->entry_count)
+        return REFUSED("archive-too-many-entries",
+                       "the repository has more than %" PRIu32 " files and folders",
+                       self->limits->entry_count);
+    if (self->depth > self->limits->depth)
+        return REFUSED("archive-too-deep", "%.200s is nested in too many folders", shown.data);
+    if (git_treename_is_dot_git(name, name_len))
+        return REFUSED("archive-bad-name",
+                       "the repository has \"%.200s\", which git would mistake for its own folder",
+                       shown.data);
+    self->to->has_submodule |= git_tree_entry_type(item) == GIT_OBJECT_COMMIT;
+    if (!git_treename_is_acceptable(self->path, name)) {
+        remark(self->to, shown.data, "left out: its name is not allowed");
+        return 0;
+    }
     if (len > 0)
         self->path[len++] = '/';
     memcpy(self->path + len, name, name_len + 1);
-    len += name_len;
-    int rc = git_treename_check(self->path, self->limits->depth, err);
-    return rc ? rc : add_item(self, len, item, err);
+    return add_item(self, len + name_len, item, err);
 }
 
-/* As deep as git_treename_check() lets paths be. */
+/* Recurses down to the limit of depth. */
 static int walk_tree(struct walk *self, const git_oid *oid, size_t len, struct err *err)
 {
     git_tree *tree;
     int rc = 0;
     if (git_tree_lookup(&tree, self->objects->view, oid))
         return objects_error(len ? self->path : "the tree", err);
+    look_for_attributes(self->to, self->objects, tree, self->path);
+    self->depth++;
     for (size_t i = 0; !rc && i < git_tree_entrycount(tree); i++)
         rc = walk_item(self, git_tree_entry_byindex(tree, i), len, err);
-    self->path[len] = '\0';
+    self->depth--;
     git_tree_free(tree);
     return rc;
+}
+
+/* The attributes of `tree`, and of the folders between it and `folder`, apply in `folder`. */
+static void look_above(struct export *self, const struct objects *objects, const git_tree *tree,
+                       const char *folder)
+{
+    size_t len = strcspn(folder, "/");
+    owned_mem char *name = mem_strndup(folder, len);
+    const git_tree_entry *entry = git_tree_entry_byname(tree, name);
+    git_tree *inner;
+    look_for_attributes(self, objects, tree, NULL);
+    if (!folder[len] || !entry || git_tree_lookup(&inner, objects->view, git_tree_entry_id(entry)))
+        return;
+    look_above(self, objects, inner, folder + len + 1);
+    git_tree_free(inner);
 }
 
 /* The folder that is asked for; the whole tree where a file is: who copies the address of a file's
@@ -137,6 +219,8 @@ static int find_root(struct export *self, const struct objects *objects, const c
     if (git_tree_lookup(&root, objects->view, tree))
         return objects_error("the tree", err);
     bool is_there = git_tree_entry_bypath(&entry, root, folder) == 0;
+    if (is_there && git_tree_entry_type(entry) == GIT_OBJECT_TREE)
+        look_above(self, objects, root, folder);
     git_tree_free(root);
     if (!is_there)
         return REFUSED("repo-folder", "the repository has no folder \"%.200s\" in this version",
@@ -176,8 +260,12 @@ static int walk_commit(struct export *self, const struct objects *objects,
     if (rc)
         return rc;
     struct archive *archive = &self->archive;
-    if (archive->count == 0)
+    if (walk->item_count == 0)
         return REFUSED("repo-empty", "the repository has no files");
+    if (archive->count == walk->skipped_count)
+        return REFUSED("repo-empty", "the repository has no usable files; %.200s is %s",
+                       self->remarks.rows[self->remarks.count - 1].path,
+                       self->remarks.rows[self->remarks.count - 1].why);
     qsort(archive->entries, archive->count, sizeof *archive->entries, by_path);
     for (size_t i = 1; i < archive->count; i++)
         if (strcmp(archive->entries[i - 1].path, archive->entries[i].path) == 0)
@@ -186,12 +274,7 @@ static int walk_commit(struct export *self, const struct objects *objects,
     return 0;
 }
 
-/* ---- remarks --------------------------------------------------------------------------------- */
-
-static void remark(struct export *self, const char *path, const char *why)
-{
-    layout_note_add(&self->layout.remarks, path, strlen(path), why);
-}
+/* ---- files that differ in a clone ------------------------------------------------------------ */
 
 /* What Git LFS keeps elsewhere is a few lines here (git-lfs(1), its specification's pointer). */
 static void look_for_lfs(struct export *self, const char *path, const char *bytes, size_t len)
@@ -216,12 +299,6 @@ static int put_content(struct export *self, struct bundle_writer *writer, struct
         return rc ? rc : bundle_writer_bytes(writer, bytes, len, err);
     }
     memcpy(item->target, bytes, len <= ARCHIVE_LINK_MAX ? len : 0);
-    if (strlen(item->target) != len || !layout_link_stays(item->path, item->target)) {
-        layout_project_fail(
-            &self->layout.projects[0], "link-outside",
-            mem_printf("%.128s is a link that leads out of the project", item->path));
-        return 0;
-    }
     return bundle_writer_item(writer, item, err);
 }
 
@@ -248,7 +325,7 @@ static int put_entries(struct export *self, const struct objects *objects,
                        struct bundle_writer *writer, struct err *err)
 {
     const struct layout_project *project = &self->layout.projects[0];
-    for (size_t i = project->first; i < project->end && !project->failure; i++) {
+    for (size_t i = project->first; i < project->end; i++) {
         int rc = self->archive.entries[i].skipped
                      ? 0
                      : put_entry(self, objects, writer, &self->archive.entries[i], err);
@@ -271,11 +348,10 @@ static int write_bundle(struct export *self, const struct objects *objects, int 
     bundle_writer_init(&writer);
     bundle_writer_begin(&writer, fd);
     int rc = put_entries(self, objects, &writer, err);
-    bool is_whole = !rc && !self->layout.projects[0].failure;
-    if (is_whole)
+    if (!rc)
         rc = bundle_writer_end(&writer, &self->facts, err);
     bundle_writer_fini(&writer);
-    if (rc || !is_whole) {
+    if (rc) {
         unlinkat(out_fd, TEMPORARY, 0);
         return rc;
     }
@@ -284,6 +360,21 @@ static int write_bundle(struct export *self, const struct objects *objects, int 
     if (renameat(out_fd, TEMPORARY, out_fd, name) || fsync(out_fd))
         return err_set(err, ERR_IO, "name a bundle: %m");
     return 0;
+}
+
+/* Nothing needs to be said of the links in a virtual environment, which is ignored as a whole. */
+static void publish_remarks(struct export *self)
+{
+    struct layout *layout = &self->layout;
+    for (size_t i = 0; i < self->remarks.count; i++) {
+        const struct layout_note *row = &self->remarks.rows[i];
+        bool is_ignored = false;
+        for (size_t k = 0; k < layout->ignored.count && !is_ignored; k++)
+            is_ignored = path_is_in(row->path, layout->ignored.rows[k].path);
+        if (!is_ignored)
+            layout_note_add(&layout->remarks, row->path, strlen(row->path), row->why);
+    }
+    layout->remarks.more += self->remarks.more;
 }
 
 int export_run(struct export *self, const struct objects *objects, const struct export_spec *spec,
@@ -299,12 +390,15 @@ int export_run(struct export *self, const struct objects *objects, const struct 
         return rc;
     if (self->is_all)
         remark(self, spec->folder, "the URL is that of a file; the whole repository is used");
-    return write_bundle(self, objects, spec->out_fd, err);
+    rc = write_bundle(self, objects, spec->out_fd, err);
+    publish_remarks(self);
+    return rc;
 }
 
 void export_fini(struct export *self)
 {
     layout_fini(&self->layout);
+    layout_notes_fini(&self->remarks);
     archive_fini(&self->archive);
     free(self->oids);
     *self = (struct export){0};

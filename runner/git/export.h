@@ -15,6 +15,8 @@ struct export
     git_oid *oids;             /* by header_offset of the archive's entries */
     size_t oid_capacity;
     size_t capacity;
+    struct layout_notes remarks; /* private; they end up in `layout` */
+    bool has_submodule;
     bool is_all; /* though a folder was asked for: what is there is a file */
     uint64_t committed_s; /* the committer's date, since 1970; 0 if it is earlier */
 };
@@ -27,10 +29,10 @@ struct export_spec {
     int out_fd; /* a folder: "<hash>.zst" is made in it */
 };
 
-/* Walks and writes. What is wrong with the tree is an error or a failure of the project, as in
- * layout_find(): special files are left out with a remark (a submodule is an empty folder), links
- * that leave fail it. Errors: ERR_UNPROCESSABLE with repo-commit, repo-damaged or a reason of
- * archive.h; ERR_IO, ERR_UNAVAILABLE disk-full. export_fini() in any case. */
+/* Walks and writes. Unacceptable names, links that lead outside, special files and the content of
+ * submodules are left out, each with a remark. Errors: ERR_UNPROCESSABLE with repo-commit,
+ * repo-damaged, or a reason of archive.h for a limit, a duplicate or ".git"; ERR_IO,
+ * ERR_UNAVAILABLE disk-full. export_fini() in any case. */
 int export_run(struct export *self, const struct objects *objects, const struct export_spec *spec,
                struct err *err) ERR_CHECKED;
 void export_fini(struct export *self);

@@ -7,6 +7,7 @@
 #include "runner/child/child.h"
 #include "runner/git/progress.h"
 #include "runner/git/refs.h"
+#include "runner/git/refusal.h"
 #include "runner/git/request.h"
 #include "runner/git/way.h"
 #include "runner/intake/manifest.h"
@@ -108,10 +109,11 @@ static int read_facts(struct fetch_facts *self, const char *line, size_t len, st
     int64_t committed = json_in_int(root, "committed", 0);
     int64_t received = json_in_int(root, "received", -1);
     int64_t tries = json_in_int(root, "tries", -1);
+    int64_t retry_after_s = json_in_int(root, "retry_after_s", 0);
     size_t digits = strspn(commit, "0123456789abcdef");
     if (!root || commit[digits] || (digits != 0 && digits != GIT_OID_HEX - 1) ||
         strlen(folder) > GIT_NAME_MAX || !git_folder_is_valid(folder) || received < 0 ||
-        tries < 0 || tries > 1000)
+        tries < 0 || tries > 1000 || retry_after_s < 0 || retry_after_s > REFUSAL_WAIT_MAX_S)
         return nonsense(err);
     const char *tags = json_in_str(root, "tags", "");
     if (strlen(tags) > GIT_TAGS_MAX || tags[strspn(tags, REFS_TAG_LETTERS " ")] != '\0')
@@ -122,6 +124,8 @@ static int read_facts(struct fetch_facts *self, const char *line, size_t len, st
     self->committed_s = committed > 0 && committed <= UINT32_MAX ? (uint32_t)committed : 0;
     self->received_bytes = (uint64_t)received;
     self->tries = (uint32_t)tries;
+    self->retry_after_s = (uint32_t)retry_after_s;
+    self->has_submodule = json_in_bool(root, "has_submodule", false);
     if (json_in_bool(root, "shares_network", false))
         way_note_shared();
     return 0;

@@ -2,7 +2,8 @@
  *
  * The child speaks to one host only, limited and locked in like the one that unpacks uploads, but
  * with a network (runner/intake/lockin.h). What it is told, the token included, goes through a
- * pipe. It tries again by itself where the network is to blame; the time it has is held here. */
+ * pipe. It tries again by itself where the network is to blame, unless the host names a wait; the
+ * time it has is held here. */
 #ifndef GIT_FETCH_H
 #define GIT_FETCH_H
 
@@ -69,6 +70,8 @@ struct fetch_facts {
     uint32_t committed_s;          /* the committer's date, since 1970; 0: unknown or absurd */
     uint64_t received_bytes;
     uint32_t tries;
+    uint32_t retry_after_s; /* it failed, and the host wants no request for so long; or 0 */
+    bool has_submodule;     /* whose files the bundle lacks */
 };
 
 /* Called once, on the loop, never from within fetch_start(). `result` has one project, or is NULL

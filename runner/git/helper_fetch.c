@@ -24,7 +24,6 @@
 
 #define TRIES_MAX   4
 #define BACK_OFF_MS 500u
-#define PATIENCE_MS 15000u /* the longest that a host may ask us to wait */
 #define TELL_MS     500u
 #define OBJECT_TIMES                                                                               \
     2 /* an object may be so much larger than a file: it is refused by name then                   \
@@ -179,13 +178,14 @@ static int try_all(struct task *self, struct err *err)
         *err = (struct err)ERR_INIT;
         self->facts.tries++;
         int rc = try_once(self, &wait_s, err);
-        uint64_t wait_ms =
-            wait_s ? wait_s * UINT64_C(1000) : BACK_OFF_MS << (2 * (self->facts.tries - 1));
-        /* A limit without a word about its end will not be over in seconds. */
-        bool is_limit = rc && err->reason && strcmp(err->reason, "repo-rate-limit") == 0;
-        if (!rc || !git_reason_is_passing(err->reason) || (is_limit && !wait_s) ||
-            self->facts.tries >= TRIES_MAX || wait_ms > PATIENCE_MS ||
-            clock_mono_ms() + wait_ms >= self->deadline_ms)
+        if (!rc || !git_reason_is_passing(err->reason))
+            return rc;
+        /* A wait that the host names is for all clones, so the parent keeps it. A limit without a
+         * word about its end will not be over in seconds. */
+        self->facts.retry_after_s = wait_s;
+        uint64_t wait_ms = BACK_OFF_MS << (2 * (self->facts.tries - 1));
+        if (wait_s > 0 || strcmp(err->reason, "repo-rate-limit") == 0 ||
+            self->facts.tries >= TRIES_MAX || clock_mono_ms() + wait_ms >= self->deadline_ms)
             return rc;
         tell(self, FETCH_WAITING, 0);
         sleep_ms(wait_ms);
@@ -225,6 +225,8 @@ static void put_facts(const struct task *self, struct buf *out)
     json_out_key_uint(&json, "committed", self->tree.committed_s);
     json_out_key_uint(&json, "received", self->facts.received_bytes);
     json_out_key_uint(&json, "tries", self->facts.tries);
+    json_out_key_uint(&json, "retry_after_s", self->facts.retry_after_s);
+    json_out_key_bool(&json, "has_submodule", self->tree.has_submodule);
     json_out_key_bool(&json, "shares_network", self->has_way && !self->proxy_port);
     json_out_close_object(&json);
     buf_putc(out, '\n');

@@ -4,6 +4,7 @@
 #include "proto/base/json.h"
 #include "proto/base/mem.h"
 #include "runner/git/locked.h"
+#include "runner/git/refusal.h"
 #include "runner/git/request.h"
 #include "runner/git/status.h"
 #include "runner/git/token.h"
@@ -15,9 +16,7 @@
 
 #define CONNECT_S     10L
 #define ANSWER_MAX    ((size_t)64 << 10) /* bytes of an answer; nobody needs them */
-#define SAID_MAX      4095u
 #define REDIRECTS_MAX 3
-#define RETRY_MAX_S   3600u
 #define AGENT         "testmesh" /* GitHub wants a name */
 
 struct task {
@@ -32,7 +31,7 @@ struct task {
     struct git_network *networks;
     size_t network_count;
     size_t received;
-    char said[SAID_MAX + 1]; /* the answer's beginning */
+    struct refusal refusal;
     bool is_address_refused;
     uint16_t proxy_port; /* 0: it connects by itself */
     struct status_answer answer;
@@ -55,56 +54,16 @@ static curl_socket_t on_socket(void *arg, curlsocktype purpose, struct curl_sock
 static size_t on_bytes(char *bytes, size_t size, size_t count, void *arg)
 {
     struct task *self = arg;
-    if (self->received < SAID_MAX) {
-        size_t room = SAID_MAX - self->received;
-        memcpy(self->said + self->received, bytes, size * count < room ? size * count : room);
-    }
+    refusal_take_body(&self->refusal, bytes, size * count);
     self->received += size * count;
     return self->received > ANSWER_MAX ? 0 : size * count;
 }
 
-static const char *value_of(const char *line, const char *name)
-{
-    size_t len = strlen(name);
-    if (strncasecmp(line, name, len) != 0 || line[len] != ':')
-        return NULL;
-    return line + len + 1 + strspn(line + len + 1, " ");
-}
-
-static void wait_at_least(struct status_answer *self, uint64_t seconds)
-{
-    uint32_t wait_s = seconds < RETRY_MAX_S ? (uint32_t)seconds : RETRY_MAX_S;
-    if (self->retry_after_s < wait_s)
-        self->retry_after_s = wait_s;
-}
-
-/* GitHub says when a limit begins anew as a moment, most others say for how long. */
-static void take_header(struct task *self, const char *line)
-{
-    struct status_answer *answer = &self->answer;
-    const char *after = value_of(line, "Retry-After");
-    const char *left = value_of(line, "X-RateLimit-Remaining");
-    const char *reset = value_of(line, "X-RateLimit-Reset");
-    uint64_t now_s = clock_wall_ms() / 1000;
-    if (!left)
-        left = value_of(line, "RateLimit-Remaining");
-    if (after)
-        wait_at_least(answer, strtoul(after, NULL, 10));
-    if (left && left[0] == '0')
-        answer->is_limited = true;
-    if (reset && answer->is_limited && strtoull(reset, NULL, 10) > now_s)
-        wait_at_least(answer, strtoull(reset, NULL, 10) - now_s);
-}
-
 static size_t on_header(char *bytes, size_t size, size_t count, void *arg)
 {
-    char line[256];
-    size_t len = size * count;
-    size_t kept = len < sizeof line - 1 ? len : sizeof line - 1;
-    memcpy(line, bytes, kept);
-    line[kept] = '\0';
-    take_header(arg, line);
-    return len;
+    struct task *self = arg;
+    refusal_take_header(&self->refusal, clock_wall_ms() / 1000, bytes, size * count);
+    return size * count;
 }
 
 /* ---- the request ----------------------------------------------------------------------------- */
@@ -144,11 +103,9 @@ static void set_up(CURL *curl, struct task *self, struct curl_slist *headers)
  */
 static void take_words(struct task *self)
 {
-    static const char *const limits[] = {"rate limit", "abuse detection", "too quickly"};
-    for (size_t i = 0; i < countof(limits); i++)
-        if (strcasestr(self->said, limits[i]))
-            self->answer.is_limited = true;
-    self->answer.is_unchanged = strcasestr(self->said, "cannot transition status") != NULL;
+    self->answer.retry_after_s = refusal_wait_s(&self->refusal);
+    self->answer.is_limited = refusal_is_limit(&self->refusal);
+    self->answer.is_unchanged = strcasestr(self->refusal.body, "cannot transition status") != NULL;
 }
 
 /* Of a repository that was renamed the API sends on to the new place; it must be the same host's:
@@ -178,7 +135,7 @@ static void ask(struct task *self)
     CURLcode code = curl_easy_perform(curl);
     for (unsigned i = 0; i < REDIRECTS_MAX && code == CURLE_OK && sends_on(curl, self->url); i++) {
         self->received = 0;
-        memset(self->said, 0, sizeof self->said);
+        self->refusal = (struct refusal){0};
         code = curl_easy_perform(curl);
     }
     /* Of an answer that breaks off, or never ends, the status has come all the same. */

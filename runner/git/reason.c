@@ -19,10 +19,16 @@ bool git_reason_is_projects(const char *reason)
         "repo-url",       "repo-page",      "repo-host",      "repo-address", "repo-redirect",
         "repo-not-found", "repo-token",     "repo-empty",     "repo-branch",  "repo-folder",
         "repo-commit",    "repo-too-large", "repo-forbidden", "repo-damaged", "repo-not-git",
-        "repo-format",    "special-file",   "link-outside",   "only-documents",
+        "repo-format",    "only-documents",
     };
     return reason &&
            (strncmp(reason, "archive-", 8) == 0 || is_one_of(reason, names, countof(names)));
+}
+
+bool git_reason_is_denial(const char *reason)
+{
+    static const char *const names[] = {"repo-token", "repo-forbidden"};
+    return is_one_of(reason, names, countof(names));
 }
 
 bool git_reason_is_passing(const char *reason)

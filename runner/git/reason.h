@@ -22,6 +22,9 @@
 /* Whether the project is to blame; the cluster is for all else, unknown reasons included. */
 bool git_reason_is_projects(const char *reason);
 
+/* Whether the host has refused the token, if the request had one. */
+bool git_reason_is_denial(const char *reason);
+
 /* Whether the same request may do better in a moment. */
 bool git_reason_is_passing(const char *reason);
 

@@ -91,7 +91,7 @@ bool status_is_taken(const struct status_answer *answer);
 bool status_is_passing(const struct status_answer *answer, unsigned tries);
 uint32_t status_wait_s(const struct status_answer *answer, unsigned tries);
 
-/* Whether nothing else should be told to that host until then. */
+/* Whether nothing else should be told to that host with this token until then. */
 bool status_is_of_host(const struct status_answer *answer);
 
 /* What a user can do about it; NULL where the answer's own words are all. Static. */

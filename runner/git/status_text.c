@@ -5,6 +5,7 @@
 #include "runner/git/status.h"
 
 #include <string.h>
+#include <utf8proc.h>
 
 #define DOUBTS_MAX 3
 
@@ -108,10 +109,21 @@ void status_put_url(const struct status_base *base, const char *path, const char
 
 /* ---- what is said ---------------------------------------------------------------------------- */
 
+/* GitHub refuses a status with a character above U+FFFF, so these are written as numbers. */
 static void put_cut(struct json_out *json, const char *key, const char *text, size_t max)
 {
     owned_buf cut = BUF_INIT;
-    utf8_repair(text, strlen(text), max, &cut);
+    owned_buf narrow = BUF_INIT;
+    for (const char *end = text + strlen(text); text < end;) {
+        utf8proc_int32_t character;
+        if (utf8proc_iterate((const utf8proc_uint8_t *)text, end - text, &character) == 4) {
+            buf_printf(&narrow, "U+%X", (unsigned)character);
+            text += 4;
+        } else {
+            buf_putc(&narrow, *text++);
+        }
+    }
+    utf8_repair(buf_str(&narrow), narrow.len, max, &cut);
     json_out_key_str(json, key, buf_str(&cut));
 }
 

@@ -2,6 +2,7 @@
 
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
+#include "runner/git/refusal.h"
 #include "runner/git/token.h"
 #include "runner/git/way.h"
 
@@ -13,7 +14,6 @@
 
 #define REDIRECTS_MAX 3
 #define CONNECT_S     10L
-#define RETRY_MAX_S   3600u
 #define AGENT         "git/2.0 (testmesh)" /* hosts tell git from browsers by the first word */
 
 struct transport {
@@ -27,8 +27,7 @@ struct transport {
     struct err *err;
     bool has_failed; /* `err` is filled */
     bool is_refused; /* an address was not allowed */
-    bool is_limited; /* by its headers, the host counts requests and has had enough */
-    uint32_t retry_after_s;
+    struct refusal refusal;
     char address[INET6_ADDRSTRLEN]; /* the one that was refused */
 };
 
@@ -58,12 +57,12 @@ static curl_socket_t on_socket(void *arg, curlsocktype purpose, struct curl_sock
     return socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
 }
 
-static bool has_right_type(struct transport *self)
+static bool has_type(const struct transport *self, const char *wanted)
 {
     const char *type = NULL;
     curl_easy_getinfo(self->curl, CURLINFO_CONTENT_TYPE, &type);
-    size_t len = strlen(self->request->type);
-    return type && strncasecmp(type, self->request->type, len) == 0 &&
+    size_t len = strlen(wanted);
+    return type && strncasecmp(type, wanted, len) == 0 &&
            (type[len] == '\0' || type[len] == ';' || type[len] == ' ');
 }
 
@@ -78,43 +77,23 @@ static size_t on_bytes(char *bytes, size_t size, size_t count, void *arg)
         return fail(self, err_refuse(self->err, ERR_UNPROCESSABLE, "repo-too-large",
                                      "the server sent more than %llu MiB",
                                      (unsigned long long)self->spec.bytes_max >> 20));
+    if (status != 200 && has_type(self, "text/plain")) /* git shows no other type either */
+        refusal_take_body(&self->refusal, bytes, len);
     if (status != 200)
         return len;
-    if (!has_right_type(self))
+    if (!has_type(self, self->request->type))
         return fail(self, err_refuse(self->err, ERR_UNPROCESSABLE, "repo-not-git",
                                      "the URL does not lead to a git server"));
     int rc = self->request->feed(self->request->arg, bytes, len, self->err);
     return rc ? fail(self, rc) : len;
 }
 
-static bool is_header(const char *line, size_t len, const char *name, const char **value)
-{
-    size_t name_len = strlen(name);
-    if (len <= name_len || strncasecmp(line, name, name_len) != 0 || line[name_len] != ':')
-        return false;
-    *value = line + name_len + 1;
-    while (**value == ' ')
-        (*value)++;
-    return true;
-}
-
 static size_t on_header(char *bytes, size_t size, size_t count, void *arg)
 {
     struct transport *self = arg;
     size_t len = size * count;
-    char line[256];
-    const char *value;
-    size_t kept = len < sizeof line - 1 ? len : sizeof line - 1;
-    memcpy(line, bytes, kept);
-    line[kept] = '\0';
     self->received += len;
-    if (is_header(line, kept, "Retry-After", &value)) {
-        unsigned long seconds = strtoul(value, NULL, 10); /* 0 where it is a date */
-        self->retry_after_s = seconds < RETRY_MAX_S ? (uint32_t)seconds : RETRY_MAX_S;
-    } else if (is_header(line, kept, "X-RateLimit-Remaining", &value) ||
-               is_header(line, kept, "RateLimit-Remaining", &value)) {
-        self->is_limited = value[0] == '0';
-    }
+    refusal_take_header(&self->refusal, clock_wall_ms() / 1000, bytes, len);
     return len;
 }
 
@@ -170,6 +149,16 @@ static int judge_failure(const struct transport *self, CURLcode code, const char
     }
 }
 
+/* Adds the host's own reason to `what`. */
+static int denied(const struct transport *self, const char *reason, const char *what,
+                  struct err *err)
+{
+    owned_buf said = BUF_INIT;
+    refusal_put_reason(&self->refusal, self->spec.token, &said);
+    return err_refuse(err, ERR_UNPROCESSABLE, reason, "%.100s %s%s%s", self->spec.url->host, what,
+                      said.len > 0 ? ": " : "", buf_str(&said));
+}
+
 /* A host that hides what one may not see says 401 or 404 for it; which of the two, and whether a
  * token was there, decides what a user can do. */
 static int judge_hidden(const struct transport *self, long status, struct err *err)
@@ -178,24 +167,23 @@ static int judge_hidden(const struct transport *self, long status, struct err *e
         return err_refuse(err, ERR_UNPROCESSABLE, "repo-not-found",
                           "the repository does not exist, or it is private and needs a token");
     if (status == 401)
-        return err_refuse(err, ERR_UNPROCESSABLE, "repo-token",
-                          "%s rejects the token, or the repository does not exist",
-                          self->spec.url->host);
+        return denied(self, "repo-token", "rejects the token, or the repository does not exist",
+                      err);
     return err_refuse(err, ERR_UNPROCESSABLE, "repo-not-found",
                       "the repository does not exist, or the token has no access to it");
 }
 
 static int judge_status(const struct transport *self, long status, struct err *err)
 {
-    if (status == 429 || (status == 403 && (self->is_limited || self->retry_after_s)))
+    bool is_limit = refusal_is_limit(&self->refusal) || refusal_wait_s(&self->refusal) > 0;
+    if (status == 429 || (status == 403 && is_limit))
         return err_refuse(err, ERR_UNAVAILABLE, "repo-rate-limit",
                           "the rate limit of %s is used up (HTTP %ld)%s", self->spec.url->host,
                           status, self->spec.token ? "" : "; with a token it is higher");
     if (status == 401 || status == 404)
         return judge_hidden(self, status, err);
     if (status == 403)
-        return err_refuse(err, ERR_UNPROCESSABLE, "repo-forbidden", "%s denies access (HTTP 403)",
-                          self->spec.url->host);
+        return denied(self, "repo-forbidden", "denies access (HTTP 403)", err);
     if (status >= 500)
         return err_refuse(err, ERR_UNAVAILABLE, "repo-unreachable",
                           "%s reports an error (HTTP %ld)", self->spec.url->host, status);
@@ -269,8 +257,8 @@ static long perform(struct transport *self, struct err *err)
     set_request(self, url, headers);
     curl_easy_setopt(self->curl, CURLOPT_ERRORBUFFER, words);
     curl_easy_setopt(self->curl, CURLOPT_TIMEOUT_MS, (long)(self->spec.deadline_ms - now));
-    self->has_failed = self->is_refused = self->is_limited = false;
-    self->retry_after_s = 0;
+    self->has_failed = self->is_refused = false;
+    self->refusal = (struct refusal){0};
     self->err = err;
     CURLcode code = curl_easy_perform(self->curl);
     curl_slist_free_all(headers);
@@ -361,4 +349,8 @@ void transport_free(struct transport *self)
 }
 
 uint64_t transport_received(const struct transport *self) { return self->received; }
-uint32_t transport_retry_after_s(const struct transport *self) { return self->retry_after_s; }
+
+uint32_t transport_retry_after_s(const struct transport *self)
+{
+    return refusal_wait_s(&self->refusal);
+}

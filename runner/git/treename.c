@@ -1,8 +1,11 @@
 #include "runner/git/treename.h"
 
+#include "proto/base/utf8.h"
 #include "runner/intake/name.h"
 
 #include <string.h>
+
+#define SHOWN_MAX 200 /* bytes of a name */
 
 /* Characters that HFS+ leaves out when it compares names: U+200C..F, U+202A..E, U+206A..F, U+FEFF.
  * (git's utf8.c has the same list.) */
@@ -41,28 +44,33 @@ bool git_treename_is_dot_git(const char *part, size_t len)
     return is_word(seen, end, ".git") || is_word(seen, end, "git~1");
 }
 
-int git_treename_check(const char *path, uint32_t depth_max, struct err *err)
+bool git_treename_is_acceptable(const char *folder, const char *name)
 {
     char again[ARCHIVE_PATH_MAX + 1];
-    char shown[NAME_SHOW_MAX];
-    bool folder = false;
-    size_t len = strlen(path);
-    struct err why = ERR_INIT;
-    name_show((const uint8_t *)path, len, shown);
-    if (name_decode((const uint8_t *)path, len, depth_max, again, &folder, &why))
-        return err_refuse(err, ERR_UNPROCESSABLE, why.reason,
-                          "the repository has \"%s\", a path that is not allowed", shown);
-    if (strcmp(path, again) != 0)
-        return err_refuse(err, ERR_UNPROCESSABLE, "archive-bad-name",
-                          "the repository has \"%s\", which other systems read as a different path",
-                          shown);
-    for (const char *at = path; *at;) {
-        size_t part = strcspn(at, "/");
-        if (git_treename_is_dot_git(at, part))
-            return err_refuse(
-                err, ERR_UNPROCESSABLE, "archive-bad-name",
-                "the repository has \"%s\", which git would mistake for its own folder", shown);
-        at += part + (at[part] == '/');
+    bool is_folder = false;
+    owned_buf path = BUF_INIT;
+    buf_printf(&path, "%s%s%s", folder, folder[0] ? "/" : "", name);
+    return !strchr(name, '/') &&
+           name_decode((const uint8_t *)buf_str(&path), path.len, UINT32_MAX, again, &is_folder,
+                       NULL) == 0 &&
+           strcmp(buf_str(&path), again) == 0;
+}
+
+void git_treename_show(const char *folder, const char *name, struct buf *out)
+{
+    const unsigned char *at = (const unsigned char *)name, *end = at + strlen(name);
+    const char *escaped = name[strspn(name, ".")] ? "/\\:\x7f" : ".";
+    if (folder[0])
+        buf_printf(out, "%s/", strlen(folder) < ARCHIVE_PATH_MAX - ARCHIVE_PART_MAX ? folder : "…");
+    for (size_t most = out->len + SHOWN_MAX; at < end && out->len < most;) {
+        size_t len = utf8_length(at, (size_t)(end - at));
+        if (len == 0 || *at < ' ' || (*at == 0xc2 && at[1] < 0xa0) || strchr(escaped, *at)) {
+            buf_printf(out, "%%%02X", *at++);
+        } else {
+            buf_append(out, at, len);
+            at += len;
+        }
     }
-    return 0;
+    if (at < end || !name[0])
+        buf_puts(out, "…");
 }

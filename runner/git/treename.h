@@ -2,16 +2,16 @@
 #ifndef GIT_TREENAME_H
 #define GIT_TREENAME_H
 
-#include "proto/base/err.h"
+#include "proto/base/buf.h"
 
 #include <stdbool.h>
 #include <stddef.h>
-#include <stdint.h>
 
-/* Checks a whole path, "a/b.py": as of a zip (name.h), and no part that git itself, on whichever
- * system, would take for its own folder. Errors: ERR_UNPROCESSABLE with archive-escape,
- * archive-bad-name or archive-too-deep. */
-int git_treename_check(const char *path, uint32_t depth_max, struct err *err) ERR_CHECKED;
+/* Whether a zip could have this name unchanged (name.h). `folder` is an acceptable path, or "". */
+bool git_treename_is_acceptable(const char *folder, const char *name);
+
+/* Appends an acceptable path that stands for any name in a remark: "docs/Icon%0D". */
+void git_treename_show(const char *folder, const char *name, struct buf *out);
 
 /* Whether one part is ".git" to some file system: in any letter case, "git~1", with blanks, dots or
  * a stream behind it (NTFS), with characters in it that are not there (HFS+). */

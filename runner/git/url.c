@@ -60,13 +60,19 @@ static int read_version(struct git_url *self, const struct git_page *page, struc
 
 static bool is_part(const char *part, size_t len)
 {
-    if (len == 0 || part[0] == '-' || (part[0] == '.' && len == 1) ||
+    if (len == 0 || (part[0] == '.' && len == 1) ||
         (len == 2 && part[0] == '.' && part[1] == '.'))
         return false;
     for (size_t i = 0; i < len; i++)
         if (!ascii_is_alnum(part[i]) && !strchr("._-+~", part[i]))
             return false;
     return true;
+}
+
+/* "-" alone can only be a repository's name: elsewhere it begins a page of GitLab. */
+static bool has_dash_group(const char *path)
+{
+    return strncmp(path, "-/", 2) == 0 || strstr(path, "/-/");
 }
 
 static int refuse_page(const struct git_url *self, struct err *err)
@@ -114,7 +120,8 @@ static int read_path(struct git_url *self, const char *at, struct err *err)
     while (len > 4 && strcmp(self->path + len - 4, ".git") == 0)
         memset(self->path + (len -= 4), 0, 4);
     const char *name = git_url_name(self);
-    if (parts < 2 || !is_part(name, strlen(name)) || ends_like_page(self))
+    if (parts < 2 || !is_part(name, strlen(name)) || has_dash_group(self->path) ||
+        ends_like_page(self))
         return REFUSED("the path must have the form /owner/name");
     if (page.kind == GIT_PAGE_OTHER)
         return refuse_page(self, err);
@@ -221,6 +228,23 @@ static bool is_harmless_user(const struct start *self)
             strncasecmp(owner, self->user, self->user_len) == 0);
 }
 
+static int read_host(struct git_url *self, const struct start *start, const struct git_hosts *hosts,
+                     struct err *err)
+{
+    if (!git_host_read(start->host, start->host_len, self->host, &self->port))
+        return REFUSED("the host is invalid");
+    if (start->is_http && self->port == 80)
+        self->port = GIT_HTTPS_PORT;
+    if (start->is_ssh)
+        self->port = GIT_ANY_PORT;
+    if (hosts != &any_host && !git_host_is_allowed(self->host, &self->port, hosts))
+        return err_refuse(err, ERR_UNPROCESSABLE, "repo-host", "this node does not clone from %s",
+                          self->host);
+    if (self->port == GIT_ANY_PORT)
+        self->port = GIT_HTTPS_PORT;
+    return 0;
+}
+
 int git_url_parse(struct git_url *self, const char *text, const struct git_hosts *hosts,
                   struct err *err)
 {
@@ -237,17 +261,9 @@ int git_url_parse(struct git_url *self, const char *text, const struct git_hosts
         return rc;
     if (!is_harmless_user(&start))
         return REFUSED("the URL contains a user name; put a token into auth_token");
-    if (!git_host_read(start.host, start.host_len, self->host, &self->port))
-        return REFUSED("the host is invalid");
-    if (start.is_http && self->port == 80)
-        self->port = GIT_HTTPS_PORT;
-    if (start.is_ssh)
-        self->port = GIT_ANY_PORT;
-    if (hosts != &any_host && !git_host_is_allowed(self->host, &self->port, hosts))
-        return err_refuse(err, ERR_UNPROCESSABLE, "repo-host", "this node does not clone from %s",
-                          self->host);
-    if (self->port == GIT_ANY_PORT)
-        self->port = GIT_HTTPS_PORT;
+    rc = read_host(self, &start, hosts, err);
+    if (rc)
+        return rc;
     size_t path = strcspn(start.path, "?#");
     const char *query = start.path + path + (start.path[path] == '?');
     while (path > 1 && start.path[path - 1] == '/')
@@ -261,6 +277,16 @@ int git_url_parse(struct git_url *self, const char *text, const struct git_hosts
 int git_url_read(struct git_url *self, const char *text, struct err *err)
 {
     return git_url_parse(self, text, &any_host, err);
+}
+
+bool git_url_has_other_host(const struct git_url *self, const char *text,
+                            const struct git_hosts *hosts)
+{
+    struct start start = {0};
+    struct git_url other = {0};
+    return split(&start, text, NULL) == 0 &&
+           (read_host(&other, &start, hosts, NULL) || other.port != self->port ||
+            strcmp(other.host, self->host) != 0);
 }
 
 void git_url_pin(struct git_url *self, const char *commit, const char *folder)

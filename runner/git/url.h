@@ -48,6 +48,10 @@ int git_url_parse(struct git_url *self, const char *text, const struct git_hosts
 /* The same for any host. One whose port nobody said has 443. */
 int git_url_read(struct git_url *self, const char *text, struct err *err) ERR_CHECKED;
 
+/* Whether `text`, which may be an invalid URL, names a host or port other than that of `self`. */
+bool git_url_has_other_host(const struct git_url *self, const char *text,
+                            const struct git_hosts *hosts);
+
 /* The last part of the path; borrowed. */
 const char *git_url_name(const struct git_url *self);
 

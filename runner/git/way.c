@@ -2,6 +2,7 @@
 
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
+#include "runner/egress/authorities.h"
 #include "proto/base/sanitized.h"
 #include "runner/jail/confine_spec.h"
 #include "runner/jail/gate.h"
@@ -70,6 +71,24 @@ uint16_t way_enter(void)
 }
 
 /* What a proxy says of itself is kept from those who read the host's headers. */
+/* libcurl has a file and a folder of authorities, and each option replaces one. The machine's are
+ * cheaper to use in its folder, which is read on demand. */
+static void add_authorities(CURL *curl, const char *ca_file, const char *ca_dir)
+{
+    const char *machine_dir = NULL;
+    if (ca_dir)
+        curl_easy_setopt(curl, CURLOPT_CAPATH, ca_dir);
+    else
+        curl_easy_getinfo(curl, CURLINFO_CAPATH, &machine_dir);
+    owned_buf bundle = BUF_INIT;
+    if (!ca_file || !authorities_add(&bundle, ca_file))
+        return;
+    if (!machine_dir)
+        authorities_add_machine(&bundle);
+    struct curl_blob blob = {bundle.data, bundle.len, CURL_BLOB_COPY};
+    curl_easy_setopt(curl, CURLOPT_CAINFO_BLOB, &blob);
+}
+
 void way_set_up(void *curl, uint16_t port, const char *ca_file, const char *ca_dir)
 {
     char proxy[40] = "";
@@ -77,10 +96,7 @@ void way_set_up(void *curl, uint16_t port, const char *ca_file, const char *ca_d
     curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "https");
     curl_easy_setopt(curl, CURLOPT_FOLLOWLOCATION, 0L);
     curl_easy_setopt(curl, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
-    if (ca_file)
-        curl_easy_setopt(curl, CURLOPT_CAINFO, ca_file);
-    if (ca_dir)
-        curl_easy_setopt(curl, CURLOPT_CAPATH, ca_dir);
+    add_authorities(curl, ca_file, ca_dir);
     if (port)
         (void)snprintf(proxy, sizeof proxy, "http://127.0.0.1:%u", port);
     curl_easy_setopt(curl, CURLOPT_PROXY, proxy);

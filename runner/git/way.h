@@ -58,7 +58,7 @@ uint16_t way_enter(void);
 void way_note_shared(void);
 
 /* Sets what all requests to git hosts have in common (of a CURL): https of a version that is fine,
- * no redirects but by hand, these certificate authorities (NULL: the library's), and the proxy at
+ * no redirects but by hand, these further certificate authorities (or NULL), and the proxy at
  * that port, or none at all, whatever the environment says. */
 void way_set_up(void *curl, uint16_t proxy_port, const char *ca_file, const char *ca_dir);
 

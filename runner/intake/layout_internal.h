@@ -28,8 +28,6 @@ bool layout_is_folder(const struct archive *archive, const struct layout_folder 
 /* The last part of a folder's or file's path. Returns its length. */
 size_t layout_base(const struct layout_folder *child, const char **base);
 
-void layout_notes_fini(struct layout_notes *self);
-
 /* Marks and names what never belongs to a project. */
 void layout_skip(struct archive *archive, struct layout_notes *ignored);
 

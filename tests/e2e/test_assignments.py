@@ -298,6 +298,8 @@ def test_a_repository_is_cloned_once(tmp_path: Path) -> None:
         assert course.ask("POST", "/attempts", [("url", server.url("o/typo"))], "Ana").status == 202
         assert course.wait_marked() == {"Ana": None}
         private = [("url", server.url("private/calc")), ("token", server.token)]
+        assert course.ask("POST", "/attempts", [private[0], ("token", "expired")], "Ana").status == 202
+        assert course.wait_marked() == {"Ana": None}
         course.change(max_bytes=30)
         large = course.ask("POST", "/attempts", private, "Ana").json()["evaluation"]
         assert course.wait_marked() == {"Ana": None}
@@ -309,7 +311,7 @@ def test_a_repository_is_cloned_once(tmp_path: Path) -> None:
         assert course.wait_marked() == {"Ana": 20}
         history = course.get("/attempts", "Ana")["history"]
         assert [(item["status"], bool(item["hash"])) for item in history] == [
-            ("no-files", False), ("no-files", False), ("marked", True)]
+            ("no-files", False), ("no-files", False), ("no-files", False), ("marked", True)]
         assert course.get(f"/evaluation/{course.id}")["projects"]["Ana"]["source"].startswith(private[0][1])
 
 

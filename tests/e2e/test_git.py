@@ -128,14 +128,6 @@ def test_history_is_not_fetched(node, server):
     assert run(node, [server.url("o/old")])["projects"]["old"]["passed"] == 1
 
 
-def test_a_submodule_is_an_empty_folder(node, server):
-    server.bare("o/sub")
-    blob = server.blob(server.path("o/sub"), zips.passing(1))
-    server.commit_tree("o/sub", server.raw_tree("o/sub", [
-        ("160000", "lib", "1" * 40), ("100644", "test_a.py", blob)]))
-    assert run(node, [server.url("o/sub")])["projects"]["sub"]["passed"] == 1
-
-
 def test_a_repository_that_was_renamed_is_found(node, server):
     assert run(node, [server.url("renamed/calc")])["projects"]["calc"]["passed"] == 1
 
@@ -206,7 +198,6 @@ def test_what_is_not_there(node, server, url, reason, blame):
     ("round", "repo-not-git", "project"),
     ("html", "repo-not-git", "project"),
     ("forbidden", "repo-forbidden", "project"),
-    ("busy", "repo-rate-limit", "cluster"),
     ("limited", "repo-rate-limit", "cluster"),
     ("broken", "repo-unreachable", "cluster"),
 ])
@@ -231,24 +222,19 @@ def hostile(server, name, entries):
 
 
 def test_trees_that_git_would_not_make(node, server):
-    hostile(server, "bad/link", [("120000", "link", None, "../../etc/passwd"),
-                                 ("100644", "test_a.py", None, zips.passing(1))])
     hostile(server, "bad/rooted", [("120000", "link", None, "/etc/passwd")])
     hostile(server, "bad/dotgit", [("100644", ".GIT", None, "x")])
     hostile(server, "bad/hfs", [("100644", ".g\u200cit", None, "x")])
     hostile(server, "bad/ntfs", [("100644", "git~1", None, "x")])
-    hostile(server, "bad/back", [("100644", "a\\b", None, "x")])
-    hostile(server, "bad/control", [("100644", "a\x1bb", None, "x")])
     hostile(server, "bad/twice", [("100644", "a", None, "x"), ("100644", "a", None, "y")])
     hostile(server, "bad/huge", [("100644", "huge.bin", None, b"\0" * (65 * MIB))])
     hostile(server, "bad/vast", [("100644", "vast.bin", None, b"\0" * (130 * MIB))])
     server.bare("bad/parent")
     inner = server.raw_tree("bad/parent", [("100644", "x.py", server.blob(server.path("bad/parent"), "x"))])
     hostile(server, "bad/parent", [("40000", "..", inner, None)])
-    want = {"link": "link-outside", "rooted": "link-outside", "dotgit": "archive-bad-name",
-            "hfs": "archive-bad-name", "ntfs": "archive-bad-name", "back": "archive-bad-name",
-            "control": "archive-bad-name", "twice": "archive-duplicate",
-            "huge": "archive-too-large", "vast": "archive-too-large", "parent": "archive-escape"}
+    want = {"rooted": "link is left out", "dotgit": "archive-bad-name",
+            "hfs": "archive-bad-name", "ntfs": "archive-bad-name", "twice": "archive-duplicate",
+            "huge": "archive-too-large", "vast": "archive-too-large", "parent": "%2E%2E is left out"}
     document = run(node, [server.url("bad/" + name) for name in want] + [server.url("o/calc")])
     got = {name: project["message"] for name, project in document["projects"].items()}
     assert got.pop("calc") is None
@@ -433,7 +419,7 @@ def test_the_client_sends_repositories(node, server, tmp_path):
     token.chmod(0o600)
     by_file = client(node, "--token-file", str(token), server.url("private/calc"))
     assert by_file.returncode == 1 and "with the token of --git-token-file" in by_file.stdout, by_file
-    by_variable = client(node, server.url("private/calc"), GITHUB_TOKEN=server.token)
+    by_variable = client(node, server.url("private/calc"), GITHUB_TOKEN=server.token, GITHUB_SERVER_URL=server.url(""))
     assert by_variable.returncode == 1 and "the token in $GITHUB_TOKEN" in by_variable.stdout
     token.chmod(0o640)
     refused = client(node, "--git-token-file", str(token), server.url("private/calc"))

@@ -5,12 +5,14 @@ import itertools
 import os
 import pathlib
 import shutil
+import ssl
 import subprocess
 import sys
 from typing import Dict, Tuple
 
 import pytest
 import zips
+from authority import Authority
 from course import STAFF, Course, token_options
 from node import FULL, Node
 from packages import Index
@@ -78,11 +80,13 @@ def results(node: Node, projects: Projects) -> Dict[str, str]:
         files.update(zips.project(name, test_it=f"def test_it():\n    import {name}\n"))
         files[f"{name}/requirements.txt"] = requirements + "\n"
     found = {}
-    for name, row in node.wait_done(node.submit(zips.of_files(files)), RESULTS_S)["projects"].items():
+    id = node.submit(zips.of_files(files))
+    for name, row in node.wait_done(id, RESULTS_S)["projects"].items():
         if row["passed"] == 1:
             found[name] = "passed"
         elif row["blame"] == "cluster" and "the package index failed in 3 tries" in str(row):
             found[name] = "no mark"
+            assert b"<error " in node.get(f"/evaluation/{id}/junit.xml?project={name}").body
         else:
             found[name] = "left out" if f"{name} is left out" in str(row["notes"]) else str(row)
     return found
@@ -163,3 +167,19 @@ def test_a_hand_in_runs_again_after_a_fault_and_keeps_its_time(tmp_path: pathlib
             (attempt,) = course.get("/attempts", "Ana")["history"]
             assert attempt["evaluation"] != receipt["evaluation"] and attempt["late_days"] == 0
             assert (attempt["received_at"], attempt["hash"]) == (receipt["received_at"], receipt["hash"])
+
+
+@pytest.mark.parametrize("installer", PATHS)
+def test_a_private_authority_adds_to_those_of_the_machine(tmp_path: pathlib.Path, installer: str) -> None:
+    """pytest comes from the machine's usual index, and meshprivate from a private one."""
+    authority = Authority(tmp_path / "authority")
+    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    tls.load_cert_chain(*authority.issue("localhost"))
+    with Index(tls=tls) as private:
+        private.add_wheel("meshprivate")
+        env = {"PATH": PATHS[installer], "SSL_CERT_FILE": str(authority.file), "PIP_EXTRA_INDEX_URL": private.url,
+               "PIP_NO_INDEX": "0", "UV_INDEX": private.url,
+               **dict.fromkeys(["SSL_CERT_DIR", "PIP_CERT", "REQUESTS_CA_BUNDLE", "PIP_FIND_LINKS"])}
+        with Node(tmp_path / "node", env=env) as node:
+            assert "UV_INDEX: use PIP_EXTRA_INDEX_URL" in pathlib.Path(node.log).read_text()
+            assert results(node, {"meshprivate": ("meshprivate==1.0", "")}) == {"meshprivate": "passed"}

@@ -83,7 +83,7 @@ def source_package(name, code, requires=()):
 
 
 class Index:
-    def __init__(self, address="127.0.0.1"):
+    def __init__(self, address="127.0.0.1", tls=None):
         self.files = {}  # path: bytes
         self.links = {}  # name: where its file is, when that is not here
         self.asked = []  # request lines
@@ -123,6 +123,9 @@ class Index:
         self.port = self.server.server_address[1]
         self.host = f"{address}:{self.port}"
         self.url = f"http://{self.host}/simple/"
+        if tls:  # an ssl.SSLContext with a certificate for localhost
+            self.server.socket = tls.wrap_socket(self.server.socket, server_side=True)
+            self.url = f"https://localhost:{self.port}/simple/"
         self.thread = threading.Thread(target=self.server.serve_forever, daemon=True)
         self.thread.start()
 

@@ -13,10 +13,8 @@ static void check_list(const struct describe_list *list, bool is_open)
 {
     const struct env_settings settings = {.index = (char[]){"PIP_INDEX_URL=https://x.example/s\n"}};
     const struct opt_list allowed = {(char *[]){(char[]){"https://x.example/t"}}, 1};
-    const struct list_policy policy = {.settings = &settings,
-                                       .allowed_indexes = is_open ? &allowed : NULL,
-                                       .allow_urls = is_open,
-                                       .is_strict = !is_open};
+    const struct list_policy policy = {
+        .settings = &settings, .allowed_indexes = is_open ? &allowed : NULL, .is_strict = !is_open};
     owned_buf text = BUF_INIT;
     owned_buf notes = BUF_INIT;
     struct err err = ERR_INIT;

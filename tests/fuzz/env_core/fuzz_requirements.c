@@ -1,5 +1,5 @@
-/* Text that is taken has no option but a hash, no control character and no place but a URL that is
- * allowed, whatever way an installer splits its lines. */
+/* Text that is taken has no option but a hash, no control character and no place, whatever way
+ * an installer splits its lines. */
 #include "proto/base/mem.h"
 #include "runner/env/omitted.h"
 #include "runner/env/pytest_bound.h"
@@ -12,7 +12,7 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static void check_line(char *line, bool allow_urls)
+static void check_line(char *line)
 {
     assert(isalnum((unsigned char)*line) && strpbrk(line, "$\\`") == NULL);
     for (const char *at = line; *at != '\0'; at++)
@@ -21,7 +21,7 @@ static void check_line(char *line, bool allow_urls)
     assert(memchr(line, '/', name) == NULL && memchr(line, '.', name) == NULL);
     size_t extras = strcspn(line, " <>=!~;");
     assert(memchr(line, '@', extras) == NULL);
-    assert(allow_urls || strncmp(line + extras, " @", 2) != 0);
+    assert(strncmp(line + extras, " @", 2) != 0);
     char *save = NULL;
     for (char *word = strtok_r(line, " ", &save); word != NULL; word = strtok_r(NULL, " ", &save))
         assert(*word != '#' && (*word != '-' || strncmp(word, "--hash=sha", 10) == 0));
@@ -43,14 +43,13 @@ static void leave_out(const char *text)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    bool allow_urls = size > 0 && (data[0] & 1) != 0;
     owned_mem char *text = mem_strndup((const char *)data, size);
     struct err err = ERR_INIT;
     owned_buf pins = BUF_INIT;
     requirements_put_pins(text, &pins);
     (void)pytest_bound_is_exceeded(text);
-    assert(requirements_check(buf_str(&pins), false, &err) != ERR_UNPROCESSABLE);
-    int rc = requirements_check(text, allow_urls, &err);
+    assert(requirements_check(buf_str(&pins), &err) != ERR_UNPROCESSABLE);
+    int rc = requirements_check(text, &err);
     assert(rc == 0 || (err.code == rc && err.text[0] != '\0'));
     if (rc != 0)
         return 0;
@@ -63,6 +62,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (line != NULL && strcmp(line, "--pre") == 0)
         line = strtok_r(NULL, "\n", &save);
     for (; line != NULL; line = strtok_r(NULL, "\n", &save))
-        check_line(line, allow_urls);
+        check_line(line);
     return 0;
 }

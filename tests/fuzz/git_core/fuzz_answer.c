@@ -1,8 +1,11 @@
 /* Any bytes as a git server's answers: the list of branches and the pack read the same in any
- * split. */
+ * split. Also as a refusal, a name in a tree, and a .gitattributes. */
 #include "proto/base/mem.h"
 #include "runner/git/answer.h"
+#include "runner/git/attributes.h"
 #include "runner/git/refs.h"
+#include "runner/git/refusal.h"
+#include "runner/git/treename.h"
 
 #include <assert.h>
 #include <stdint.h>
@@ -55,6 +58,22 @@ static int read_pack(const char *bytes, size_t len, size_t piece, struct buf *ou
     return rc;
 }
 
+static void read_texts(const char *bytes, size_t len)
+{
+    struct refusal refusal = {0};
+    owned_buf reason = BUF_INIT;
+    owned_buf shown = BUF_INIT;
+    owned_mem char *name = mem_strndup(bytes, len);
+    refusal_take_header(&refusal, 1700000000, bytes, len);
+    refusal_take_body(&refusal, bytes, len);
+    refusal_put_reason(&refusal, "secret", &reason);
+    assert(refusal_wait_s(&refusal) <= REFUSAL_WAIT_MAX_S);
+    assert(reason.len <= REFUSAL_REASON_MAX && !strstr(buf_str(&reason), "secret"));
+    git_treename_show("", name, &shown);
+    assert(git_treename_is_acceptable("", shown.data));
+    (void)attributes_find_conversion(bytes, len);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     const char *bytes = (const char *)data;
@@ -64,6 +83,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     size_t piece = size ? 1 + data[0] % 7 : 1;
     assert(read_refs(bytes, size, size ? size : 1, whole) == read_refs(bytes, size, piece, split));
     assert(strcmp(whole, split) == 0);
+    read_texts(bytes, size);
     assert(read_pack(bytes, size, size ? size : 1, &once) ==
            read_pack(bytes, size, piece, &pieces));
     assert(once.len == pieces.len &&

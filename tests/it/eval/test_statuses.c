@@ -33,6 +33,7 @@ static char folder[] = "/tmp/testmesh-statuses-XXXXXX";
 static char *helper;
 static struct event_base *base;
 static struct statuses *statuses;
+static struct pauses pauses;
 
 struct counters {
     uint64_t sent, failed, dropped;
@@ -67,8 +68,9 @@ static void write_file(const char *name, const char *text, mode_t mode)
 static void given(const char *answers)
 {
     write_file("answers", answers, 0600);
+    pauses_fini(&pauses);
     statuses = statuses_new(&(struct statuses_config){
-        .base = base, .policy = {.program = helper}, .apis = NULL, .api_count = 0});
+        .base = base, .policy = {.program = helper}, .pauses = &pauses});
 }
 
 static void tell(const char *host, const char *context, enum status_state state)

@@ -30,9 +30,29 @@ static void links_and_paths(void **unused)
 static void whose_it_is(void **unused)
 {
     (void)unused;
-    assert_true(link_may_be_of("git@GitLab.com:o/n", "gitlab.com"));
-    assert_true(link_may_be_of("gitlab.com/o/n", "gitlab.com"));
-    assert_false(link_may_be_of("https://github.com/o/n", "gitlab.com"));
+    static const char *const servers[] = {NULL, "", "https://code.firm.org:8443/", "Hub.firm.org"};
+    static const char *const ours[] = {
+        "github.com/o/gitlab.com",    "git@GitHub.com:o/n",
+        "https://www.github.com/o/n", "https://o@github.com/o/n",
+        "github.school.edu/o/n",      "https://firm.ghe.com/o/n",
+        "code.firm.org:8443/o/n",     "ssh://git@code.firm.org:22/o/n",
+        "http://hub.firm.org/o/n"};
+    static const char *const others[] = {"gitlab.com/github.com/n",
+                                         "https://github.com@example.org/github.com/n",
+                                         "mygithub.com/o/n",
+                                         "https://a.ghe.com.example.org/o/n",
+                                         "https://aghe.com/o/n",
+                                         "https://code.firm.org/o/n",
+                                         "example.org/o/n?https://github.com/",
+                                         "https://example.org#@github.com/o/n",
+                                         "https:///o/n",
+                                         "hub.firm.org:444/o/n"};
+    for (size_t i = 0; i < sizeof ours / sizeof *ours; i++)
+        if (!link_is_of_github(ours[i], servers, 4))
+            fail_msg("%s gets no token", ours[i]);
+    for (size_t i = 0; i < sizeof others / sizeof *others; i++)
+        if (link_is_of_github(others[i], servers, 4))
+            fail_msg("%s gets the token", others[i]);
 }
 
 int main(void)

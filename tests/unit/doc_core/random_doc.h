@@ -135,6 +135,7 @@ static inline struct doc_source random_source(struct rand *rand)
     if (rand_below(rand, 4) == 0) {
         source.failure = "no such repository: bad \xff bytes";
         source.is_clusters = rand_below(rand, 2);
+        source.lacks.access = !source.is_clusters;
         return source;
     }
     source.tree.bytes[0] = source.bundle.bytes[0] = (uint8_t)(5 + rand_below(rand, 2));
@@ -146,6 +147,7 @@ static inline struct doc_source random_source(struct rand *rand)
     source.ignored_count = rand_below(rand, 2);
     source.remarks = random_remarks;
     source.remark_count = rand_below(rand, 2);
+    source.lacks.submodule = source.remark_count > 0;
     return source;
 }
 

@@ -25,7 +25,7 @@ static void the_plain_form_is_taken(void **unused)
     };
     for (size_t i = 0; i < countof(rows); i++) {
         struct err err = ERR_INIT;
-        if (requirements_check(rows[i], false, &err) != 0)
+        if (requirements_check(rows[i], &err) != 0)
             fail_msg("%s", err.text);
     }
 }
@@ -67,20 +67,10 @@ static void an_installer_never_sees_an_option_or_a_place(void **unused)
     for (size_t i = 0; i < countof(rows); i++) {
         struct err err = ERR_INIT;
         owned_mem char *text = mem_printf("good\n%s\n", rows[i]);
-        if (requirements_check(text, false, &err) != ERR_UNPROCESSABLE)
+        if (requirements_check(text, &err) != ERR_UNPROCESSABLE)
             fail_msg("%s was taken", rows[i]);
         assert_string_equal(err_name(&err), "requirement-syntax");
     }
-}
-
-static void urls_need_the_policy(void **unused)
-{
-    (void)unused;
-    struct err err = ERR_INIT;
-    assert_int_equal(requirements_check("a[x] @ https://h.example/x.whl#sha256=0\n", true, &err),
-                     0);
-    assert_int_not_equal(requirements_check("a @ http://h.example/x.whl\n", true, &err), 0);
-    assert_int_not_equal(requirements_check("a @ https://h.example/x -r y\n", true, &err), 0);
 }
 
 static void a_name_is_found_in_whole(void **unused)
@@ -192,7 +182,7 @@ static void only_allowed_indexes_leave_a_list(void **unused)
                   &urls, &rest);
     assert_string_equal(buf_str(&urls), "https://t.example/x\n");
     assert_string_equal(buf_str(&rest), "a\n--index https://t.example.org\n");
-    assert_int_equal(requirements_check(buf_str(&rest), true, &err), ERR_UNPROCESSABLE);
+    assert_int_equal(requirements_check(buf_str(&rest), &err), ERR_UNPROCESSABLE);
 }
 
 static void the_node_decides_on_the_rest(void **unused)
@@ -249,7 +239,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_plain_form_is_taken),
         cmocka_unit_test(an_installer_never_sees_an_option_or_a_place),
-        cmocka_unit_test(urls_need_the_policy),
         cmocka_unit_test(a_name_is_found_in_whole),
         cmocka_unit_test(only_one_version_is_a_pin),
         cmocka_unit_test(exact_lists_name_what_will_be_there),

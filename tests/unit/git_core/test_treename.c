@@ -35,35 +35,25 @@ static void names_of_gits_own_folder(void **unused)
             fail_msg("%s is none", other[i]);
 }
 
-static void check(const char *path, const char *reason)
-{
-    struct err err = ERR_INIT;
-    int rc = git_treename_check(path, 4, &err);
-    if ((rc == 0) != (reason == NULL))
-        fail_msg("%s: %s", path, rc ? err.text : "was taken");
-    if (reason)
-        assert_string_equal(err.reason, reason);
-}
-
 static void paths(void **unused)
 {
     (void)unused;
-    check("a/b/c.py", NULL);
-    check("tests/t\u00e9st.py", NULL);
-    check(".gitignore", NULL);
-    check("a b/\u5b57", NULL);
-    check("..", "archive-escape");
-    check("a/..", "archive-escape");
-    check("c:x", "archive-escape");
-    check(".", "archive-bad-name");
-    check("a/./b", "archive-bad-name");
-    check("a\\b", "archive-bad-name");
-    check("..\\x", "archive-escape");
-    check("a\nb", "archive-bad-name");
-    check("a\x1b[2J", "archive-bad-name");
-    check("\xff\xfe", "archive-bad-name");
-    check("a/.GIT/config", "archive-bad-name");
-    check("a/b/c/d/e", "archive-too-deep");
+    static const struct {
+        const char *folder, *name, *shown; /* `shown` is NULL for an acceptable name */
+    } rows[] = {
+        {"a/b", "c.py", NULL}, {"tests", "te\u0301st.py", NULL}, {"", ".gitignore", NULL},
+        {"a b", "\u5b57", NULL}, {"a", "c:x", NULL}, {"", "..", "%2E%2E"}, {"a", "..", "a/%2E%2E"},
+        {"", "c:x", "c%3Ax"}, {"a", ".", "a/%2E"}, {"", "..\\x", "..%5Cx"}, {"", "a/b", "a%2Fb"},
+        {"", "Icon\r", "Icon%0D"}, {"", "\xff\xfe", "%FF%FE"}, {"", "\xc2\x9b", "%C2%9B"},
+        {"a", "", "a/…"},
+    };
+    for (size_t i = 0; i < countof(rows); i++) {
+        owned_buf shown = BUF_INIT;
+        assert_int_equal(git_treename_is_acceptable(rows[i].folder, rows[i].name), !rows[i].shown);
+        git_treename_show(rows[i].folder, rows[i].name, &shown);
+        if (rows[i].shown)
+            assert_string_equal(shown.data, rows[i].shown);
+    }
 }
 
 int main(void)

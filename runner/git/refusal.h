@@ -1,0 +1,38 @@
+/* refusal: reads why a git host has refused a clone or a status, and for how long. Pure. */
+#ifndef GIT_REFUSAL_H
+#define GIT_REFUSAL_H
+
+#include "proto/base/buf.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define REFUSAL_WAIT_MAX_S 3600u
+#define REFUSAL_REASON_MAX 300 /* bytes */
+
+/* One HTTP response. Starts zeroed. */
+struct refusal {
+    uint32_t retry_after_s;
+    uint32_t reset_s;  /* until the host's count of requests starts again */
+    bool is_exhausted; /* that count allows no more requests */
+    char body[4096];   /* its beginning, terminated; control characters are spaces */
+    size_t body_len;
+};
+
+/* Takes one header line. `now_s` is the time since 1970. */
+void refusal_take_header(struct refusal *self, uint64_t now_s, const char *bytes, size_t len);
+
+/* Takes the next bytes of the body. */
+void refusal_take_body(struct refusal *self, const char *bytes, size_t len);
+
+/* The wait that the host asks for, at most REFUSAL_WAIT_MAX_S; 0 if it names none. */
+uint32_t refusal_wait_s(const struct refusal *self);
+
+/* Whether the headers or the body speak of a rate limit. */
+bool refusal_is_limit(const struct refusal *self);
+
+/* Appends the body as one line of UTF-8, of at most REFUSAL_REASON_MAX bytes. "***" replaces
+ * `token` (NULL: none), its form in an Authorization header, and pieces of both. */
+void refusal_put_reason(const struct refusal *self, const char *token, struct buf *out);
+
+#endif
