@@ -169,8 +169,9 @@ void variables_mask_text(const struct variables *self, char *text)
 /* The other keys, and the name of a test, have words that readers depend on. */
 static void mask_texts(const struct variables *self, json_t *object)
 {
-    static const char *const keys[] = {"test", "message",  "longrepr", "stdout", "stderr", "log",
-                                       "path", "category", "title",    "number", "hint"};
+    static const char *const keys[] = {"test",   "message", "longrepr", "stdout",
+                                       "stderr", "log",     "path",     "category",
+                                       "title",  "number",  "hint",     "reports"};
     for (size_t i = 0; i < countof(keys); i++) {
         const char *text = json_in_str(object, keys[i], NULL);
         if (!text)

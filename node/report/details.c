@@ -35,6 +35,7 @@ struct page {
     const char *test;
     const char *outcome;
     bool has_detail;
+    bool has_reports;
     size_t left; /* items that still fit */
 
     const struct summary_module *current;
@@ -94,12 +95,15 @@ static int read_query(struct page *self, const struct http_exchange *x, uint64_t
 {
     int64_t limit;
     int64_t detail;
+    int64_t reports;
     uint64_t cursor[2] = {0};
     if (http_query_int(x, "limit", LIMIT_DEFAULT, 1, LIMIT_MAX, &limit, err) ||
-        http_query_int(x, "detail", 1, 0, 1, &detail, err))
+        http_query_int(x, "detail", 1, 0, 1, &detail, err) ||
+        http_query_int(x, "reports", 0, 0, 1, &reports, err))
         return err->code;
     self->left = (size_t)limit;
     self->has_detail = detail != 0;
+    self->has_reports = reports != 0;
     self->test = http_query(x, "test");
     self->test = self->test ? sight_plain_id(self->test) : NULL;
     self->outcome = http_query(x, "outcome");
@@ -268,6 +272,8 @@ static void put_item(struct page *self, const struct summary_module *module,
         json_out_key_bool(out, "hidden", true);
     if (test->lacks_details)
         json_out_key_bool(out, "details_hidden", true);
+    if (self->has_reports && json_in_str(test->record, "reports", NULL))
+        json_out_key_str(out, "reports", json_in_str(test->record, "reports", NULL));
     struct explain_place place;
     if (self->has_detail && view_place(&self->reader.view, module, test, &place))
         put_place(out, &place);

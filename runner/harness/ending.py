@@ -186,15 +186,19 @@ def has_compiled_package(before: frozenset[str]) -> bool:
                for path in paths)
 
 
-def leave(status: int, is_strict: bool, before: frozenset[str]) -> NoReturn:
+def leave(status: int, is_strict: bool, before: frozenset[str], is_worker: bool) -> NoReturn:
     """Ends the process as Python would, so that an abort at its exit shows. `before`: the server's modules.
 
     Taking the interpreter apart costs as much as the run of a small project, and it waits for threads that a test left
-    behind. So outside strict mode it is done only where compiled code could crash in it."""
+    behind. So outside strict mode it is done only where compiled code could crash in it.
+
+    A worker (worker.py) waits for no thread or child: the hook that would stop them may be guarded by `workerinput`."""
     threading = sys.modules.get("threading")
     has_threads = threading is not None and sum(not thread.daemon for thread in threading.enumerate()) > 1
     try:
-        if is_strict or (not has_threads and has_compiled_package(before)):
+        for child in getattr(sys.modules.get("multiprocessing"), "active_children", list)() if is_worker else ():
+            child.kill()
+        if (is_strict and not (is_worker and has_threads)) or (not has_threads and has_compiled_package(before)):
             import ctypes
 
             ctypes.pythonapi.Py_Exit(status)

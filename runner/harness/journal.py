@@ -5,6 +5,8 @@ In strict mode, ending.py returns it as journal.json. Empty fields are left out,
     properties   {test: [[name, value]]} of record_property
     warnings     {test: count}, if pytest has a limit for warnings; the node keeps only the first ones of a module
     written      the files that the process wrote into the project and does not return
+    checks       {plugin: its summary, or null if its final checks were skipped}, from worker.py
+    worker       [workerinput, workeroutput as serial.py encodes it, number of tests that ran], from worker.py
     replay       if a test failed: {"failed": [function], "modules": [path], "tests": [[path, *Identity]],
                  "seeds": {option: value}, "hash_seed": text}, each list in the order of the process
 """
@@ -70,6 +72,8 @@ class Journal:
         self.failed: set[str] = set()
         self.properties: dict[str, list[list[str]]] = {}
         self.warnings: dict[str, int] = {}
+        self.checks: dict[str, str | None] = {}
+        self.worker: list[Any] = []
 
     def pytest_collection_finish(self, session: pytest.Session) -> None:
         self.counts_warnings = limits_warnings(session.config)
@@ -89,19 +93,20 @@ class Journal:
         if report.outcome == "failed":
             self.failed.add(report.nodeid)
         if report.when == "teardown" and report.user_properties:
-            self.properties[self._mask(self.ids.of(report.nodeid, ""))] = [
-                [self._mask(plugin._text_of(part)) for part in pair]
+            self.properties[self.mask(self.ids.of(report.nodeid, ""))] = [
+                [self.mask(plugin._text_of(part)) for part in pair]
                 for pair in report.user_properties if isinstance(pair, (tuple, list)) and len(pair) == 2]
 
     def pytest_warning_recorded(self, when: str, nodeid: str) -> None:
         if self.counts_warnings and when == "runtest":
-            name = self._mask(self.ids.of(nodeid, ""))
+            name = self.mask(self.ids.of(nodeid, ""))
             self.warnings[name] = self.warnings.get(name, 0) + 1
 
     def close(self, returned: Container[str]) -> dict[str, bytes]:
         """Returns the entries for the zip, after pytest has ended. The caller fetches the paths in `returned`."""
-        written = (self._mask(path) for path in find_written(self.root, self.begin_ns) if path not in returned)
-        fields = {"properties": self.properties, "warnings": self.warnings,
+        written = (self.mask(path) for path in find_written(self.root, self.begin_ns) if path not in returned)
+        fields = {"properties": self.properties, "warnings": self.warnings, "checks": self.checks,
+                  "worker": self.worker,
                   "written": sorted(itertools.islice(written, WRITTEN_MAX)),
                   "replay": self.failed and self._describe_process()}
         fields = {key: value for key, value in fields.items() if value}
@@ -118,7 +123,7 @@ class Journal:
     def _module_of(self, node: Any) -> str:
         return str(plugin.path_of(node)[len(self.root) + 1:])
 
-    def _mask(self, text: str) -> str:
+    def mask(self, text: str) -> str:
         for secret in self.secrets:
             text = text.replace(secret, "***")
         return text

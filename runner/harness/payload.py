@@ -61,7 +61,7 @@ def run(job, fds, root, parts):
         except Exception:
             pass
     if job["kind"] in ("run", "together") and "ending" in parts and stream.pid == os.getpid():
-        parts["ending"].leave(int(status) & 255, job["asked"]["is_strict"], loaded)
+        parts["ending"].leave(int(status) & 255, job["asked"]["is_strict"], loaded, job.get("is_worker", False))
     os._exit(int(status) & 255)
 
 

@@ -24,6 +24,8 @@ load_slices = None  # returns slices.py
 load_selection = None  # returns selection.py
 load_handback = None  # returns handback.py
 load_journal = None  # returns journal.py
+load_worker = None  # returns worker.py
+load_reporter = None  # returns reporter.py
 beginning = None  # begin.py's, where the server has made one
 
 _WHENS = {}
@@ -336,6 +338,13 @@ class Recorder:
         self.inner = {}        # nodeid -> its call raised, whatever hooks further out made of it
         self.called = {}       # nodeid -> its item, if it was called again since pytest began the report of its call
         self.harmless = (pytest.skip.Exception, pytest.xfail.Exception, pytest.exit.Exception)
+        self.is_worker = False
+        if self.is_own and "TESTMESH_PLUGIN" in job["variables"]:  # see roles.py
+            self.is_worker = job["is_worker"] = bool(self.selection and self.ending.journal)
+            if self.is_worker:
+                self.helpers += [load_worker().Worker(root, self), load_reporter().Reporter(self)]
+            else:
+                self.helpers.append(load_worker().FinalChecks(root, self))
 
     # The module that was asked for, in this process: a project's addopts may name other paths, or
     # hand the tests to workers whose reports would come from elsewhere.
@@ -583,11 +592,16 @@ class Recorder:
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtest_logreport(self, report):
-        if report.nodeid == self.withdrawn:
-            return
+        if report.nodeid != self.withdrawn and not self.is_worker:  # else reporter.py passes it on
+            self.record(report)
+
+    def phase_of(self, report):
         subtest = hasattr(report, "context") and type(report).__name__ in (
             "SubTestReport", "SubtestReport")
-        when = r.SUBTEST if subtest else _WHENS.get(report.when, r.CALL)
+        return r.SUBTEST if subtest else _WHENS.get(report.when, r.CALL)
+
+    def record(self, report):
+        when = self.phase_of(report)
         outcome, flags = self._outcome(report, when)
         if outcome is None:  # "rerun" and the like: another attempt follows
             return

@@ -21,7 +21,11 @@ class Selection:
 
     def __init__(self, root: str, job: dict[str, Any], modules: list[str], slicer: Any) -> None:
         with open(os.path.join(root, plugin.MIRROR, "tests.json"), encoding="utf-8") as file:
-            listed = json.load(file)
+            text = file.read()
+        listed = json.loads(text)
+        self.digest = identity.digest(text)
+        self.selected, self.fixtures = listed.get("selected", 0), listed.get("fixtures", ())
+        self.first_rank = 0                 # of the tests of this process
         self.root, self.slicer, self.seeds = root, slicer, listed["seeds"]
         self.rows = {module: listed["modules"][module] for module in modules}
         self.read = {os.path.join(root, path) for path in (*listed["modules"], *listed["read"])}
@@ -68,6 +72,7 @@ class Selection:
         self.items = [ranked[rank] for rank in sorted(ranked)]
         if self.slicer:
             self.slicer.divide(self.items, self.names)
+        self.first_rank = next((rank for rank, item in ranked.items() if item in self.items[:1]), 0)
         session.items[:] = self.items
         yield
 

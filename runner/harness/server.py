@@ -52,7 +52,8 @@ FOR_SCRIPTS = ("bisect collections copy csv dataclasses datetime decimal enum fr
                "threading time traceback typing").split()
 
 # Every job in mirror mode loads these files of ours. A server without their byte code compiles them once.
-FOR_MIRRORS = "excuse handback identity import_path journal libraries locales observer selection withheld".split()
+FOR_MIRRORS = ("excuse handback identity import_path journal libraries locales observer reporter roles selection serial "
+               "withheld worker").split()
 
 FORMATS = "testmesh_formats"
 SURVEY = FORMATS + "._survey"
@@ -150,6 +151,8 @@ def load_plugin(parts, will_serve):
                                                  excuse=load("excuse"), plugin=parts["plugin"], records=parts["records"])
     parts["plugin"].load_journal = lambda: load("journal", plugin=parts["plugin"], identity=load("identity"),
                                                 hash_seed=parts["hash_seed"])
+    parts["plugin"].load_worker = lambda: load("worker", roles=load("roles"), serial=load("serial"))
+    parts["plugin"].load_reporter = lambda: load("reporter", records=parts["records"], serial=load("serial"))
     parts["together"] = load("together", **parts)
     parts["imports"] = lambda: load("imports", plugin=parts["plugin"], r=parts["records"])
     parts["seeds"] = load("seeds", plugin=parts["plugin"],

@@ -15,7 +15,7 @@ file(GLOB harness CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/runner/harness/*.py)
 foreach(module ask_backend_hooks describe_servers describe_skip)
     list(APPEND harness ${PROJECT_SOURCE_DIR}/runner/describe/${module}.py)
 endforeach()
-foreach(module excuse identity) # shared with the plugin
+foreach(module excuse identity roles serial) # shared with the plugin
     list(APPEND harness ${PROJECT_SOURCE_DIR}/python/testmesh/plugin/mirror/${module}.py)
 endforeach()
 list(APPEND harness ${PROJECT_SOURCE_DIR}/runner/formats/_generators.py) # shared with the kernels of notebooks

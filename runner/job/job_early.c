@@ -25,6 +25,7 @@ static void tell(const struct job *self, size_t now, const struct verdict *verdi
     if (slices_are_part(job_slices(&self->spec, now > 0 ? now - 1 : 0)))
         behind = JOB_EARLY_FINAL;
     verdict_case_write(test, test->worst != CASE_PASSED, &line);
+    verdict_case_add_reports(test, &line);
     self->spec.early.take(self->spec.early.arg, verdict->module, behind, &line);
 }
 

@@ -145,6 +145,11 @@ static size_t read_fields(struct cursor *in, struct record *out)
         read_index(in, &out->logged.index);
         cursor_str(in, RECORD_CAPTURED_MAX, &out->logged.text);
         return 2;
+    case RECORD_REPORTS:
+        read_index(in, &out->reports.index);
+        out->reports.is_failure = read_choice(in, 2);
+        cursor_bin(in, RECORD_BLOB_MAX, &out->reports.piece);
+        return 3;
     case RECORD_WARNED:
         read_warned(in, out);
         return 5;

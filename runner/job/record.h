@@ -37,6 +37,8 @@
  *  21 missing     text                       a line of `job_result.missing`, without its end
  *  22 mismatch    text                       as `internal`, but the harness itself has failed before
  *                                            any code of the project ran
+ *  23 reports     index, 1 or 0, bytes       a piece of a test's serialised reports, before the
+ *                                            `phase` of the last one; 1: that one is a failure
  */
 #ifndef RUNNER_JOB_RECORD_H
 #define RUNNER_JOB_RECORD_H
@@ -92,6 +94,7 @@ enum record_kind {
     RECORD_SPENT,
     RECORD_MISSING,
     RECORD_MISMATCH,
+    RECORD_REPORTS,
     RECORD_KINDS,
 };
 
@@ -217,6 +220,11 @@ struct record {
             uint64_t index;
             struct cursor_text text;
         } logged;
+        struct {
+            uint64_t index;
+            bool is_failure;
+            struct cursor_text piece;
+        } reports;
         struct {
             struct cursor_text id;
             struct cursor_text category; /* the name of its class */

@@ -123,7 +123,9 @@ static bool take_modules(struct together *self, struct verdict *process,
     size_t before = bytes_of(verdict);
     bool is_failure = record->kind == RECORD_PHASE && record->phase.outcome == RECORD_FAILED;
     verdict->has_no_room = self->bytes >= TOGETHER_BYTES / 4 * (is_failure ? 3 : 2);
+    verdict->report_bytes = process->report_bytes;
     bool has_finished = verdict_take_record(verdict, record);
+    process->report_bytes = verdict->report_bytes;
     self->bytes += bytes_of(verdict) - before;
     process->turns += record->kind == RECORD_TURN;
     process->running = verdict->running;
@@ -144,6 +146,7 @@ bool together_take(struct together *self, struct verdict *process, const struct 
     case RECORD_PHASE:
     case RECORD_PROBLEM:
     case RECORD_LOGGED:
+    case RECORD_REPORTS:
     case RECORD_LISTED:
     case RECORD_CREDIT:
     case RECORD_SLICED:

@@ -216,6 +216,24 @@ static bool take_logged(struct verdict *self, const struct record *record)
     return false;
 }
 
+/* A test keeps all of its reports or none. */
+static bool take_reports(struct verdict *self, const struct record *record)
+{
+    if (record->reports.index >= self->case_count)
+        return tampered(self, "an unknown test is reported");
+    struct verdict_case *test = &self->cases[record->reports.index];
+    struct cursor_text piece = record->reports.piece;
+    bool is_failure = record->reports.is_failure || test->worst >= CASE_FAILED;
+    if (!self->is_mirror || test->reports.len + piece.len > VERDICT_TEST_REPORTS_BYTES ||
+        self->report_bytes + piece.len > VERDICT_REPORTS_BYTES / 4 * (is_failure ? 4 : 3))
+        test->lacks_reports = true;
+    if (!test->lacks_reports && piece.len > 0) {
+        buf_append(&test->reports, piece.data, piece.len);
+        self->report_bytes += piece.len;
+    }
+    return false;
+}
+
 static void put_text(struct json_out *json, const char *key, struct cursor_text text)
 {
     owned_mem char *copy = mem_strndup(text.data, text.len);
@@ -348,6 +366,8 @@ bool verdict_take_record(struct verdict *self, const struct record *record)
         return tampered(self, "a module that runs alone takes turns");
     case RECORD_LOGGED:
         return take_logged(self, record);
+    case RECORD_REPORTS:
+        return take_reports(self, record);
     case RECORD_WARNED:
         return take_warned(self, record);
     case RECORD_COVERED:

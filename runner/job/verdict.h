@@ -106,6 +106,10 @@ struct job_end {
 };
 
 #define VERDICT_CASES_BYTES 16777216 /* of JSON lines a module; texts are dropped first */
+
+/* Serialised reports have their own room, so that they displace no text. */
+#define VERDICT_REPORTS_BYTES      ((size_t)32 << 20) /* of a process; a quarter is for failures */
+#define VERDICT_TEST_REPORTS_BYTES ((size_t)4 << 20)  /* of a test */
 #define VERDICT_IDS_BYTES   8388608  /* of node ids a module */
 #define VERDICT_MESSAGE     1024
 #define VERDICT_FAULT       2048
@@ -145,6 +149,7 @@ struct verdict {
     size_t case_count;
     size_t case_capacity;
     size_t text_bytes; /* of texts held */
+    size_t report_bytes; /* of serialised reports, in all modules of its process */
     bool has_no_room;  /* for more of them */
     size_t id_bytes;
     struct verdict_problem *problems;

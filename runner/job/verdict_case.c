@@ -3,6 +3,7 @@
 #include "proto/base/json.h"
 #include "proto/base/mem.h"
 
+#include <assert.h>
 #include <string.h>
 
 static const char *const outcome_names[] = {"passed",  "skipped", "xfailed",
@@ -268,8 +269,24 @@ void verdict_case_write(const struct verdict_case *self, bool texts, struct buf 
     buf_putc(out, '\n');
 }
 
+size_t verdict_case_add_reports(const struct verdict_case *self, struct buf *out)
+{
+    struct json_out json;
+    size_t before = out->len;
+    assert(before >= 2 && memcmp(out->data + before - 2, "}\n", 2) == 0);
+    if (self->reports.len == 0 || self->lacks_reports || self->is_void)
+        return 0;
+    out->len -= 2;
+    buf_puts(out, ",\"reports\":");
+    json_out_init(&json, out);
+    json_out_str(&json, buf_str(&self->reports));
+    buf_puts(out, "}\n");
+    return out->len - before;
+}
+
 void verdict_case_fini(struct verdict_case *self)
 {
+    buf_fini(&self->reports);
     free(self->id);
     for (unsigned i = 0; i < CASE_TEXTS; i++)
         free(self->texts[i]);

@@ -37,6 +37,7 @@ enum case_text {
 struct verdict_case {
     char *id;                /* owned; NULL until announced */
     char *texts[CASE_TEXTS]; /* owned; NULL for none */
+    struct buf reports;      /* owned; of harness/reporter.py, and opaque to the node */
     uint64_t duration_us;
     uint64_t phase_us[RECORD_SUBTEST];
     bool has_phase[RECORD_SUBTEST];
@@ -45,6 +46,7 @@ struct verdict_case {
     enum record_when worst_when;
     enum record_when other_when;
     bool is_collector; /* no test: a file or a class that could not be collected */
+    bool lacks_reports; /* a piece of them had no room */
     bool setup_passed;
     bool called;   /* a call was reported, or will never be: the set-up did not pass */
     bool finished; /* its teardown was reported */
@@ -91,6 +93,10 @@ const char *case_outcome_name(enum case_outcome outcome);
 
 /* Appends one line of JSON. Leaves the texts out when `texts` is false. */
 void verdict_case_write(const struct verdict_case *self, bool texts, struct buf *out);
+
+/* Adds the field "reports" to the test's line, which ends `out`, unless they are incomplete or the
+ * node has replaced their outcome. Returns by how many bytes `out` grows. */
+size_t verdict_case_add_reports(const struct verdict_case *self, struct buf *out);
 
 void verdict_case_fini(struct verdict_case *self);
 

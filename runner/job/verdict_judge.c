@@ -276,6 +276,7 @@ static const char *why_unreported(const struct verdict *self, const struct verdi
 struct case_writer {
     struct buf *out;
     size_t left; /* bytes that texts may still take */
+    size_t report_bytes; /* as written, with JSON's escapes */
     bool full;
 };
 
@@ -292,6 +293,8 @@ static void write_case(struct case_writer *writer, const struct verdict_case *te
     const struct buf *line = whole.len <= writer->left ? &whole : &bare;
     writer->left -= line->len;
     buf_append(writer->out, line->data, line->len);
+    if (writer->report_bytes < 2 * VERDICT_REPORTS_BYTES)
+        writer->report_bytes += verdict_case_add_reports(test, writer->out);
 }
 
 #define BARE_MAX 256 /* of a line without its texts and its id */

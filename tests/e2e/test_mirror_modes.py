@@ -66,7 +66,7 @@ def test_settings_and_variables_apply_on_both_sides_and_the_proof_is_last(caller
 def test_a_hook_that_fails_only_the_local_session(caller, node, tmp_path):
     hook = f"def pytest_sessionfinish(session):\n    session.exitstatus = 7 * __file__.startswith({str(tmp_path)!r})\n"
     done = caller.run(write(tmp_path, {"conftest.py": hook, "test_a.py": FINE}), f"--mesh={node.address}")
-    assert done.returncode == 0 and "warning: a hook asked for exit code 7" in done.stdout, done
+    assert done.returncode == 7 and "1 passed" in done.stdout, done
     write(tmp_path, {"test_b.py": "import pytest\n\n\n@pytest.mark.mesh_local\n" + FINE})
     done = caller.run(tmp_path, f"--mesh={node.address}")
     assert done.returncode == 7 and "mesh: 2 collected, 1 ran on 1 node, 1 here;" in done.stdout, done

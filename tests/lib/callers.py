@@ -40,11 +40,15 @@ def with_metadata(name: str, files: dict[str, str], version: str = "1.0", tag: s
 
 
 class Caller:
-    def __init__(self, folder: Path) -> None:
+    def __init__(self, folder: Path, *packages: str) -> None:
+        """With `packages`, pip installs these, which must include pytest."""
         venv.create(folder, symlinks=True)
         self.python = str(folder / "bin" / "python")
         self.site = folder / "lib" / ("python%d.%d" % sys.version_info[:2]) / "site-packages"
-        self.borrow("pytest")
+        if packages:
+            self.install(*packages)
+        else:
+            self.borrow("pytest")
 
     def borrow(self, name: str) -> None:
         """Links a package of our own environment, with its dependencies."""

@@ -6,18 +6,22 @@ import importlib.util
 import os
 import re
 import shlex
-from typing import Any, Callable, Iterable, Iterator, NamedTuple
+from typing import TYPE_CHECKING, Any, Callable, Iterable, Iterator, NamedTuple
 
 import pytest
 
+if TYPE_CHECKING:
+    from testmesh.plugin.resident import Resident
+
 # Groups of options that shape the report or divide the work; those of pytest, pytest-xdist and report plugins.
-LOCAL_GROUPS = frozenset(("mesh", "terminal reporting", "xdist", "reporting", "jsonreport"))
+LOCAL_GROUPS = frozenset(("mesh", "terminal reporting", "xdist", "reporting"))
 LOCAL = frozenset(("--noconftest", "--lf", "--last-failed", "--ff", "--failed-first", "--nf", "--new-first",
                    "--lfnf", "--last-failed-no-failures", "--cache-clear", "-x", "--exitfirst", "--maxfail", "--debug"))
 OF_XDIST = frozenset(("-n", "--numprocesses", "--maxprocesses", "--dist", "--max-worker-restart"))  # each has a value
-REFUSED = {"usepdb": "--pdb", "trace": "--trace", "stepwise": "--stepwise", "stepwise_skip": "--stepwise-skip",
-           "stepwise_reset": "--stepwise-reset", "looponfail": "--looponfail", "setuponly": "--setup-only",
-           "setupplan": "--setup-plan"}
+INTERACTIVE = {"usepdb": "--pdb", "trace": "--trace", "stepwise": "--stepwise", "stepwise_skip": "--stepwise-skip",
+               "stepwise_reset": "--stepwise-reset", "looponfail": "--looponfail", "setuponly": "--setup-only",
+               "setupplan": "--setup-plan"}
+UPDATES = ("--snapshot-update", "--force-regen", "--regen-all", "--regen-from")  # beginnings of names
 # The options of pytest-cov and pytest-xdist, which need not be installed here.
 TOLERATED = re.compile("|".join(("--(no-)?cov(-.+)?|-d|--(tx|maxschedchunk|(no-)?loadscope-reorder)", *OF_XDIST)))
 OWN_NAMES = ("testmesh", "testmesh.plugin")
@@ -59,8 +63,15 @@ def is_importable(warning_filter: str) -> bool:
     return "." not in category or not package.isidentifier() or importlib.util.find_spec(package) is not None
 
 
+def plugins_of_variable() -> list[str]:
+    return [name.strip() for name in os.environ.get("PYTEST_PLUGINS", "").split(",") if name.strip()]
+
+
 class Command:
     """Made before pytest reads conftest.py files: what those add is for the tests, in whichever group."""
+
+    resident: Resident  # set before forwarded() is called
+    is_mirror = False  # the mesh has the plugins of this machine
 
     def __init__(self, config: pytest.Config, parser: Any, args: list[str]) -> None:
         self.config, self.parser, self.args = config, parser, list(args)
@@ -136,20 +147,38 @@ class Command:
                 for word, after in zip(words, words[1:]) if word.name == name]
 
     def _is_local(self, word: Word) -> bool:
-        return word.name in self.local or (word.name == "-p" and "".join(word.values) in OWN_NAMES)
+        if word.name == "-p":
+            return "".join(word.values).strip() in (*OWN_NAMES, *self.resident.names)
+        if word.is_known and word.name.startswith("--json-report"):  # that plugin adds fields to the reports
+            return not self.is_mirror
+        return word.name in self.local or word.name in self.resident.options
 
-    def refuse_options(self) -> None:
-        for dest, name in REFUSED.items():
-            if getattr(self.config.option, dest, False):
-                raise pytest.UsageError(f"--mesh: {name} does not work on a mesh")
+    def name_plugins(self) -> list[str]:
+        return [name for name in map(str.strip, plugins_of_variable() + self.values("-p")) if name not in OWN_NAMES]
+
+    def _inline_flags(self) -> set[str]:
+        """Those of inline-snapshot, which also has shortcuts such as --fix."""
+        text = getattr(self.config.option, "inline_snapshot", None) or "".join(self.values("--inline-snapshot")[-1:])
+        return set(text.split(",")) - {"", "disable"}
+
+    def name_interactive(self) -> str | None:
+        """An option that needs this terminal."""
+        return next((name for dest, name in INTERACTIVE.items() if getattr(self.config.option, dest, False)),
+                    "--inline-snapshot=review" if "review" in self._inline_flags() else None)
+
+    def name_update(self) -> str | None:
+        """An option that rewrites files of the checkout."""
+        return next((word.name for word in self.settings + self.typed if word.name.startswith(UPDATES)),
+                    "--inline-snapshot" if self._inline_flags() else None)
 
     def forwarded(self, stops_itself: bool) -> list[Word]:
         """The words for the mesh. Only with `stops_itself` the pytest there gets the limit of `--maxfail`."""
         option = self.config.option
-        plugins = [name.strip() for name in os.environ.get("PYTEST_PLUGINS", "").split(",") if name.strip()]
-        words = without((*(Word("-p", "", [name]) for name in plugins), *self.typed), self._is_local)
+        words = without((*(Word("-p", "", [name]) for name in plugins_of_variable()), *self.typed), self._is_local)
         words = without(words, lambda word: any(word is hidden for hidden in self.hidden))
-        if any(word.name.startswith("--mesh") for word in self.settings):
+        if self.is_mirror and getattr(option, "json_report", False):
+            words.append(Word("--json-report-file", "--json-report-file=", ["none"]))
+        if any(word.name.startswith("--mesh") or self.resident.names for word in self.settings):
             kept = [text for word in without(self.settings, self._is_local) for text in word.spell()]
             words.append(Word("-o", "", ["addopts=" + shlex.join(kept)]))
         if option.maxfail:

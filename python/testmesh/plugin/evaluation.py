@@ -275,7 +275,7 @@ class Evaluation:
         warned: list[dict[str, Any]] = []
         cursor = ""
         while cursor is not None:
-            page = self.node.insist("GET", f"/evaluation/{self.id}/tests?limit={PAGE}" +
+            page = self.node.insist("GET", f"/evaluation/{self.id}/tests?reports=1&limit={PAGE}" +
                                     (f"&cursor={cursor}" if cursor else ""))
             if page.get("missing"):
                 raise MeshFault(f"no node has the results of {page['missing'][0]['module']} any more")

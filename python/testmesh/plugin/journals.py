@@ -5,9 +5,10 @@ from __future__ import annotations
 import contextlib
 import json
 import time
-from typing import Iterable, NamedTuple
+from typing import Any, Iterable, NamedTuple
 
 from testmesh.plugin.layout import Layout
+from testmesh.plugin.mirror import serial
 from testmesh.plugin.mode import listed
 from testmesh.plugin.verdict import Fault, Record
 
@@ -16,11 +17,25 @@ DROPPED = {"category": "Warning", "message": "the mesh keeps only the first warn
            "path": "", "line": 0}
 
 
+class Output(NamedTuple):
+    workerinput: dict[str, Any]
+    workeroutput: Any  # serial.decode() makes a dict of it
+    tests: int  # that the process ran
+
+
+def parse_output(workerinput: Any, workeroutput: Any, tests: Any) -> Output:
+    if not isinstance(serial.decode(workeroutput, str), dict):
+        raise TypeError("workeroutput")
+    return Output(dict(workerinput), workeroutput, int(tests))
+
+
 class Journal(NamedTuple):
     properties: dict[str, list[list[str]]]
     warnings: dict[str, int]
     written: list[str]
     can_replay: bool
+    checks: dict[str, str | None]
+    output: Output | None
 
 
 def parse(text: bytes) -> Journal | None:
@@ -30,7 +45,10 @@ def parse(text: bytes) -> Journal | None:
         journal = Journal({test: [[str(name), str(value)] for name, value in pairs]
                            for test, pairs in fields.get("properties", {}).items()},
                           {test: int(count) for test, count in fields.get("warnings", {}).items()},
-                          [str(name) for name in fields.get("written", ())], "replay" in fields)
+                          [str(name) for name in fields.get("written", ())], "replay" in fields,
+                          {name: text if text is None else str(text)
+                           for name, text in fields.get("checks", {}).items()},
+                          parse_output(*fields["worker"]) if "worker" in fields else None)
     except (ValueError, TypeError, AttributeError, OverflowError, RecursionError):
         return None
     return journal if all(0 <= count <= WARNINGS_MAX for count in journal.warnings.values()) else None
@@ -44,6 +62,8 @@ class Journals:
         self.warnings: dict[str, int] = {}
         self.written: set[str] = set()
         self.can_replay = False
+        self.checks: dict[str, str | None] = {}  # the summary of each plugin; None: all processes skipped its checks
+        self.outputs: list[Output] = []
 
     def read(self, texts: Iterable[bytes]) -> list[Fault]:
         local_id = self.layout.local_id
@@ -53,6 +73,8 @@ class Journals:
             self.warnings.update((local_id(name), count) for name, count in journal.warnings.items())
             self.written.update(journal.written)
             self.can_replay = self.can_replay or journal.can_replay
+            self.checks.update((name, text) for name, text in journal.checks.items() if self.checks.get(name) is None)
+            self.outputs += [journal.output] if journal.output else []
         return [] if all(journals) else [Fault("a process returned a damaged list of its properties and warnings")]
 
     def properties_of(self, test: str) -> list[tuple[str, object]]:

@@ -165,15 +165,22 @@ class Remote:
             "warning_message": self.translator.warning(record), "when": when, "nodeid": record.get("test", ""),
             "location": None})
 
-    def replay(self, record: Record) -> None:
-        """Reports one test as if it had just run here."""
-        hook = self.config.hook
-        self.replayed[record["test"]] += 1
+    def _rebuild(self, record: Record, item: pytest.Item | None) -> list[Any]:
         reports = list(self.translator.tests(record))
+        for report in reports:
+            report.user_properties = self.journals.properties_of(record["test"])
+            if item:
+                report.location, report.keywords = item.location, dict.fromkeys(item.keywords, 1)
+        return reports
+
+    def replay(self, record: Record, item: pytest.Item | None = None, reports: list[Any] | None = None) -> None:
+        """Reports one test as if it had just run here. Without `reports`, they are rebuilt from the record."""
+        hook = item.ihook if item else self.config.hook
+        self.replayed[record["test"]] += 1
+        reports = reports or self._rebuild(record, item)
         location = reports[0].location
         hook.pytest_runtest_logstart(nodeid=record["test"], location=location)
         for report in reports:
-            report.user_properties = self.journals.properties_of(record["test"])
             hook.pytest_runtest_logreport(report=report)
         if is_failure(record):
             self.reported.add(record["test"])

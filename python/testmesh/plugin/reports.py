@@ -58,10 +58,11 @@ class Traceback(Text):
 
 
 def is_doctest(nodeid: str) -> bool:
-    """A doctest is named after the documented object with its module, or after a text file."""
+    """A doctest is named after the documented object with its module, or after a text file.
+    A function may be named after its module, too: test_x() in test_x.py."""
     path, _, name = nodeid.partition("::")
     module = path[:-len("/__init__.py")] if path.endswith("/__init__.py") else os.path.splitext(path)[0]
-    return "." in name.partition("[")[0] or name == os.path.basename(module)
+    return "." in name.partition("[")[0] or (name == os.path.basename(module) and not name.startswith("test"))
 
 
 def headline(nodeid: str) -> str:

@@ -10,6 +10,7 @@ import pytest
 
 from testmesh.plugin.command import Command
 from testmesh.plugin.layout import Layout
+from testmesh.plugin.mirror import roles
 from testmesh.plugin.paths import join
 from testmesh.plugin.returned import ALLURE
 
@@ -30,6 +31,7 @@ def read_secrets(words: list[str]) -> dict[str, str]:
 
 def public_variables() -> dict[str, str]:
     variables = {name: os.environ[name] for name in PUBLIC if name in os.environ}
+    variables[roles.VARIABLE] = "1"
     if sys.warnoptions:  # PYTHONWARNINGS and python -W
         variables["PYTHONWARNINGS"] = ",".join(sys.warnoptions)
     if sys.flags.dev_mode:

@@ -10,17 +10,21 @@ from typing import Any, Collection, Generator, Iterator
 
 import pytest
 
-from testmesh.plugin import environ, mode, namesakes, notices, verdict, write_line
+from testmesh.plugin import checks, environ, mode, namesakes, notices, verdict, write_line
 from testmesh.plugin.attempt import Attempt, withdraw_collection
 from testmesh.plugin.choice import Choice
 from testmesh.plugin.client import Node, NoNode, Refused
 from testmesh.plugin.command import TOLERATED, Command
 from testmesh.plugin.detect import Detect
 from testmesh.plugin.evaluation import SERVER_ERROR, MeshFault
+from testmesh.plugin.layout import find_top
+from testmesh.plugin.mirror import roles
+from testmesh.plugin.mirror.local import find_objection
 from testmesh.plugin.mirror.run import Mirror
 from testmesh.plugin.mode import Fallback
 from testmesh.plugin.remote import Remote
 from testmesh.plugin.reports import add_faults_to_junit
+from testmesh.plugin.resident import Resident
 from testmesh.plugin.summary import Summary
 
 INTERNAL_ERROR = 3
@@ -68,6 +72,8 @@ class MeshRun:
         self.session: pytest.Session | None = None
         self.mistyped: list[str] = []  # unknown options that no missing package explains
         self.earlier: Collection[str] | None = None  # the files of the run before
+        self.local_line = ""  # says why all tests run here, unless mirror mode fails
+        self.skipped_checks: set[str] = set()  # names of plugins
         self._fall_back(mode.by_options(config.known_args_namespace, PYTHON))
         if not self.reason:
             environ.apply(config)
@@ -114,11 +120,36 @@ class MeshRun:
         option = self.config.option
         if hasattr(option, "numprocesses"):  # of pytest-xdist
             option.numprocesses, option.dist, option.tx = None, "no", []
-        self.command.refuse_options()
+        self._place_run()
+        if self.local_line and any(getattr(option, name, None) for name in ("looponfail", "regen_from")):
+            print(self.local_line, flush=True)  # they start no session in this process
         yield
 
-    def pytest_report_header(self) -> str:
-        return f"mesh: {self.node.name}"
+    def _place_run(self) -> None:
+        """Handles the options that need this terminal or rewrite this checkout. Called again after a fallback."""
+        interactive, update = self.command.name_interactive(), self.command.name_update()
+        if not interactive and not update:
+            return
+        objection = find_objection(self.config) if self.mirror else self.reason
+        need = f"{interactive} needs this terminal" if interactive else f"{update} rewrites this checkout"
+        self.local_line = "" if objection else f"mesh: the tests run here, because {need}"
+        if objection and interactive:
+            raise pytest.UsageError(f"--mesh: {interactive} does not work on a mesh, and the tests cannot run here, "
+                                    f"because {objection}")
+        if objection:
+            self.config.option.mesh_dist = "no"
+            self.summary.notes.append(f"{update} ran on the mesh, in one process, because {objection}" + (
+                "" if self.config.option.mesh_fetch else "; without --mesh-fetch it changes no file here"))
+
+    def pytest_sessionstart(self) -> None:
+        top = find_top(self.config.rootpath, self.config.invocation_params.dir)
+        self.command.resident = Resident(self.config, self.command.name_plugins(), top)
+        roles.declare_node_down(self.config)
+
+    def pytest_report_header(self) -> list[str]:
+        names = self.command.resident.names
+        return [] if self.local_line else [
+            f"mesh: {self.node.name}" + (f"; plugins that stay here: {mode.listed(names)}" if names else "")]
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_collection(self, session: pytest.Session) -> bool | None:
@@ -126,6 +157,9 @@ class MeshRun:
         if not self.mirror:
             self._collect_on_mesh(session)
             return True
+        if self.local_line:
+            return None
+        self.command.is_mirror = True
         choice = Choice(self.config)
         choice.failed.clear()  # pytest applies --lf itself
         self.remote = self._make_remote(choice)
@@ -140,8 +174,12 @@ class MeshRun:
         if self.is_forced:
             raise pytest.UsageError(f"--mesh-mode=mirror is not possible, because {self.reason}")
         self.summary.mode = f"detect mode, because {self.reason}"
+        self.command.is_mirror = False
+        self._place_run()
         self.remote = self._make_remote(Choice(self.config))
         self.remote.layout.add_dependencies()
+        skipped = checks.skip(self.remote, None)
+        self.skipped_checks = skipped if self.config.option.mesh_lenient else set()  # else the journals name them
         is_chosen = bool(mode.by_options(self.config.known_args_namespace, PYTHON))
         for warning in namesakes.check(self.config, self.remote.layout, is_chosen):
             self.summary.warn(warning)
@@ -165,9 +203,14 @@ class MeshRun:
                 raise
         finally:
             proof.on_mesh = sum((self.remote.replayed & Counter(item.nodeid for item in session.items)).values())
+            if proof.here < proof.collected:
+                self.skipped_checks = checks.skip(self.remote, None if self.command.name_update() else session.items)
 
     @pytest.hookimpl(tryfirst=True)
-    def pytest_runtestloop(self, session: pytest.Session) -> bool:
+    def pytest_runtestloop(self, session: pytest.Session) -> bool | None:
+        if self.mirror and self.local_line:
+            write_line(self.config, self.local_line, yellow=True)
+            return None
         if self.mirror:
             with blaming():
                 self._run_mirror(session)
@@ -186,26 +229,21 @@ class MeshRun:
 
     @pytest.hookimpl(hookwrapper=True, tryfirst=True)
     def pytest_sessionfinish(self, session: pytest.Session, exitstatus: int) -> Generator[None, Any, None]:
-        """Hooks had their say on the mesh. Here they may excuse a run without tests, and fail a mirrored one."""
+        """In detect mode, hooks had their say on the mesh; here they may only excuse a run without tests."""
+        if self.remote and self.remote.replayed:
+            checks.explain(self.remote, self.skipped_checks, bool(self.mirror and self.mirror.proof.here))
         faults = self.summary.faults
         if has_too_many_warnings(self.config):  # pytest reports it here, so no process needs to
             faults[:] = [fault for fault in faults if fault.code != MAX_WARNINGS_ERROR]
             exitstatus = exitstatus or MAX_WARNINGS_ERROR
         add_faults_to_junit(self.config, [(fault.message, self._localise(fault.detail)) for fault in faults])
         yield
+        if self.mirror and session.exitstatus not in (pytest.ExitCode.OK, exitstatus):
+            return
         if faults:
             session.exitstatus = max(fault.code for fault in faults)
-        elif exitstatus != pytest.ExitCode.NO_TESTS_COLLECTED and self.remote and self.remote.evaluation.id:
-            session.exitstatus = exitstatus or (self._judge_hooks(session.exitstatus) if self.mirror else exitstatus)
-
-    def _judge_hooks(self, code: int) -> int:
-        """A local hook has seen all reports, but none of the state that tests left on the mesh."""
-        assert self.mirror
-        if not code or self.mirror.proof.here:
-            return code
-        self.summary.warn(f"a hook asked for exit code {int(code)} here, where no test ran, but not on the mesh; "
-                          "with --mesh-dist=no it sees the whole suite there")
-        return code if self.is_forced else pytest.ExitCode.OK
+        elif exitstatus != pytest.ExitCode.NO_TESTS_COLLECTED and self.detect and self.detect.remote.evaluation.id:
+            session.exitstatus = exitstatus
 
     @pytest.hookimpl(hookwrapper=True, tryfirst=True)
     def pytest_terminal_summary(self, terminalreporter: Any) -> Generator[None, Any, None]:
@@ -213,6 +251,8 @@ class MeshRun:
             terminalreporter.write_sep("-", f"output of {module}")
             terminalreporter.write_line(self._localise(text))
         yield
+        for text in filter(None, self.remote.journals.checks.values() if self.remote else ()):
+            terminalreporter.write_line(self._localise(text).rstrip("\n"))
         if self.remote and self.remote.coverage_report:
             terminalreporter.write_sep("-", "coverage")
             terminalreporter.write_line(self.remote.coverage_report.strip("\n"))

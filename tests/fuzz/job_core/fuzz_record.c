@@ -66,6 +66,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         return 0;
     verdict_init(&verdict, (enum job_kind)(data[0] % 4), "test_a.py");
     verdict.given = verdict.kind == JOB_RUN && data[0] & 8 ? &given : NULL;
+    verdict.is_mirror = !verdict.given && data[0] & 16;
     for (size_t at = 1; at + 2 <= size;) {
         size_t len = (size_t)data[at] << 8 | data[at + 1];
         at += 2;

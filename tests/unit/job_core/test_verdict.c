@@ -234,6 +234,43 @@ static void logs_and_warnings_are_kept(void **unused)
                            "\"message\":\"old\",\"path\":\"/work/a.py\",\"line\":7}\n"));
 }
 
+static void reports(uint64_t index, bool is_failure, size_t bytes)
+{
+    static char piece[RECORD_BLOB_MAX];
+    memset(piece, 'r', sizeof piece);
+    for (size_t len; bytes > 0; bytes -= len) {
+        len = bytes < sizeof piece ? bytes : sizeof piece;
+        begin_record(RECORD_REPORTS, 3);
+        put_uint(index);
+        put_uint(is_failure);
+        msgpack_pack_bin_with_body(&packer, piece, len);
+        sent();
+    }
+}
+
+static void a_test_keeps_all_of_its_reports_or_none(void **unused)
+{
+    (void)unused;
+    given_a_job(JOB_RUN);
+    collected(5);
+    reports(0, false, 1); /* not in mirror mode */
+    verdict.is_mirror = true;
+    reports(1, true, VERDICT_TEST_REPORTS_BYTES + 1);
+    reports(4, false, 1); /* it never ends */
+    verdict.report_bytes = VERDICT_REPORTS_BYTES / 4 * 3;
+    reports(2, false, 1);
+    reports(3, true, 2);
+    reports(3, true, 1);
+    for (uint64_t i = 0; i < 4; i++)
+        ran(i, i % 2 ? RECORD_FAILED : RECORD_PASSED);
+    ended(1);
+    judged();
+    const char *first = strstr(buf_str(&cases), ",\"reports\":");
+    assert_non_null(first);
+    assert_ptr_equal(first, strstr(first, ",\"reports\":\"rrr\"}\n"));
+    assert_null(strstr(first + 1, ",\"reports\":"));
+}
+
 static void a_test_without_its_call_is_an_error(void **unused)
 {
     (void)unused;
@@ -803,6 +840,7 @@ int main(void)
         cmocka_unit_test(the_worst_phase_is_the_outcome),
         cmocka_unit_test(each_phase_that_did_not_pass_is_told),
         cmocka_unit_test(logs_and_warnings_are_kept),
+        cmocka_unit_test(a_test_keeps_all_of_its_reports_or_none),
         cmocka_unit_test(a_test_without_its_call_is_an_error),
         cmocka_unit_test(what_raised_and_reports_that_it_passed_is_an_error),
         cmocka_unit_test(a_deselected_test_is_none),

@@ -5,6 +5,8 @@ secrets, and therefore only their digests travel. tests.json has this form, with
 
     {"modules": {path: [[rank, flags, function, parameters, position, cases]]},   in the order of their first tests
      "read": [path],             other files that the caller collected, with whatever result
+     "selected": count,          of the caller's tests, also of those that stay there
+     "fixtures": [name],         of final checks (roles.py), as far as those tests use them
      "seeds": {option: value}}
 
 The rank is the index of a test in the caller's order. The last four fields are its Identity.

@@ -11,6 +11,7 @@ from testmesh.plugin.mirror.files import Files
 from testmesh.plugin.mirror.import_path import read_start
 from testmesh.plugin.mirror.local import Local, flags_of, note_skips
 from testmesh.plugin.mirror.packages import NewPlan, Packages
+from testmesh.plugin.mirror.playback import Playback
 from testmesh.plugin.mirror.proof import Proof
 from testmesh.plugin.mirror.rejected import Rejected
 from testmesh.plugin.mirror.tests import Tests
@@ -77,5 +78,10 @@ class Mirror:
         """Reports the results of the mesh, and returns the tests without one."""
         pairs = self.tests.match(remote.results.tests)
         remote.summary.notes += self.tests.notes(verdict.modules(remote.results.document)) + note_skips(pairs)
-        remote.replay_all(session, [record for _, record in pairs if record] + self.tests.others)
+        playback = Playback(remote)
+        try:
+            playback.report_tests(session, [(item, record) for item, record in pairs if record])
+            remote.replay_all(session, self.tests.others)
+        finally:
+            playback.report_workers()
         return [item for item, record in pairs if not record]

@@ -10,6 +10,7 @@ from typing import Any, Callable, Generator, Iterable
 
 import pytest
 
+from testmesh.plugin import checks
 from testmesh.plugin.early import is_failure
 from testmesh.plugin.layout import Layout
 from testmesh.plugin.mirror.identity import BY_POSITION, RANKED, Census, plain_name, split
@@ -74,6 +75,7 @@ class Tests:
         for module in self._name_sent(self.skipped):  # the mesh finds out whether it would skip them, too
             modules.setdefault(module, [])
         return {"modules": modules, "read": [name for name in self._name_sent(self.read) if name not in modules],
+                "selected": len(items), "fixtures": sorted(checks.find_used(self.config, str(layout.top), items)),
                 "seeds": read_seeds(self.config.option)}
 
     def _name_sent(self, paths: Iterable[Path]) -> list[str]:

@@ -1,0 +1,89 @@
+"""Passes the results of the mesh to the local plugins: the reports of each test, and `workeroutput`."""
+
+from __future__ import annotations
+
+from types import SimpleNamespace
+from typing import Any, Iterator
+
+import pytest
+
+from testmesh.plugin.early import is_failure
+from testmesh.plugin.journals import Output
+from testmesh.plugin.mirror import roles, serial
+from testmesh.plugin.mirror.restore import restore
+from testmesh.plugin.mode import listed
+from testmesh.plugin.remote import Remote
+from testmesh.plugin.verdict import Record
+
+
+def name_losses(item: pytest.Item, record: Record) -> Iterator[str]:
+    """Notes on the help that plain pytest gives for this failure, and that no report carries."""
+    if item.get_closest_marker("hypothesis"):
+        yield "Hypothesis has saved no failing example here; a run without --mesh does"
+    if item.config.pluginmanager.hasplugin("inline_snapshot") and "snapshot" in record.get("longrepr", ""):
+        yield "inline-snapshot proposes its changes only with --inline-snapshot=report, which runs the tests here"
+
+
+class WorkerNode:
+    """The argument of pytest_testnodedown(), with the fields of pytest-xdist's that describe a finished worker."""
+
+    def __init__(self, remote: Remote, output: Output) -> None:
+        self.config, self.workerinput = remote.config, output.workerinput
+        self.workeroutput = serial.decode(output.workeroutput, remote.translator.localise)
+        self.gateway = SimpleNamespace(id=self.workerinput.get("workerid"))
+
+
+class Playback:
+    """A plugin, while it reports the tests."""
+
+    def __init__(self, remote: Remote) -> None:
+        self.remote, self.config = remote, remote.config
+        self.record: Record = {}      # of the current test
+        self.rebuilt: list[str] = []  # ids
+
+    def report_tests(self, session: pytest.Session, pairs: list[tuple[pytest.Item, Record]]) -> None:
+        """Raises as pytest's loop does. The other plugins have had the protocol on the mesh, and some would run the
+        test again."""
+        plugins = self.config.pluginmanager
+        others = [hook.plugin for hook in self.config.hook.pytest_runtest_protocol.get_hookimpls()
+                  if not self.remote.command.resident.has(hook.plugin)]
+        plugins.register(self)
+        protocol = plugins.subset_hook_caller("pytest_runtest_protocol", others)
+        try:
+            for (item, self.record), (following, _) in zip(pairs, [*pairs[1:], (None, {})]):
+                protocol(item=item, nextitem=following)
+                if session.shouldfail:
+                    raise session.Failed(session.shouldfail)
+                if session.shouldstop:
+                    raise session.Interrupted(session.shouldstop)
+        finally:
+            plugins.unregister(self)
+            if self.rebuilt:
+                self.remote.summary.notes.append(
+                    "the reports of these tests lack subtests and the fields of plugins, because of a limit or a node "
+                    f"of an older release: {listed(self.rebuilt)}")
+
+    @pytest.hookimpl(trylast=True)
+    def pytest_runtest_protocol(self, item: Any) -> bool:
+        reports = restore(item, self.record, self.remote.translator.localise)
+        if not reports and self.record["outcome"] != "error":  # a crash explains itself
+            self.rebuilt.append(item.nodeid)
+        if is_failure(self.record):
+            self.remote.summary.notes += name_losses(item, self.record)
+        self.remote.replay(self.record, item, reports)
+        return True
+
+    def report_workers(self) -> None:
+        """Called after the reports, as pytest-xdist does."""
+        remote, outputs = self.remote, self.remote.journals.outputs
+        node_down = roles.own_node_down(self.config, str(remote.layout.top))
+        if not node_down.get_hookimpls():
+            if outputs:
+                remote.summary.warn("no plugin of the project has pytest_testnodedown(), so workeroutput is ignored")
+            return
+        covered, reported = sum(output.tests for output in outputs), sum(remote.replayed.values())
+        if covered != reported:
+            remote.summary.notes.append(f"warning: workeroutput covers {covered} runs of tests, not {reported}: "
+                                        "a process was stopped or repeated, or its node runs an older release")
+        for output in outputs:
+            node_down(node=WorkerNode(remote, output), error=None)

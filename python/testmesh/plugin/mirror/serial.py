@@ -1,0 +1,53 @@
+"""The form in which reports and `workeroutput` travel. The plugin and the harness both run this file (Python 3.8).
+
+A value is JSON. A type that JSON lacks is an object with a single key, such as {"$tuple": [1, 2]}.
+
+The reports of a test are lines, one for each report: [when, duration, start, stop, fields]. The fields are those of
+pytest_report_to_serializable(), without the ones in OF_ITEM and the ones that equal their DEFAULTS.
+"""
+
+from __future__ import annotations
+
+from typing import Any, Callable
+
+COLUMNS = ("when", "duration", "start", "stop")
+OF_ITEM = ("nodeid", "location", "keywords")  # they contain the test's id, which may have a secret
+DEFAULTS: dict[str, Any] = {"$report_type": "TestReport", "outcome": "passed", "longrepr": None, "sections": [],
+                            "user_properties": []}
+NEW_KEYWORDS = "$keywords"  # a field with the markers that the test got while it ran
+IS_TEXT = "$text"  # a field; pytest has serialised `longrepr` as the text that it prints
+TAGS: dict[str, Callable[[Any], Any]] = {
+    "$tuple": tuple, "$set": set, "$frozenset": frozenset, "$dict": dict,
+    "$bytes": lambda text: text.encode("utf-8", "surrogateescape")}
+
+
+def encode(value: Any, mask: Callable[[str], str]) -> Any:
+    """Returns a copy that json can write. An object of any other class becomes its text."""
+    if value is None or isinstance(value, (bool, float)):
+        return value
+    if isinstance(value, dict):
+        if all(type(key) is str and key not in TAGS for key in value):
+            return {mask(key): encode(part, mask) for key, part in value.items()}
+        return {"$dict": [encode(list(pair), mask) for pair in value.items()]}
+    if isinstance(value, list):
+        return [encode(part, mask) for part in value]
+    if isinstance(value, bytes):
+        return {"$bytes": mask(value.decode("utf-8", "surrogateescape"))}
+    for kind in (tuple, set, frozenset):
+        if isinstance(value, kind):
+            return {"$" + kind.__name__: [encode(part, mask) for part in value]}
+    text = mask(str(value))
+    return value if type(value) is int and text == str(value) else text
+
+
+def decode(value: Any, localise: Callable[[str], str]) -> Any:
+    """Makes only values of builtin types. Damage raises ValueError, TypeError, AttributeError or RecursionError."""
+    if isinstance(value, str):
+        return localise(value)
+    if isinstance(value, list):
+        return [decode(part, localise) for part in value]
+    if not isinstance(value, dict):
+        return value
+    for tag in TAGS.keys() & value.keys():
+        return TAGS[tag](decode(value[tag], str if tag == "$bytes" else localise))
+    return {localise(key): decode(part, localise) for key, part in value.items()}
