@@ -57,6 +57,7 @@ struct attempt {
     bool is_repeat;    /* of a disturbed run, here or elsewhere: it gets a core, and runs once */
     uint64_t earned_ms; /* `extra_ms`, and what is too little to report yet */
     char repeated[160]; /* why this node repeats it, as in struct job_result */
+    uint32_t plain_failures; /* of the first run, if it had only DISTURBANCE_PLAIN; else 0 */
     const struct prepared *prepared; /* that it runs in */
     bool needs_check;                /* its end waits for a self-check */
     struct work_ending ending;       /* meanwhile */

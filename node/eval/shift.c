@@ -210,14 +210,18 @@ static void repeat(struct shift *self, size_t module, const char *why)
 static void on_over(void *arg, size_t module, struct job_result *result)
 {
     struct shift *self = arg;
-    const struct attempt *attempt = self->modules[self->first + module];
+    struct attempt *attempt = self->modules[self->first + module];
+    uint32_t failures = result->verdict.counts.failed + result->verdict.counts.errors;
     if (attempt->project->owner->config.counts_disturbed)
         result->disturbed[0] = '\0';
     if (result->disturbed[0] && !attempt->is_repeat) {
+        if (result->verdict.disturbance.kind == DISTURBANCE_PLAIN)
+            attempt->plain_failures = failures;
         repeat(self, module, result->disturbed);
         return;
     }
-    memcpy(result->repeated, attempt->repeated, sizeof result->repeated);
+    if (failures == 0 || failures != attempt->plain_failures) /* else load was not the cause */
+        memcpy(result->repeated, attempt->repeated, sizeof result->repeated);
     if (attempt->work.order == WORK_FROM_START && result->verdict.outcome == OUTCOME_PASSED)
         snprintf(result->repeated, sizeof result->repeated,
                  "they failed in a session that lacked the files before them");

@@ -1,7 +1,12 @@
 #include "runner/job/disturbance.h"
 
+#include "proto/base/mem.h"
+
 #include <assert.h>
+#include <ctype.h>
 #include <stdio.h>
+#include <string.h>
+#include <strings.h>
 
 void disturbance_add(struct disturbance *self, struct disturbance other)
 {
@@ -9,14 +14,44 @@ void disturbance_add(struct disturbance *self, struct disturbance other)
         *self = other;
 }
 
+static bool starts_with(const char *text, const char *start)
+{
+    return strncasecmp(text, start, strlen(start)) == 0;
+}
+
+static bool is_about_time(const char *word)
+{
+    static const char *const starts[] = {
+        "time",    "timing",  "clock",  "perf_counter", "monotonic", "elapsed",    "duration",
+        "seconds", "took",    "slow",   "deadline",     "sleep",     "wait",       "poll",
+        "alarm",   "sigalrm", "thread", "async",        "socket",    "connection", "queue.empty"};
+    for (size_t i = 0; i < countof(starts); i++)
+        if (starts_with(word, starts[i]))
+            return !starts_with(word, "timeout=") && !starts_with(word, "timeout(") &&
+                   !starts_with(word, "times");
+    return false;
+}
+
+bool disturbance_may_explain(const char *text)
+{
+    unsigned char before = ' ';
+    for (const char *at = text; at && *at; before = (unsigned char)*at++) {
+        unsigned char letter = (unsigned char)*at;
+        bool begins_word = isalpha(before) ? islower(before) && isupper(letter) : isalpha(letter);
+        if (begins_word && is_about_time(at))
+            return true;
+    }
+    return false;
+}
+
 void disturbance_describe(struct disturbance self, bool is_strict, char *out, size_t size)
 {
     assert(size > 0);
     out[0] = '\0';
-    if (self.kind < (is_strict ? DISTURBANCE_LATE : DISTURBANCE_FAILED))
+    if (self.kind < (is_strict ? DISTURBANCE_LATE : DISTURBANCE_PLAIN))
         return;
     snprintf(out, size, "%s for %u%% of the time %s",
              self.is_pause ? "the node was paused" : "other processes had the CPU",
              (unsigned)self.percent,
-             self.kind == DISTURBANCE_FAILED ? "of a failed test" : "before a timeout");
+             self.kind < DISTURBANCE_LATE ? "of a failed test" : "before a timeout");
 }

@@ -13,8 +13,9 @@
 /* From harmless to grave. */
 enum disturbance_kind {
     DISTURBANCE_NONE,
-    DISTURBANCE_FAILED,      /* a test failed by itself */
-    DISTURBANCE_LATE,        /* a time limit was reached, with less than that in CPU time */
+    DISTURBANCE_PLAIN,  /* a test failed by itself, and nothing suggests that load is the cause */
+    DISTURBANCE_FAILED, /* the same, but disturbance_may_explain() it */
+    DISTURBANCE_LATE,   /* a time limit was reached, with less than that in CPU time */
     DISTURBANCE_LATE_PROVEN, /* the same, and the tests cannot have caused the waiting */
 };
 
@@ -27,6 +28,11 @@ struct disturbance {
 
 /* Keeps the graver of the two in `self`. */
 void disturbance_add(struct disturbance *self, struct disturbance other);
+
+/* Whether the message or the traceback of a failure mentions time, waiting or concurrency, so that
+ * load can be its cause. A limit that is only set, as in `timeout=5`, does not count. NULL: false.
+ */
+bool disturbance_may_explain(const char *text);
 
 /* Writes words that follow "it ran again because ". The text is empty if the disturbance is no
  * reason for a repeat: in strict mode, a failure that no limit caused stands. */

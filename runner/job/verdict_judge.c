@@ -319,6 +319,15 @@ static void fail_unreported(const struct verdict *self, const struct job_end *en
     verdict_case_fail(test, message);
 }
 
+static struct disturbance disturbance_of(const struct verdict_case *failed)
+{
+    struct disturbance found = failed->disturbance;
+    if (found.kind == DISTURBANCE_FAILED && !disturbance_may_explain(failed->texts[CASE_MESSAGE]) &&
+        !disturbance_may_explain(failed->texts[CASE_LONGREPR]))
+        found.kind = DISTURBANCE_PLAIN;
+    return found;
+}
+
 static void conclude_cases(struct verdict *self, const struct job_end *end,
                            struct case_writer *writer, struct verdict_result *out)
 {
@@ -334,7 +343,7 @@ static void conclude_cases(struct verdict *self, const struct job_end *end,
             fail_unreported(self, end, test, out);
         verdict_case_count(test->worst, &out->counts);
         if (test->worst >= CASE_FAILED)
-            disturbance_add(&out->disturbance, test->disturbance);
+            disturbance_add(&out->disturbance, disturbance_of(test));
         out->only_alone += test->only == CASE_ONLY_ALONE;
         out->only_together += test->only == CASE_ONLY_TOGETHER;
         write_case(writer, test);

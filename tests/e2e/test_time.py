@@ -209,6 +209,16 @@ def test_after_a_disturbed_repeat_a_failure_warns_and_a_timeout_gives_no_mark(tm
 
 
 @pytest.mark.soak
+def test_a_plain_failure_is_repeated_without_a_word_about_load(tmp_path: Path) -> None:
+    with start_node(tmp_path, CORES) as node:
+        id = submit(node, {"wrong": "doze(40); assert 2 + 3 == 6"}, 30)
+        pause_both_runs(node, 2)
+        document = node.wait_done(id)
+        assert document["projects"]["wrong"]["nota"] == 0
+        assert "paused" in read_repeats(node) and "paused" not in str(document)
+
+
+@pytest.mark.soak
 def test_a_module_that_was_disturbed_twice_runs_on_another_node(tmp_path: Path) -> None:
     with Mesh(tmp_path, 2, start=False) as mesh:
         for node in mesh.nodes:

@@ -253,6 +253,29 @@ static void strict_mode_repeats_only_timeouts(void **state)
     assert_string_equal(text, "the node was paused for 70% of the time before a timeout");
 }
 
+static void load_explains_only_failures_that_are_about_time(void **state)
+{
+    (void)state;
+    static const char *const timed[] = {"assert time.perf_counter() - start < 1",
+                                        "Too slow!",
+                                        "assert run_time < 2",
+                                        "subprocess.TimeoutExpired",
+                                        "requests.ReadTimeout",
+                                        "hypothesis.errors.DeadlineExceeded",
+                                        "_queue.Empty"};
+    static const char *const plain[] = {NULL, "assert 5 == 6", "RuntimeError: called 3 times",
+                                        "@pytest.mark.timeout(5)\ndef test_it():\n    assert "
+                                        "run(command, timeout=5).stdout == 'a'"};
+    char text[160];
+    for (size_t i = 0; i < sizeof timed / sizeof *timed; i++)
+        assert_true(disturbance_may_explain(timed[i]));
+    for (size_t i = 0; i < sizeof plain / sizeof *plain; i++)
+        assert_false(disturbance_may_explain(plain[i]));
+    disturbance_describe((struct disturbance){.kind = DISTURBANCE_PLAIN, .percent = 30}, false,
+                         text, sizeof text);
+    assert_string_equal(text, "other processes had the CPU for 30% of the time of a failed test");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -261,6 +284,7 @@ int main(void)
         cmocka_unit_test(a_wait_that_is_reported_late_is_forgiven),
         cmocka_unit_test(a_pause_is_forgiven_unless_the_job_ran_on),
         cmocka_unit_test(cpu_time_is_never_excused),
+        cmocka_unit_test(load_explains_only_failures_that_are_about_time),
         cmocka_unit_test(a_parallel_test_that_gets_one_core_is_disturbed),
         cmocka_unit_test(a_fifth_is_tolerated_and_more_gets_a_margin),
         cmocka_unit_test(a_job_that_waits_for_itself_proves_nothing),
