@@ -31,8 +31,8 @@
 #define INSTRUCTOR_TRUST_ROW(type_)                                                                \
     {                                                                                              \
         .flag = "trust-tests", .type = OPT_BOOL,                                                   \
-        .help = "Give marks even if an import in your tests fails for everybody, or if an empty "  \
-                "project and all submissions get full marks",                                      \
+        .help = "Give marks even if the tests or the solution lack a package, your module "        \
+                "replaces the students', or everybody gets full marks",                            \
         .offset = offsetof(type_, trusts_tests)                                                    \
     }
 

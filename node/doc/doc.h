@@ -289,6 +289,9 @@ struct doc_plan {
     uint32_t services;    /* that run beside its tests; a set as in `doc_options.services` */
     struct doc_recipe recipe; /* must be zeroed without doc_has_recipes() */
     struct doc_words replacing; /* the instructor's files that replace or shadow different ones */
+    /* For each of them the version of the project's Python module that it displaces, or ""
+     * (runner/intake/clashes.h). Empty without `doc_grading.has_evidence`. */
+    struct doc_words replaced;
     const struct doc_module *modules; /* in the order of pytest */
     const struct slices *slices; /* of each (parts.h); NULL: no file is divided. Needs `doc_req.rules` */
     size_t module_count;

@@ -184,6 +184,7 @@ struct doc_plan *doc_copy_plan(struct arena *arena, const struct doc_plan *from)
     to->left_out = arena_text(arena, from->left_out, DOC_LEFT_OUT_MAX);
     to->recipe = doc_copy_recipe(arena, from->recipe);
     copy_words(arena, &to->replacing);
+    copy_words(arena, &to->replaced);
     if (to->setup.outcome == OUTCOME_NONE)
         to->setup.blame = BLAME_NONE;
     struct doc_module *modules = arena_take_array(arena, from->module_count, sizeof *modules);

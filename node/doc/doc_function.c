@@ -12,7 +12,7 @@ static bool has_details(const struct doc_function *function)
 {
     return function->rule || function->is_missed || function->cases || function->name ||
            function->skips || function->credit.is_told || function->credit.visibility ||
-           function->credit.is_withheld;
+           function->credit.is_withheld || function->lacks;
 }
 
 static void put_credit(struct json_out *json, const struct credit *credit)
@@ -46,6 +46,7 @@ static void put_details(struct json_out *json, const struct doc_rec *rec)
         put_optional(json, "cases", function->cases);
         put_optional(json, "name", function->name);
         put_optional(json, "skips", function->skips);
+        put_optional(json, "lacks", function->lacks);
         put_credit(json, &function->credit);
         json_out_close_object(json);
     }
@@ -98,6 +99,7 @@ static void take_details(struct take *in, const json_t *rec_json, struct doc_fun
         to->cases = take_optional(in, from, "cases", DOC_CASES_MAX);
         to->name = take_optional(in, from, "name", DOC_TEXT_MAX);
         to->skips = take_optional(in, from, "skips", DOC_TEXT_MAX);
+        to->lacks = take_optional(in, from, "lacks", DOC_TEXT_MAX);
         to->credit = take_credit(in, from);
     }
 }
@@ -138,6 +140,7 @@ void doc_copy_functions(struct arena *arena, struct doc_rec *to)
         functions[i].id &= ID_EVAL_MAX;
         functions[i].cases = arena_text(arena, functions[i].cases, DOC_CASES_MAX);
         functions[i].name = arena_text(arena, functions[i].name, DOC_TEXT_MAX);
+        functions[i].lacks = arena_text(arena, functions[i].lacks, DOC_TEXT_MAX);
         functions[i].skips = arena_text(arena, functions[i].skips, DOC_TEXT_MAX);
     }
     to->broken = arena_text(arena, to->broken, DOC_TEXT_MAX);

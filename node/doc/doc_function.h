@@ -30,6 +30,9 @@ struct doc_function {
         *skips; /* if only some tests are skipped: their parameters, "[1]\n" each; may be cut */
 
     struct credit credit; /* zero in an evaluation without a format */
+    /* In the solution: the module for lack of which a test failed; or NULL. Needs
+     * `doc_grading.has_evidence`. */
+    const char *lacks;
 };
 
 #define DOC_CASE_GOOD    '.'

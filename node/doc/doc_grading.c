@@ -2,6 +2,7 @@
 
 #include "node/doc/put.h"
 #include "node/doc/take.h"
+#include "proto/base/mem.h"
 
 #include <assert.h>
 #include <string.h>
@@ -30,6 +31,19 @@ bool doc_has_format(const struct doc_grading *self) { return self && self->forma
 bool doc_has_real_runners(const struct doc_grading *self)
 {
     return self && self->rules >= DOC_MARKING_REAL_RUNNERS;
+}
+
+bool doc_keeps_ids(const struct doc_grading *self)
+{
+    bool stores_weights = self->control_count > DOC_CONTROL_SOLUTION || self->weight_count > 0;
+    return doc_has_real_runners(self) && (self->has_evidence || !stores_weights);
+}
+
+const char *doc_name_in(const char *module, const char *test)
+{
+    size_t len = strlen(module);
+    return strncmp(test, module, len) == 0 && strncmp(test + len, "::", 2) == 0 ? test + len + 2
+                                                                                : NULL;
 }
 
 static size_t first_part(const char *what)
@@ -82,13 +96,21 @@ bool doc_names_test(const char *what, const char *module, const char *function)
     return doc_file_part(what) == 0 && names_function(what, function);
 }
 
+bool doc_names_function(const struct doc_grading *self, const char *what, const char *module,
+                        const char *function)
+{
+    if (!strchr(what, '['))
+        return doc_names_test(what, module, function);
+    size_t file = doc_module_part(self, what);
+    owned_mem char *plain = mem_strndup(what, file + strcspn(what + file, "["));
+    return doc_names_test(plain, module, function);
+}
+
 const struct doc_hidden *doc_hidden_by(const struct doc_grading *self, const char *module,
                                        const char *test)
 {
     const struct doc_hidden *found = NULL;
-    size_t len = strlen(module);
-    const char *function =
-        strncmp(test, module, len) == 0 && strncmp(test + len, "::", 2) == 0 ? test + len + 2 : "";
+    const char *name = doc_name_in(module, test), *function = name ? name : "";
     for (size_t i = 0; self && i < self->hidden_count; i++)
         if (doc_names_test(self->hidden[i].what, module, function) && (!found || found->is_named))
             found = &self->hidden[i];
@@ -190,6 +212,8 @@ void put_grading(struct json_out *json, const struct doc_grading *self)
     put_count(json, "rules", self->rules);
     put_flag(json, "own_plugins", self->loads_own_plugins);
     put_flag(json, "trusts_tests", self->trusts_tests);
+    put_flag(json, "evidence", self->has_evidence);
+    put_texts(json, "listed", self->listed, self->listed_count);
     json_out_close_object(json);
 }
 
@@ -288,6 +312,8 @@ const struct doc_grading *take_grading(struct take *in, const void *req_json)
     to->rules = (enum doc_marking)take_uint(in, from, "rules", DOC_MARKING_NEWEST);
     to->loads_own_plugins = take_flag(in, from, "own_plugins");
     to->trusts_tests = take_flag(in, from, "trusts_tests");
+    to->has_evidence = take_flag(in, from, "evidence");
+    to->listed = take_texts(in, from, "listed", DOC_LISTED_MAX, &to->listed_count);
     return to;
 }
 
@@ -341,6 +367,7 @@ struct doc_grading *doc_copy_grading(struct arena *arena, const struct doc_gradi
         to->runs = memcpy(arena_take_array(arena, from->module_count, sizeof *to->runs), from->runs,
                           from->module_count * sizeof *to->runs);
     to->formats = copy_paths(arena, from->formats, from->format_count);
+    to->listed = copy_paths(arena, from->listed, from->listed_count);
     to->placement = arena_text(arena, from->placement, DOC_PLACEMENT_MAX);
     return to;
 }

@@ -19,6 +19,7 @@ struct take;
 #define DOC_SCALE_MAX     1000
 #define DOC_SCALE_DEFAULT 20
 #define DOC_FORMATS_MAX   32
+#define DOC_LISTED_MAX    4096  /* functions that the survey lists */
 #define DOC_PLACEMENT_MAX 65536 /* bytes */
 
 /* A module with this in front of its path is the hidden part of the module at the rest of the path.
@@ -92,7 +93,16 @@ struct doc_grading {
     const uint32_t *runs;
     enum doc_marking rules;
     bool loads_own_plugins; /* the key own_plugins; needs doc_has_real_runners() */
-    bool trusts_tests;      /* node/score/symptoms.h withholds no marks; needs real runners */
+    bool trusts_tests;      /* doubts_distrust() withholds no marks; needs real runners */
+
+    /* The rest needs DOC_VERSION_LASTING. */
+    /* Plans have `replaced`, the solution's functions have `lacks`, and no hook has changed the id
+     * of any test. Needs doc_has_real_runners(). */
+    bool has_evidence;
+    /* "MODULE::NAME" for each function that the survey saw in the source, if any test is hidden. A
+     * run may have more functions, or fewer. */
+    const char *const *listed;
+    size_t listed_count;
 };
 
 /* Whether the tests are in a format of course tests. NULL gives false. */
@@ -100,6 +110,13 @@ bool doc_has_format(const struct doc_grading *self);
 
 /* Whether the rules are DOC_MARKING_REAL_RUNNERS or later. NULL gives false. */
 bool doc_has_real_runners(const struct doc_grading *self);
+
+/* Whether a run ignores hooks that change the ids of tests. It does not under the earlier rules,
+ * nor if an earlier release may have stored the weights under changed ids. */
+bool doc_keeps_ids(const struct doc_grading *self);
+
+/* Returns the part of the id `test` after "MODULE::", borrowed; NULL if it begins otherwise. */
+const char *doc_name_in(const char *module, const char *test);
 
 /* Whether `path` is one of the modules that were sent along. NULL gives false. */
 bool doc_is_given(const struct doc_grading *self, const char *path);
@@ -116,6 +133,10 @@ size_t doc_module_part(const struct doc_grading *self, const char *what);
 
 /* Whether a row of hidden tests covers `function`, which is a test's id without the module. */
 bool doc_names_test(const char *what, const char *module, const char *function);
+
+/* The same for a function without parameters: whether the row covers it, or one of its cases. */
+bool doc_names_function(const struct doc_grading *self, const char *what, const char *module,
+                        const char *function);
 
 /* Whether `what` (`len` bytes) names the module at `path`: "test_calc.py" stands for
  * "tests/test_calc.py", too. */

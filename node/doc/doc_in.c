@@ -210,6 +210,7 @@ static void take_plan(struct take *in, const json_t *from, struct doc_plan *to)
     to->services = (uint32_t)take_uint(in, from, "services", UINT32_MAX);
     to->recipe = take_recipe(in, from);
     to->replacing = take_words(in, from, "replacing");
+    to->replaced = take_words(in, from, "replaced");
     take_setup(in, from, &to->setup);
     to->fault = take_fault(in, from);
     to->is_undivided = take_flag(in, from, "undivided");

@@ -193,6 +193,7 @@ static void put_plan_content(struct json_out *json, const struct doc_plan *plan)
     put_count(json, "services", plan->services);
     put_recipe(json, &plan->recipe);
     put_words(json, "replacing", plan->replacing);
+    put_words(json, "replaced", plan->replaced);
     json_out_key(json, "modules");
     json_out_open_array(json);
     for (size_t i = 0; i < plan->module_count; i++) {

@@ -20,6 +20,8 @@ unsigned doc_req_version(const struct doc_req *req)
         {req->rules >= DOC_RULES_BUILDS, DOC_VERSION_BUILDS},
         {doc_has_real_runners(req->grading), DOC_VERSION_RUNNERS},
         {req->is_lasting || req->order_ms != 0, DOC_VERSION_LASTING},
+        {req->grading && (req->grading->has_evidence || req->grading->listed_count > 0),
+         DOC_VERSION_LASTING},
         {req->user.id || req->user.name || req->user.is_limited, DOC_VERSION_USER},
     };
     unsigned version = doc_options_version(&req->options);

@@ -3,6 +3,7 @@
 
 #include "node/doc/doc_copy.h"
 #include "node/eval/divide.h"
+#include "node/score/lacking.h"
 #include "node/score/skips.h"
 #include "proto/base/clock.h"
 #include "proto/base/log.h"
@@ -52,12 +53,14 @@ static struct doc_rec record_of(const struct attempt *attempt, const struct doc_
 struct functions {
     struct doc_function *all;
     const char **late;
+    struct opt_list lacking; /* owns `doc_function.lacks` */
 };
 
 static void functions_fini(struct functions *self)
 {
     free(self->all);
     free(self->late);
+    opt_list_fini(&self->lacking);
 }
 
 static void list_functions(struct functions *self, const struct job_result *result,
@@ -88,10 +91,23 @@ static bool needs_name(const struct job_function *function)
            (function->credit.has_points && function->rule == 0);
 }
 
-/* The keys that came with `doc_grading.seed`. */
-static void add_details(struct functions *self, const struct job_result *result, bool is_control,
-                        struct doc_rec *rec)
+/* A line of [hidden] must match its function even if no control has run. */
+static bool has_hidden_line(const struct doc_grading *grading, const char *module, const char *name)
 {
+    for (size_t i = 0; i < grading->hidden_count; i++) {
+        const struct doc_hidden *row = &grading->hidden[i];
+        if (!row->is_of_format && !doc_names_test(row->what, module, "") &&
+            doc_names_function(grading, row->what, module, name))
+            return true;
+    }
+    return false;
+}
+
+/* The keys that came with `doc_grading.seed`. */
+static void add_details(struct functions *self, const struct job_result *result,
+                        const struct doc_req *req, const char *module, struct doc_rec *rec)
+{
+    bool is_control = rec->p >= doc_student_count(req);
     for (size_t i = 0; i < rec->function_count; i++) {
         const struct job_function *from = &result->functions[i];
         struct doc_function *to = &self->all[i];
@@ -103,7 +119,8 @@ static void add_details(struct functions *self, const struct job_result *result,
             to->bad = (uint32_t)(tests - from->good);
         else if (tests != from->good && tests != from->bad)
             to->cases = from->cases;
-        if (is_control || ran == 0 || ran < tests || needs_name(from))
+        if (is_control || ran == 0 || ran < tests || needs_name(from) ||
+            has_hidden_line(req->grading, module, from->name))
             to->name = from->name;
         if (ran > 0 && ran < tests)
             to->skips = from->skips;
@@ -111,6 +128,8 @@ static void add_details(struct functions *self, const struct job_result *result,
     rec->notes = result->verdict.notes[0] ? result->verdict.notes : NULL;
     rec->broken = is_control && result->broken[0] ? result->broken : NULL;
     rec->missing = result->missing[0] ? result->missing : NULL;
+    if (req->grading->has_evidence && rec->p == doc_student_count(req) + DOC_CONTROL_SOLUTION)
+        lacking_mark(&result->cases, module, self->all, rec->function_count, &self->lacking);
 }
 
 static void mask(const struct variables *secrets, struct job_result *result)
@@ -155,7 +174,8 @@ static char *add_disturbance(const struct attempt *attempt, const struct doc_req
         rec->repeated = result->repeated[0] ? result->repeated
                         : is_second         ? "another node's machine disturbed them"
                                             : NULL;
-        rec->disturbed = result->disturbed[0] ? result->disturbed : NULL;
+        bool is_plain = result->verdict.disturbance.kind == DISTURBANCE_PLAIN;
+        rec->disturbed = result->disturbed[0] && !is_plain ? result->disturbed : NULL;
     }
     if (!result->disturbed[0] || !result->is_late_by_disturbance)
         return NULL;
@@ -325,7 +345,7 @@ void attempt_over(struct attempt *attempt, struct job_result *result)
                  work->p, work->m, result->disturbed);
         tell_end(attempt, &(struct work_ending){.work = *work, .end = WORK_CANCELLED, .is_passed_on = true}, NULL);
     } else {
-        __attribute__((cleanup(functions_fini))) struct functions functions;
+        __attribute__((cleanup(functions_fini))) struct functions functions = {0};
         mask(&attempt->project->secrets, result);
         struct doc_rec rec = judge(attempt, plan, result, &functions);
         uint32_t slice_ms[SLICES];
@@ -339,7 +359,7 @@ void attempt_over(struct attempt *attempt, struct job_result *result)
             rec.notes = result->verdict.notes;
         owned_mem char *why = add_disturbance(attempt, doc->req, result, &rec);
         if (doc->req->grading && doc->req->grading->seed)
-            add_details(&functions, result, work->p >= doc_student_count(doc->req), &rec);
+            add_details(&functions, result, doc->req, plan->modules[work->m].path, &rec);
         attempt_end(attempt, WORK_DONE, BLAME_NONE,
                     &(struct delta){.id = work->eval, .res = &rec, .res_count = 1});
     }

@@ -109,6 +109,7 @@ const struct job_given *suite_rules_init(struct suite_rules *self,
     given->has_credit = doc_has_format(grading);
     given->loads_own_plugins = grading->loads_own_plugins;
     given->has_real_runners = doc_has_real_runners(grading);
+    given->keeps_ids = doc_keeps_ids(grading);
     given->seed = derive_seed(grading->seed, given->is_whole ? SUITE_VISIBLE : which);
     if (given->is_whole && which == SUITE_HIDDEN)
         given->hidden_seed = derive_seed(grading->seed, which);

@@ -23,23 +23,44 @@ static enum visibility resolve(enum visibility told, enum audience audience)
     return audience == AUDIENCE_STAFF ? VISIBILITY_ALL : told;
 }
 
+/* A row that names only a function can apply to any module. A format's rows all have a path. */
+static bool may_hide_in(const struct doc_grading *grading, const struct doc_hidden *row,
+                        const char *module)
+{
+    const char *parts = strstr(row->what, "::");
+    size_t file = parts ? (size_t)(parts - row->what) : strlen(row->what);
+    return doc_names_module(row->what, file, module) ||
+           (!row->is_of_format && doc_module_part(grading, row->what) == 0);
+}
+
+/* Whether the id has been made up by a hook, so that it may stand for any function of the module.
+ * Only the tests of formats have spaces in their names. */
+static bool is_unmatched(const struct doc_grading *grading, const char *module, const char *test)
+{
+    const char *name = doc_name_in(sight_plain_id(module), sight_plain_id(test));
+    if (!doc_is_given(grading, module) || strcmp(test, module) == 0)
+        return false;
+    return !name || (!doc_has_format(grading) && name[strcspn(name, " [")] == ' ');
+}
+
 enum visibility sight_of(const struct doc_grading *grading, enum audience audience,
                          const char *module, const char *test, enum visibility told)
 {
-    size_t len = strlen(module);
-    const char *function =
-        strncmp(test, module, len) == 0 && strncmp(test + len, "::", 2) == 0 ? test + len + 2 : "";
+    const char *name = doc_name_in(module, test), *function = name ? name : "";
+    bool may_be_any = count_rows(grading, audience) > 0 && is_unmatched(grading, module, test);
     enum visibility by_format = resolve(told, audience), by_others = VISIBILITY_ALL;
     bool has_setting = false;
     for (size_t i = 0; i < count_rows(grading, audience); i++) {
         const struct doc_hidden *row = &grading->hidden[i];
-        if (!applies(row, audience) || !doc_names_test(row->what, module, function))
+        bool is_covered = may_be_any ? may_hide_in(grading, row, module)
+                                     : doc_names_test(row->what, module, function);
+        if (!applies(row, audience) || !is_covered)
             continue;
         enum visibility *level = row->is_of_format ? &by_format : &by_others;
         if (*level != VISIBILITY_COUNT)
             *level = row->is_named ? VISIBILITY_NAME : VISIBILITY_COUNT;
         /* A row that replaces a mistyped one (doubts.h) has no line, and must reveal nothing. */
-        has_setting = has_setting || (!row->is_of_format && row->line > 0);
+        has_setting = has_setting || (!row->is_of_format && row->line > 0 && !may_be_any);
     }
     return has_setting || by_others > by_format ? by_others : by_format;
 }
@@ -69,21 +90,15 @@ bool sight_replaces_texts(const struct doc_grading *grading, enum audience audie
     return module->second && audience != AUDIENCE_STAFF;
 }
 
-/* A row that names only a function can apply to any module. A format's rows all have a path. */
 bool sight_hides_in(const struct doc_grading *grading, enum audience audience,
                     const struct summary_module *module)
 {
     if (module->saw_hidden)
         return audience != AUDIENCE_STAFF;
-    for (size_t i = 0; i < count_rows(grading, audience); i++) {
-        const struct doc_hidden *row = &grading->hidden[i];
-        const char *parts = strstr(row->what, "::");
-        size_t file = parts ? (size_t)(parts - row->what) : strlen(row->what);
-        if (applies(row, audience) &&
-            (doc_names_module(row->what, file, module->path) ||
-             (!row->is_of_format && doc_module_part(grading, row->what) == 0)))
+    for (size_t i = 0; i < count_rows(grading, audience); i++)
+        if (applies(&grading->hidden[i], audience) &&
+            may_hide_in(grading, &grading->hidden[i], module->path))
             return true;
-    }
     if (module->phase != SUMMARY_FINISHED) /* its tests may still be told to hide */
         return audience != AUDIENCE_STAFF && module->is_given && doc_has_format(grading);
     return was_told_to_hide(module, audience);

@@ -1,7 +1,8 @@
 /* sight: what students may see of a test. Pure. Views, feedback, comments and exports all ask here.
  *
  * Rows of testmesh.ini decide if one of them names the test. Otherwise the strictest of the
- * format's rows and of what the test was told as it ran (credit.h) does. */
+ * format's rows and of what the test was told as it ran (credit.h) does. A test whose id names no
+ * function of its module gets the strictest row of that module. */
 #ifndef NODE_MARKS_SIGHT_H
 #define NODE_MARKS_SIGHT_H
 

@@ -182,6 +182,7 @@ static void forget_results(struct prepare_work *work)
     buf_fini(&self->compared);
     mem_free_at(&self->requirements);
     opt_list_fini(&self->replacing);
+    opt_list_fini(&self->replaced);
     opt_list_fini(&self->placed);
     mem_free_at(&self->lost_tests);
     opt_list_fini(&work->below);

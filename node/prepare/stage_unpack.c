@@ -39,8 +39,11 @@ static void read_clashes(struct prepare_work *work)
         size_t at = 0;
         while (file && at < work->given_count && strcmp(work->given[at], file) != 0)
             at++;
-        if (file && at == work->given_count)
-            opt_list_add(&work->self.replacing, file);
+        if (!file || at < work->given_count)
+            continue;
+        opt_list_add(&work->self.replacing, file);
+        opt_list_add(&work->self.replaced,
+                     json_in_str(json_object_get(clashes, "replaced"), file, ""));
     }
     work->self.lost_tests = lost && !work->keeps_own ? mem_strdup(lost) : NULL;
 }

@@ -18,7 +18,7 @@ static void add_grading(struct hash_state *state, const struct doc_grading *grad
     if (grading->placement)
         add_text(state, grading->placement);
     if (doc_has_real_runners(grading))
-        add_text(state, "real runners");
+        add_text(state, "real runners 2");
 }
 
 struct hash unit_name(const struct hash *tree, const struct hash *overlay,

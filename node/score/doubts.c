@@ -35,6 +35,19 @@ void doubts_withhold(struct doubts *self, const char *kind, const char *path, ch
         self->summary->withheld = why_owned;
 }
 
+void doubts_distrust(struct doubts *self, const char *kind, const char *path, const char *finding,
+                     const char *advice)
+{
+    if (self->summary->grading->trusts_tests)
+        doubts_warn(self, kind, path,
+                    mem_printf("The marks are given as you asked, although %s.", finding));
+    else
+        doubts_withhold(self, kind, path,
+                        mem_printf("Nobody gets a mark, because %s. %s If the marks are right, "
+                                   "send the tests again with --trust-tests.",
+                                   finding, advice));
+}
+
 /* ---- tests that cannot be used --------------------------------------------------------------- */
 
 static void check_syntax(struct doubts *self)

@@ -36,7 +36,12 @@ void doubts_warn(struct doubts *self, const char *kind, const char *path, char *
 /* The same, and nobody gets a mark. */
 void doubts_withhold(struct doubts *self, const char *kind, const char *path, char *why_owned);
 
-/* doubts_class.c: the symptoms of symptoms.h. */
+/* Withholds the marks, or only warns if the tests are trusted. `finding` follows "because", and
+ * `advice` is whole sentences. Copies all texts but `kind`. */
+void doubts_distrust(struct doubts *self, const char *kind, const char *path, const char *finding,
+                     const char *advice);
+
+/* doubts_class.c: the symptoms of symptoms.h, and the packages that the solution lacks. */
 void doubts_check_class(struct doubts *self);
 
 /* doubts_files.c: the instructor's files that replace submitted ones. */

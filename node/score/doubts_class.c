@@ -1,23 +1,12 @@
 /* Symptoms that the whole class shares: the tests lack a package, or any project passes them. */
 #include "node/score/doubts.h"
 
+#include "node/score/lacking.h"
 #include "node/score/symptoms.h"
 #include "proto/base/mem.h"
 
 #include <assert.h>
 #include <string.h>
-
-static void tell(struct doubts *self, const char *kind, const char *finding, const char *advice)
-{
-    if (self->summary->grading->trusts_tests)
-        doubts_warn(self, kind, "",
-                    mem_printf("The marks are given as you asked, although %s.", finding));
-    else
-        doubts_withhold(self, kind, "",
-                        mem_printf("Nobody gets a mark, because %s. %s If the marks are right, "
-                                   "send the tests again with --trust-tests.",
-                                   finding, advice));
-}
 
 /* One of the projects from `first` on has the import `key`. */
 static void tell_import(struct doubts *self, const struct summary_project *first, uint32_t key,
@@ -34,7 +23,47 @@ static void tell_import(struct doubts *self, const struct summary_project *first
     owned_mem char *advice = mem_printf("Either the tests lack a package, which belongs in a "
                                         "requirements.txt beside them, or %s.",
                                         other_cause);
-    tell(self, "missing-package", finding, advice);
+    doubts_distrust(self, "missing-package", "", finding, advice);
+}
+
+/* Returns the package for lack of which the solution loses points in `module`. Owned; or NULL. The
+ * failed cells of an imported notebook are in the notes. */
+static char *find_lacking(const struct weights *weights, const struct summary_module *module)
+{
+    const struct doc_rec *rec = module->rec;
+    uint32_t index = doc_given_index(weights->grading, module->path);
+    bool loses_points = false;
+    if (weights->modules[index].is_unknown)
+        return lacking_find(rec->message);
+    for (size_t f = 0; f < rec->function_count; f++) {
+        const struct doc_function *result = &rec->functions[f];
+        const struct weights_function *function = weights_find(weights, index, result->id);
+        /* A grader reports a file that it cannot load as one test without points. */
+        bool may_hide_points = function->source == WEIGHTS_BY_POOL && function->rule == 0;
+        if (result->bad == 0 || (function->worth == 0 && !may_hide_points))
+            continue;
+        if (result->lacks)
+            return mem_strdup(result->lacks);
+        loses_points = true;
+    }
+    return loses_points ? lacking_find(rec->notes) : NULL;
+}
+
+static void check_solution(struct doubts *self, const struct summary_project *solution)
+{
+    for (size_t i = 0; i < solution->module_count; i++) {
+        const struct summary_module *module = &self->summary->modules[solution->first_module + i];
+        owned_mem char *name =
+            summary_has_given_result(module) ? find_lacking(self->weights, module) : NULL;
+        if (!name)
+            continue;
+        owned_mem char *finding = mem_printf(
+            "the solution fails tests of %s for lack of the module %s", module->path, name);
+        doubts_distrust(self, "missing-package", module->path, finding,
+                        "Name its package in a requirements.txt beside the tests, or add the "
+                        "module to the solution.");
+        return;
+    }
 }
 
 /* Says whether the empty project is still to run, and no result so far is below full marks. */
@@ -56,6 +85,8 @@ void doubts_check_class(struct doubts *self)
     if (key)
         tell_import(self, solution, key, "the solution",
                     "nobody submitted that module as a part of the solution");
+    else if (solution && summary->grading->has_evidence)
+        check_solution(self, solution);
     owned_mem struct symptoms *all = mem_new_array(summary->project_count + 1, sizeof *all);
     for (size_t p = 0; p < summary->project_count; p++)
         all[p] = symptoms_of(summary, &summary->projects[p]);
@@ -71,9 +102,10 @@ void doubts_check_class(struct doubts *self)
         owned_mem char *whom = mem_printf("all %zu projects that reach it", lacking);
         tell_import(self, summary->projects, shared.import, whom, "nobody submitted that module");
     } else if (shared.free_marks >= (is_assignment ? SYMPTOMS_CLASS_MIN : 1)) {
-        tell(self, "all-pass", SYMPTOMS_FREE_MARKS,
-             "The tests may import a solution that lies among them: remove it, or name it with "
-             "the key \"solution\" in testmesh.ini or with --solution.");
+        doubts_distrust(
+            self, "all-pass", "", SYMPTOMS_FREE_MARKS,
+            "The tests may import a solution that lies among them: remove it, or name it with "
+            "the key \"solution\" in testmesh.ini or with --solution.");
     }
 }
 

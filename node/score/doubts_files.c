@@ -1,5 +1,5 @@
 /* A solution or a starter file beside the tests takes the place of each student's file. Then the
- * tests never see the students' code, and every project ends as the empty one does. */
+ * tests never see the students' code in that file. */
 #include "node/score/doubts.h"
 
 #include "proto/base/hash.h"
@@ -7,8 +7,13 @@
 
 #include <string.h>
 
+#define ADVICE                                                                                     \
+    "If it is the model solution, name it with the key \"solution\" in testmesh.ini, or with "     \
+    "--solution. If it is a starter file, remove it from the tests."
+
 struct clash {
     const char *file;
+    const char *version; /* as in `doc_plan.replaced` */
     uint32_t p;
 };
 
@@ -16,12 +21,17 @@ struct clash {
 struct tally {
     size_t students;
     size_t like_empty, different; /* of them those that ran, once the empty project has */
+    size_t modules;               /* of them those that lose a Python module */
+    size_t most_shared;           /* the largest number of these that have one version of it */
     bool has_solution;
+    bool has_solution_module;
 };
 
-static int by_file(const void *a, const void *b)
+static int by_file_and_version(const void *a, const void *b)
 {
-    return strcmp(((const struct clash *)a)->file, ((const struct clash *)b)->file);
+    const struct clash *left = a, *right = b;
+    int order = strcmp(left->file, right->file);
+    return order ? order : strcmp(left->version, right->version);
 }
 
 static uint64_t hash_outcomes(const struct summary *summary, const struct summary_project *project)
@@ -44,6 +54,16 @@ static uint64_t hash_outcomes(const struct summary *summary, const struct summar
     return sum;
 }
 
+/* Whether the students seem to have written the module, or may yet turn out to. A version that most
+ * of them share is a helper that was handed out, and has been updated since. */
+static bool may_be_students_work(const struct summary *summary, const struct tally *tally,
+                                 size_t unplanned)
+{
+    return !summary->hand_in.assignment && tally->modules > 0 &&
+           2 * (tally->modules + unplanned) >= summary->project_count &&
+           2 * tally->most_shared <= summary->project_count;
+}
+
 static void tell(struct doubts *self, const char *file, const struct tally *tally, size_t unplanned)
 {
     struct summary *summary = self->summary;
@@ -60,22 +80,24 @@ static void tell(struct doubts *self, const char *file, const struct tally *tall
     owned_mem char *what =
         mem_printf("the instructor's file %s replaces or shadows a different file in %s", file,
                    buf_str(&where));
-    summary->is_undecided = summary->is_undecided || (may_hide_all && !self->is_over);
+    bool is_work = may_be_students_work(summary, tally, unplanned);
+    if (!self->is_over && (may_hide_all || (is_work && !summary->grading->trusts_tests)))
+        summary->is_undecided = true;
     if (may_hide_all && self->is_over && (tally->like_empty > 0 || !is_checked))
-        doubts_withhold(
-            self, "replaces", file,
-            mem_printf(
-                "%s, because %s, and %s. If it is the model "
-                "solution, name it with the key \"solution\" in testmesh.ini, or "
-                "with --solution. If it is a starter file, remove it from the tests.",
-                summary->hand_in.student ? "This attempt gets no mark" : "Nobody gets a mark", what,
-                is_checked ? "they all end exactly as an empty project does"
-                           : "the tests did not run on an empty project"));
+        doubts_withhold(self, "replaces", file,
+                        mem_printf("%s, because %s, and %s. " ADVICE,
+                                   summary->hand_in.student ? "This attempt gets no mark"
+                                                            : "Nobody gets a mark",
+                                   what,
+                                   is_checked ? "they all end exactly as an empty project does"
+                                              : "the tests did not run on an empty project"));
+    else if (tally->has_solution_module || (is_work && self->is_over))
+        doubts_distrust(self, "replaces", file, what, ADVICE);
     else
         doubts_warn(self, "replaces", file, mem_printf("T%s.", what + 1));
 }
 
-/* Returns an owned list, in order of the files. */
+/* Returns an owned list, in order of the files and versions. */
 static struct clash *list_clashes(const struct doubts *self, size_t *count, size_t *unplanned)
 {
     const struct summary *summary = self->summary;
@@ -86,11 +108,12 @@ static struct clash *list_clashes(const struct doubts *self, size_t *count, size
         *unplanned += !plan && summary->projects[p].phase != SUMMARY_FINISHED;
         for (size_t i = 0; plan && i < plan->replacing.count; i++) {
             all = mem_grow(all, &capacity, *count + 1, sizeof *all);
-            all[(*count)++] = (struct clash){plan->replacing.items[i], p};
+            const char *version = i < plan->replaced.count ? plan->replaced.items[i] : "";
+            all[(*count)++] = (struct clash){plan->replacing.items[i], version, p};
         }
     }
     if (all)
-        qsort(all, *count, sizeof *all, by_file);
+        qsort(all, *count, sizeof *all, by_file_and_version);
     return all;
 }
 
@@ -120,15 +143,23 @@ void doubts_check_files(struct doubts *self)
         return;
     owned_mem enum likeness *likeness = compare_with_empty(self);
     struct tally tally = {0};
+    size_t sharing = 0; /* students so far who have the version of all[i] */
     for (size_t i = 0; i < count; i++) {
+        bool is_module = *all[i].version != '\0';
+        if (i > 0 && by_file_and_version(&all[i - 1], &all[i]) != 0)
+            sharing = 0;
         if (all[i].p < self->summary->project_count) {
             tally.students++;
             tally.like_empty += likeness[all[i].p] == LIKE_EMPTY;
             tally.different += likeness[all[i].p] == DIFFERENT;
+            tally.modules += is_module;
+            sharing += is_module;
+            tally.most_shared = sharing > tally.most_shared ? sharing : tally.most_shared;
         } else {
             tally.has_solution = true;
+            tally.has_solution_module = is_module;
         }
-        if (i + 1 == count || by_file(&all[i], &all[i + 1]) != 0) {
+        if (i + 1 == count || strcmp(all[i].file, all[i + 1].file) != 0) {
             tell(self, all[i].file, &tally, unplanned);
             tally = (struct tally){0};
         }

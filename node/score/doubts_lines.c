@@ -1,5 +1,5 @@
-/* Which functions the tests have is known only from the records, so rows of testmesh.ini that name
- * functions are checked here. Rows that name no file were refused with the upload. */
+/* Which functions the tests have is certain only from the records, so rows of testmesh.ini that
+ * name functions are checked here. Rows that name no file were refused with the upload. */
 #include "node/score/doubts.h"
 
 #include "proto/base/mem.h"
@@ -11,8 +11,7 @@ static void warn(struct doubts *self, uint32_t line, const char *what, const cha
     const struct summary *summary = self->summary;
     const char *path = summary->grading->settings_path ? summary->grading->settings_path : "";
     /* Otherwise the function may be in a module that was not read. */
-    if (self->is_over && self->doc->req->options.path_count == 0 && !self->doc->cancel &&
-        self->weights->function_count > 0)
+    if (self->is_over && self->doc->req->options.path_count == 0 && !self->doc->cancel)
         doubts_warn(self, "unused-line", path,
                     mem_printf("%s, line %u: %s matches no test function, so %s.", path, line, what,
                                effect));
@@ -30,24 +29,41 @@ static void check_points(struct doubts *self)
     owned_mem bool *is_used = mem_new_array(grading->point_count + 1, sizeof *is_used);
     for (size_t i = 0; i < weights->function_count; i++)
         is_used[weights->functions[i].rule] = true;
-    for (size_t i = 0; i < grading->point_count; i++)
+    for (size_t i = 0; weights->function_count > 0 && i < grading->point_count; i++)
         if (!is_used[i + 1] && !grading->points[i].is_of_format &&
             !is_whole_file(grading, grading->points[i].what))
             warn(self, grading->points[i].line, grading->points[i].what,
                  "it has no effect (another line may match the same functions more closely)");
 }
 
-/* Parameters are not known, so only the function in front of them is looked for. */
-static bool names_a_function(const struct weights *weights, const char *what)
+/* The source decides only until a project has collected the module: a decorator may give the tests
+ * of a function other names, which the row would not hide. */
+static bool names_a_function_in(const struct weights *weights, const char *what, size_t m)
 {
-    size_t file = doc_module_part(weights->grading, what);
-    owned_mem char *plain = mem_strndup(what, file + strcspn(what + file, "["));
-    for (size_t i = 0; i < weights->function_count; i++) {
-        const struct weights_function *function = &weights->functions[i];
-        if (function->name &&
-            doc_names_test(plain, weights->grading->modules[function->module], function->name))
+    const struct doc_grading *grading = weights->grading;
+    const char *path = grading->modules[m];
+    bool is_collected = false;
+    for (size_t i = 0; i < weights->modules[m].count; i++) {
+        const struct weights_function *function =
+            &weights->functions[weights->modules[m].first + i];
+        if (function->name && doc_names_function(grading, what, path, function->name))
+            return true;
+        for (size_t k = 0; !is_collected && k < weights_rows_with_controls(function); k++)
+            is_collected = !function->rows[k].of->is_missed;
+    }
+    for (size_t i = 0; !is_collected && i < grading->listed_count; i++) {
+        const char *name = doc_name_in(path, grading->listed[i]);
+        if (name && doc_names_function(grading, what, path, name))
             return true;
     }
+    return false;
+}
+
+static bool names_a_function(const struct weights *weights, const char *what)
+{
+    for (size_t m = 0; m < weights->grading->module_count; m++)
+        if (names_a_function_in(weights, what, m))
+            return true;
     return false;
 }
 
@@ -88,8 +104,9 @@ static void check_hidden(struct doubts *self)
             if ((file == 0 || doc_names_module(row->what, file, grading->modules[m])) &&
                 covers[m] < cover)
                 covers[m] = cover;
-        warn(self, row->line, row->what,
-             file ? "its whole file is hidden" : "all tests are hidden");
+        if (self->weights->function_count > 0 || grading->listed_count > 0)
+            warn(self, row->line, row->what,
+                 file ? "its whole file is hidden" : "all tests are hidden");
         is_any = true;
     }
     if (is_any)

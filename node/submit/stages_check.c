@@ -60,6 +60,11 @@ static int check(struct submit *self, const struct submit_facts *facts, struct s
         grading->doc.rules = self->rules;
     grading->doc.trusts_tests = input->options.trusts_tests && doc_has_real_runners(&grading->doc);
     grading->doc.loads_own_plugins &= doc_has_real_runners(&grading->doc);
+    if (facts->version >= DOC_VERSION_LASTING) {
+        grading->doc.has_evidence = doc_has_real_runners(&grading->doc);
+        grading->doc.listed = doc_words_of(&grading->listed).items;
+        grading->doc.listed_count = grading->doc.hidden_count > 0 ? grading->listed.count : 0;
+    }
     submit_grading_note_rules(grading, input->seed != 0);
     if (submit_run_check(&(struct doc_req){.options = input->options.doc, .grading = &grading->doc},
                          err))

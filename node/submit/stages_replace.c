@@ -140,7 +140,7 @@ static int compare(struct submit *self, const struct submit_event *event,
     for (size_t i = 0; i < now->doc.point_count; i++)
         if (check_line(now, before, now->points[i].what, now->points[i].line, err))
             return err->code;
-    revealed_list(event->doc, &now->doc, &notes);
+    revealed_list(event->doc, &now->doc, doc_words_of(&now->listed), &notes);
     for (size_t i = 0; i < notes.count; i++)
         submit_grading_note(now, notes.items[i]);
     return 0;

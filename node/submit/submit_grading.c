@@ -343,6 +343,8 @@ static int take_survey(struct submit_grading *self, const json_t *survey, struct
         note(self, SURVEY_PATH, buf_steal(&titles));
     self->doc.formats = doc_words_of(&self->formats).items;
     self->doc.format_count = self->formats.count;
+    for (size_t i = 0; i < DOC_LISTED_MAX && (text = text_at(survey, "functions", i)); i++)
+        opt_list_add(&self->listed, text);
     for (size_t i = 0; (text = text_at(survey, "keys", i)); i++)
         buf_printf(&self->keys, " %s", text);
     for (size_t i = 0; (text = text_at(survey, "warnings", i)); i++)
@@ -472,6 +474,7 @@ void submit_grading_fini(struct submit_grading *self)
 {
     opt_list_fini(&self->variables);
     opt_list_fini(&self->formats);
+    opt_list_fini(&self->listed);
     buf_fini(&self->placement);
     buf_fini(&self->keys);
     for (size_t i = 0; i < self->doc.point_count; i++)

@@ -23,6 +23,7 @@ struct submit_grading {
     struct doc_grading doc;    /* borrows from the rest, and from what it was made of */
     bool is_said;              /* false: `doc` says nothing, and a document needs none */
     struct opt_list formats;
+    struct opt_list listed; /* as in struct doc_grading, even if no test is hidden */
     struct buf placement;
     struct buf keys; /* that formats read, each with a space in front */
     struct doc_points *points;

@@ -87,6 +87,7 @@ def explain(error: BaseException, root: str, otherwise: str) -> str:
 
 
 def recall(errors: list[str]) -> str:
-    """For the end of a message: earlier cells that raised are often the cause."""
-    summaries = [error.partition("\n")[0] for error in errors[-5:]]
+    """For the end of a message: earlier cells that raised are often the cause, a failed import above all."""
+    lines = [error.partition("\n")[0] for error in errors]
+    summaries = [line for line in lines[:-5] if "ModuleNotFoundError" in line][:1] + lines[-5:]
     return "\n\nOther cells that raised an exception:\n  " + "\n  ".join(summaries) if errors else ""

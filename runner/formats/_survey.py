@@ -12,6 +12,7 @@ These files are stored with an evaluation, so later releases must be able to rea
 from __future__ import annotations
 
 import base64
+import contextlib
 import errno
 import importlib
 import io
@@ -23,8 +24,10 @@ import traceback
 from typing import Any, Iterable, Mapping, Sequence
 
 from . import AFTER_PUBLISHED, HIDDEN, NO_MESSAGES, PACKAGE, TWIN, VAULT, VISIBLE, Found, Module, Refusal, Tree, _job
+from ._python import Suite
 
 POINTS_MAX = 1000  # DOC_POINTS_MAX
+LISTED_MAX, LISTED_BYTES = 4096, 512  # DOC_LISTED_MAX; of one id
 ALL = "the assignment"  # WEIGHTS_ALL in node/score/weights.h
 SECOND = ".second/"  # DOC_SECOND
 RUN_MODULES_MAX, RUN_BYTES_MAX = 1000, 90000  # of one process: see SESSION_PATHS_BYTES
@@ -115,6 +118,18 @@ def list_hidden(path: str, module: Module) -> Iterable[dict[str, Any]]:
                                           if test.visibility != module.visibility]
     return ({"what": what, "named": visibility == NO_MESSAGES, "until_published": visibility == AFTER_PUBLISHED}
             for what, visibility in rows if visibility != VISIBLE)
+
+
+def list_functions(tree: Tree, modules: Sequence[str], named: Mapping[str, Mapping[str, Module]]) -> list[str]:
+    """The ids of the test functions as the results will have them, as far as the source tells."""
+    suite = Suite(tree)
+    known = {path: [test.name for part in parts.values() for test in part.tests] for path, parts in named.items()}
+    ids = []
+    for path in modules:
+        is_python = all(part.is_ordinary for part in named.get(path, {}).values())
+        seen = [entry.name for entry in suite.list_tests(path) if entry.name not in known.get(TWIN + path, ())]
+        ids += [path + "::" + name for name in dict.fromkeys(known.get(path, []) + seen * is_python)]
+    return [each for each in ids if len(ascii(each)) <= LISTED_BYTES][:LISTED_MAX]
 
 
 class Files:
@@ -229,6 +244,8 @@ def survey(root: str, question: Mapping[str, Any], out: int) -> dict[str, Any]:
         used = {key for name in found for key in getattr(FORMATS[name], "KEYS", ())}
         found = {name: each for name, each in found.items() if each.title}
         report = answer(tree, found, out) if found else {}
+        with contextlib.suppress(RecursionError):  # pytest may still run such a file
+            report["functions"] = list_functions(tree, report.get("modules", tree.modules), name_modules(found))
     except Exception as error:
         return explain(tree, error)
     warnings += ["%s, line %d: %s has no effect on these tests" % (tree.settings_path, tree.lines[key], key)

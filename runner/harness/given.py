@@ -22,6 +22,7 @@ if TYPE_CHECKING:  # server.py supplies these at run time
     import records
     import seeds
     import source
+    import titles
     import together
     import watch
 
@@ -167,6 +168,9 @@ class Guard(plugin.Recorder):
         self.tells_missing = job["given"]["has_real_runners"]
         self.error: BaseException | None = None  # of the phase that is reported next
         self.alarm = late.Alarm(root, job["given"]["import_ms"])
+        self.titles = titles.Titles() if job["given"]["keeps_ids"] else None
+        if self.titles:
+            self.helpers.append(self.titles)
 
     def _send_notes(self) -> None:
         """In the turn of a module."""
@@ -296,6 +300,8 @@ class Guard(plugin.Recorder):
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtest_logreport(self, report: Any) -> None:
+        if self.titles:
+            self.titles.restore(report)
         if report.nodeid not in self.indexes:
             return
         self._send_notes()

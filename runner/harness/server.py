@@ -157,6 +157,7 @@ def load_plugin(parts, will_serve):
     parts["imports"] = lambda: load("imports", plugin=parts["plugin"], r=parts["records"])
     parts["seeds"] = load("seeds", plugin=parts["plugin"],
                           **{name: getattr(parts["_generators"], name) for name in ("Libraries", "Scopes", "derive")})
+    parts["titles"] = load("titles", grades=load("grades"))
     parts["missing"] = load("missing", cause=parts["cause"], records=parts["records"])
     parts["own_plugins"] = load("own_plugins", blake2b=blake2b)
     parts["given"] = load("given", late=load("late"), watch=load("watch"), **parts)

@@ -5,6 +5,7 @@
 #include "runner/intake/given.h"
 #include "runner/intake/layout_internal.h"
 
+#include <inttypes.h>
 #include <string.h>
 #include <strings.h>
 
@@ -190,26 +191,70 @@ static void list_roots(const struct listing *tests, struct buf *roots)
     }
 }
 
+static const struct file *find_module(const struct listing *self, const char *key)
+{
+    for (size_t i = first_with(self, key); i < self->count && strcmp(self->files[i].key, key) == 0;
+         i++)
+        if (self->files[i].is_python)
+            return &self->files[i];
+    return NULL;
+}
+
+/* The module that `import name` finds in a project without the instructor's files; or NULL. */
+static const struct file *find_import(const struct listing *project, const char *name)
+{
+    owned_mem char *in_src = mem_printf("src/%s", name);
+    const struct file *found = find_module(project, name);
+    return found ? found : find_module(project, in_src);
+}
+
+/* Returns the project's module in place of which the tests import `file`; or NULL. A folder of
+ * tests that is a package is not on Python's path. */
+static const struct file *find_displaced(const struct listing *project, const struct listing *tests,
+                                         const char *roots, const struct file *file)
+{
+    if (!file->is_python || strlen(file->key) == tests_folder_len(file->path))
+        return NULL;
+    const struct file *found = find_import(project, file->key);
+    for (const char *slash = file->key; (slash = strchr(slash, '/')) != NULL; slash++) {
+        owned_mem char *folder = mem_strndup(file->key, (size_t)(slash - file->key));
+        if ((!found || !differs(file, found)) && is_root(roots, file->key, strlen(folder)) &&
+            !find_module(tests, folder))
+            found = find_import(project, slash + 1);
+    }
+    return found && differs(file, found) ? found : NULL;
+}
+
 static void put_replacing(struct json_out *json, const struct listing *project,
                           const struct listing *tests)
 {
     owned_buf roots = BUF_INIT;
+    const struct file *found[CLASHES_MAX];
     size_t count = 0;
     list_roots(tests, &roots);
-    for (int is_python = 1; is_python >= 0; is_python--) {
-        for (size_t i = 0; i < tests->count && count < CLASHES_MAX; i++) {
-            const struct file *file = &tests->files[i];
-            if (file->is_python != is_python || !clashes(project, buf_str(&roots), file))
-                continue;
-            if (count++ == 0) {
-                json_out_key(json, "replacing");
-                json_out_open_array(json);
-            }
-            json_out_str(json, file->path);
-        }
+    for (int is_python = 1; is_python >= 0; is_python--)
+        for (size_t i = 0; i < tests->count && count < CLASHES_MAX; i++)
+            if (tests->files[i].is_python == is_python &&
+                clashes(project, buf_str(&roots), &tests->files[i]))
+                found[count++] = &tests->files[i];
+    if (count == 0)
+        return;
+    json_out_key(json, "replacing");
+    json_out_open_array(json);
+    for (size_t i = 0; i < count; i++)
+        json_out_str(json, found[i]->path);
+    json_out_close_array(json);
+    json_out_key(json, "replaced");
+    json_out_open_object(json);
+    for (size_t i = 0; i < count; i++) {
+        const struct file *own = find_displaced(project, tests, buf_str(&roots), found[i]);
+        if (!own)
+            continue;
+        owned_mem char *version =
+            mem_printf("%" PRIx64, hash_u64(&own->content, sizeof own->content));
+        json_out_key_str(json, found[i]->path, version);
     }
-    if (count > 0)
-        json_out_close_array(json);
+    json_out_close_object(json);
 }
 
 static bool has_folder(const struct listing *self, const char *path, size_t len)

@@ -13,9 +13,11 @@
 #define CLASHES_MAX 128 /* files that are named; Python files come first */
 
 /* Compares two bundles, and writes into the JSON object at hand, each only if there is any:
- * "replacing", the paths of the instructor's files that clash; and "lost_tests", the project's
- * folder of tests, if the instructor has one of that name which lacks some of its content. The
- * descriptors are borrowed; `placement` may be NULL. Errors: ERR_CORRUPT, ERR_IO. */
+ * "replacing", the paths of the instructor's files that clash; "replaced", which maps each of them
+ * that the tests import in place of a module of the project to a digest of that module; and
+ * "lost_tests", the project's folder of tests, if the instructor has one of that name which lacks
+ * some of its content. The descriptors are borrowed; `placement` may be NULL. Errors: ERR_CORRUPT,
+ * ERR_IO. */
 int clashes_write(struct json_out *json, int project_fd, int tests_fd,
                   const struct placement *placement, struct err *err) ERR_CHECKED;
 

@@ -141,6 +141,7 @@ struct job_given {
     bool has_credit; /* the evaluation has a format, so its tests may be told their credit */
     bool loads_own_plugins; /* as in struct doc_grading */
     bool has_real_runners; /* doc_has_real_runners() */
+    bool keeps_ids;        /* doc_keeps_ids() */
 };
 
 /* The modules of a project that run in one process, in the order of pytest. */

@@ -78,7 +78,7 @@ def test_a_file_beside_the_tests_that_hides_the_students_code_withholds_all_mark
 
 
 def test_a_replaced_helper_is_a_warning_and_an_equal_one_is_none(node: Node) -> None:
-    files = {**CLASS, "good/util.py": "X = 2\n", "half/util.py": "X = 3\n", "good/same.py": "Y = 1\r\n"}
+    files = {**CLASS, "good/util.py": "X = 2\n", "half/util.py": "X = 2\n", "good/same.py": "Y = 1\r\n"}
     document = grade(node, files, {"tests/test_calc.py": TESTS, "util.py": "X = 1\n", "same.py": "Y = 1\n"})
     assert marks(document) == {"good": 20, "half": 10, "none": 0}
     assert [(row["kind"], row["path"]) for row in document["warnings"]] == [("replaces", "util.py")]

@@ -61,9 +61,33 @@ def test_settings_last_until_an_explicit_section_decides(school: Node) -> None:
     assert refused["status"] == 422 and "previous testmesh.ini: test_exam.py names no test" in refused["detail"]
 
     assert replace(course, {**TESTS, "testmesh.ini": "conceal = no\n[Hidden]\ntest_a = name\n"}) == [
-        "tests: these hidden tests become visible to students: test_exam.py::test_b, test_open.py::test_quiz",
+        "tests: these hidden tests become visible to students: test_open.py::test_quiz, test_exam.py::test_b",
         "tests: students now see the names of these hidden tests: test_exam.py::test_a"]
     assert results(course) == (10, ["quiz"])
+
+
+@pytest.mark.ci
+def test_a_hidden_test_that_moves_or_is_renamed_is_named_even_without_a_control_run(school: Node) -> None:
+    one, moved, old, new = (f"def test_{name}(): pass\n" for name in ("one", "moved", "old", "new"))
+    course = Course.create(school, STAFF, {"test_open.py": one, "test_exam.py": one + moved + old,
+                                           "testmesh.ini": "setup = false\n[hidden]\ntest_exam.py = count\n"}, "Ana\n")
+    _, shown, gone = replace(course, {"test_open.py": one + moved + new, "test_exam.py": one})
+    assert shown == "tests: these hidden tests become visible to students: test_open.py::test_moved"
+    assert gone.endswith("still hidden: test_exam.py::test_old")
+
+
+@pytest.mark.ci
+def test_a_test_that_loses_its_visibility_is_named(school: Node) -> None:
+    def decorated(**levels: str) -> dict[str, str]:
+        return {"test_a.py": "import unittest\nfrom gradescope_utils.autograder_utils.decorators import *\n"
+                             "class T(unittest.TestCase):\n" + "".join(
+                                 f" @visibility({level!r})\n" * bool(level) + f" @weight(1)\n def test_{name}(_): 0\n"
+                                 for name, level in levels.items())}
+
+    course = Course.create(school, STAFF, decorated(a="", b="hidden", c="hidden", d="hidden"), "Ana\n")
+    assert replace(course, decorated(a="", b="", c="after_published", d="hidden")) == [
+        "tests: these hidden tests become visible to students: test_a.py::T::test_b",
+        "tests: these hidden tests now become visible when you publish: test_a.py::T::test_c"]
 
 
 @pytest.mark.soak
@@ -71,8 +95,10 @@ def test_an_empty_section_shows_all_tests(school: Node) -> None:
     course = Course.create(school, STAFF, {**TESTS, "testmesh.ini": INI + "test_one[1] = name\n"}, "Ana\n")
     course.hand_in("Ana", CALC)
     moved = {"tests/test_open.py": OPEN["test_open.py"], "tests/test_final.py": EXAM}
-    shown, gone = replace(course, {**moved, "testmesh.ini": "[hidden]"})
-    assert shown.endswith(": tests/test_open.py::test_quiz, test_one[1]") and gone.endswith(": test_exam.py")
+    (shown,) = replace(course, {**moved, "testmesh.ini": "[hidden]"})
+    assert sorted(shown.split(": ")[-1].split(", ")) == [
+        "tests/test_final.py::test_a", "tests/test_final.py::test_b", "tests/test_open.py::test_one[1]",
+        "tests/test_open.py::test_quiz"]
     assert replace(course, {**moved, "testmesh.ini": ""}) == []
     assert replace(course, moved) == [WHOLE]
     assert results(course) == (10, ["quiz", "exam"])

@@ -25,6 +25,10 @@ CLASS = {"ana/calc.py": GOOD, "rui/calc.py": HALF}
 TESTS = "import calc\ndef test_add(): assert calc.add(2, 3) == 5\ndef test_mul(): assert calc.mul(2, 3) == 6\n"
 LACKING = {"test_calc.py": TESTS + "import yaml\n"}
 WITH_ANSWERS = {"test_calc.py": "import sys\nsys.path.insert(0, 'answers')\n" + TESTS, "answers/calc.py": GOOD}
+STARTER = {"shapes.py": "def area(w, h): pass\n",
+           "test_calc.py": "import calc, shapes\ndef test_add(): assert calc.add(2, 3) == 5\n"
+                           "def test_area(): assert shapes.area(2, 3) == 6\n"}
+STARTER_CLASS = {**CLASS, "ana/shapes.py": "def area(w, h): return w * h\n", "rui/shapes.py": STARTER["shapes.py"]}
 DECORATED = {"run_autograder": gradescope_course.SCRIPT, "run_tests.py": gradescope_course.RUNNER,
              "requirements.txt": "gradescope-utils\n", "tests/test_calc.py": """import unittest, yaml, calc
 from gradescope_utils.autograder_utils.decorators import weight
@@ -44,15 +48,15 @@ def marks(document: Any) -> list[float | None]:
 
 
 @pytest.mark.parametrize("tests, words, trusted", [
-    (LACKING, "yaml in test_calc.py, line 4", 0), (WITH_ANSWERS, "an empty project and all submissions", 20)],
-    ids=["package", "answers"])
+    (LACKING, "yaml in test_calc.py, line 4", 0), (WITH_ANSWERS, "an empty project and all submissions", 20),
+    (STARTER, "file shapes.py replaces", 10)], ids=["package", "answers", "starter"])
 def test_the_client_gives_marks_only_on_trust(node: Node, tmp_path: Path, tests: Files, words: str,
                                               trusted: int) -> None:
     def client(*arguments: str) -> subprocess.CompletedProcess[str]:
         return subprocess.run([PROGRAM, *arguments, "--node", node.address], cwd=tmp_path, capture_output=True,
                               text=True, timeout=300, check=False)
 
-    write(tmp_path / "class", CLASS)
+    write(tmp_path / "class", STARTER_CLASS)
     write(tmp_path / "hw", tests)
     run = "run", "class", "--layout", "class", "--tests", "hw", "--json"
     done = client(*run)
@@ -125,6 +129,30 @@ def test_projects_that_never_reach_the_import_do_not_hide_it(node: Node) -> None
     ids=["one project", "one has it", "their own import", "different modules", "optional", "one fails"])
 def test_faults_of_students_withhold_nothing(node: Node, students: Files, tests: str, expected: list[int]) -> None:
     assert marks(grade(node, students, tests={"test_calc.py": tests})) == expected
+
+
+@pytest.mark.parametrize("more, expected", [({}, None), ({"tests/__init__.py": ""}, 20)], ids=["folder", "package"])
+def test_a_starter_file_in_a_folder_counts_if_the_tests_import_it(node: Node, more: Files,
+                                                                  expected: int | None) -> None:
+    tests = {"tests/" + name: text for name, text in STARTER.items()}
+    assert marks(grade(node, STARTER_CLASS, tests={**tests, **more}))[0] == expected
+
+
+LATE_IMPORT = {"calc.py": GOOD + "def mul(a, b): import yaml\n"}
+
+
+@pytest.mark.parametrize("tests, solution", [
+    ({"test_calc.py": TESTS}, LATE_IMPORT),
+    ({"calc.txt": ">>> import calc, yaml\n", "testmesh.ini": "doctests = *.txt\n"}, {"calc.py": GOOD}),
+    pytest.param({"test_calc.py": TESTS}, {"calc.ipynb": ipynb.notebook(ipynb.code("import yaml\n" + GOOD))},
+                 marks=pytest.mark.soak),
+    pytest.param({"hw1.ipynb": ipynb.notebook(ipynb.answer("own", "X = 0"), ipynb.graded("test_x", "assert X", 1))},
+                 {"hw1.ipynb": ipynb.notebook(ipynb.answer("own", "import yaml.absent\nX = 1"), *[ipynb.code("X")] * 6,
+                                              ipynb.graded("test_x", "assert X", 1))}, marks=pytest.mark.soak)],
+    ids=["code", "doctest", "imported notebook", "cell"])
+def test_a_solution_that_lacks_a_package_withholds_the_marks(node: Node, tests: Files, solution: Files) -> None:
+    document = grade(node, {"ana/calc.py": GOOD}, tests={**tests, "requirements.txt": ""}, solution=solution)
+    assert marks(document) == [None] and "for lack of the module yaml" in document["withheld"]
 
 
 def test_a_solution_decides_alone(node: Node) -> None:

@@ -116,6 +116,10 @@ static const struct {
     {"projects", "tags", 6},
     {"sources", "tags", 6},
     {"plans", "built", 6},
+    {"grading", "evidence", 6},
+    {"grading", "listed", 6},
+    {"plans", "replaced", 6},
+    {"details", "lacks", 6},
     {"req", "lasting", 6},
     {"projects", "lacks_access", 6},
     {"projects", "lacks_submodule", 6},
@@ -251,6 +255,11 @@ static void a_request_announces_what_is_new(void **unused)
     req.rules = DOC_RULES_RECIPES;
     assert_int_equal(doc_req_version(&req), 5);
     req.rules = DOC_RULES_BUILDS;
+    assert_int_equal(doc_req_version(&req), 6);
+    req.rules = DOC_RULES_RECIPES;
+    req.grading = &(struct doc_grading){.has_evidence = true};
+    assert_int_equal(doc_req_version(&req), 6);
+    req.grading = &(struct doc_grading){.listed = random_args, .listed_count = 1};
     assert_int_equal(doc_req_version(&req), 6);
 }
 

@@ -84,11 +84,38 @@ static void a_stored_record_cannot_leave_the_ranges(void **unused)
     assert_int_equal(credit.visibility, VISIBILITY_COUNT);
 }
 
+static void a_test_that_names_no_function_gets_the_strictest_row_of_its_module(void **unused)
+{
+    (void)unused;
+    const char *const modules[] = {"a.py", "b.py", "c.py"};
+    const struct doc_hidden lines[] = {{.what = "a.py::test_x", .line = 1},
+                                       {.what = "a.py::test_y", .line = 2, .is_named = true},
+                                       {.what = "b.py::test_y", .line = 3, .is_named = true}};
+    const struct doc_grading rules = {
+        .modules = modules, .module_count = 3, .hidden = lines, .hidden_count = 3};
+    static const struct {
+        const char *module, *test;
+        enum visibility seen;
+    } table[] = {{"a.py", "adds", VISIBILITY_COUNT},
+                 {"a.py", "a.py::adds numbers", VISIBILITY_COUNT},
+                 {"a.py", "a.py::test_z[1 2]", VISIBILITY_ALL},
+                 {"a.py", "a.py", VISIBILITY_ALL},
+                 {"b.py", "adds", VISIBILITY_NAME},
+                 {"c.py", "adds", VISIBILITY_ALL}};
+    for (size_t i = 0; i < countof(table); i++)
+        assert_int_equal(
+            sight_of(&rules, AUDIENCE_STUDENT, table[i].module, table[i].test, VISIBILITY_ALL),
+            table[i].seen);
+    assert_int_equal(sight_of(&rules, AUDIENCE_STUDENT, "b.py", "adds", VISIBILITY_COUNT),
+                     VISIBILITY_COUNT);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_settings_win_and_else_the_strictest),
         cmocka_unit_test(output_is_hidden_until_it_is_known_that_no_test_is),
+        cmocka_unit_test(a_test_that_names_no_function_gets_the_strictest_row_of_its_module),
         cmocka_unit_test(a_stored_record_cannot_leave_the_ranges),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,51 @@
+"""Keeps the ids that pytest gives to the instructor's tests. An id that a hook assigns becomes the test's title.
+
+Points, hidden tests and seeds go by the id, so it must be the one that follows from the source.
+"""
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, Generator
+
+import pytest
+from _pytest.nodes import Node
+
+if TYPE_CHECKING:  # server.py supplies it at run time
+    import grades
+
+ID_FIELD = "_id" if hasattr(Node, "_id") else "_nodeid"  # renamed in pytest 9.2
+
+
+class FirstId:
+    """The descriptor of a node's id. It has no __get__(), so reads go straight to the node's dictionary."""
+
+    def __set__(self, node: Node, value: object) -> None:
+        if vars(node).setdefault(ID_FIELD, value) != value:
+            set_title(node, value)
+
+
+def set_title(node: Node, title: object) -> None:
+    if isinstance(node, pytest.Item) and title:
+        grades.tell(node, name=" ".join(str(title).split()))
+
+
+class Titles:
+    """A plugin beside the recorder. Create it before pytest creates its first node."""
+
+    def __init__(self) -> None:
+        self.items: dict[str, pytest.Item] = {}  # by id
+        setattr(Node, ID_FIELD, FirstId())
+
+    @pytest.hookimpl(hookwrapper=True)
+    def pytest_runtest_makereport(self, item: pytest.Item) -> Generator[None, Any, None]:
+        """The id is a field of the report, because the reports of subtests are copies."""
+        result = yield
+        if not result.excinfo:
+            self.items[item.nodeid] = item
+            result.get_result().testmesh_id = item.nodeid
+
+    def restore(self, report: Any) -> None:
+        """Call it before reading the id of a test's report, which hooks may have changed too."""
+        nodeid = getattr(report, "testmesh_id", report.nodeid)
+        if report.nodeid != nodeid:
+            set_title(self.items[nodeid], report.nodeid)
+            report.nodeid = nodeid
