@@ -200,6 +200,114 @@ static void time_without_modules_gets_no_cause(void **unused)
     expect(40, BOTTLENECK_NOTHING, "was 31 s of the run's 40 s; the results do not show");
 }
 
+static void each_finding_begins_at_its_share_of_the_run(void **unused)
+{
+    (void)unused;
+    struct doc_rec *rec = ran("a", 0, 20);
+    rec->tally = (struct doc_tally){.passed = 1, .failed = 1};
+    ran("b", 0, 20);
+    ran("c", 20, 21);
+    ran("c", 0, 0)->start_ms = 0;
+    expect(30, BOTTLENECK_DIVIDE, "first.py took 20 s");
+    expect(31, BOTTLENECK_NOTHING, "no start time");
+    begin(NULL);
+    for (int i = 3; i >= 0; i--)
+        ran("a", 5 * i, 5 * i + 5);
+    expect(10, BOTTLENECK_NODES, "about 1 at a time");
+    expect(30, BOTTLENECK_NODES, "waited for 15 s");
+    expect(31, BOTTLENECK_NOTHING, "no single limit");
+    expect(40, BOTTLENECK_NOTHING, "no single limit");
+    expect(41, BOTTLENECK_NOTHING, "outside of the modules was 21 s");
+    plan.is_undivided = true;
+    expect(30, BOTTLENECK_NOTHING, "one process took 20 s");
+    expect(31, BOTTLENECK_NOTHING, "no single limit");
+    begin(NULL);
+    ran("a", 0, 10);
+    ran("a", 10, 20);
+    expect(30, BOTTLENECK_DIVIDE, "other.py took 10 s");
+    expect(31, BOTTLENECK_NOTHING, "no single limit");
+    req.grading = &(struct doc_grading){.scale = 10};
+    expect(30, BOTTLENECK_DIVIDE, "other.py took 10 s");
+    req.grading = &(struct doc_grading){.modules = (const char *[]){"first.py"}, .module_count = 1};
+    expect(30, BOTTLENECK_NOTHING, "other.py took 10 s");
+}
+
+static void suites_in_one_process_wait_from_their_first_module(void **unused)
+{
+    (void)unused;
+    const struct doc_project projects[] = {req.projects[0], req.projects[0]};
+    owned_buf text = BUF_INIT;
+    owned_delta seal;
+    req.projects = projects;
+    req.project_count = 2;
+    plan.is_undivided = true;
+    ran("a", 5, 10);
+    ran("b", 0, 5);
+    end_at(0);
+    plan.p = 1;
+    hear((struct delta){.plans = &plan, .plan_count = 1});
+    for (size_t m = 0; m < 2; m++) {
+        recs[m].p = 1;
+        recs[m].plan = doc_plan(doc, 1)->hash;
+        recs[m].start_ms += 10000;
+    }
+    hear((struct delta){.res = recs, .res_count = 2});
+    doc_make_seal(doc, plan.ballot, 1, CREATED_MS + 20000, &seal);
+    seal.com = plan.ballot;
+    hear(seal);
+    timeline_fini(&timeline);
+    timeline_init(&timeline, doc);
+    assert_int_equal(bottleneck_find(&timeline, &text).help, BOTTLENECK_NODES);
+    assert_non_null(strstr(buf_str(&text), "waited for 10 s"));
+}
+
+static void the_width_is_held_for_a_tenth_of_the_run(void **unused)
+{
+    (void)unused;
+    for (int i = 0; i < 10; i++)
+        ran("a", 4 * i, 4 * i + 4);
+    struct doc_rec *beside = ran("b", 0, 4);
+    expect(40, BOTTLENECK_NODES, "about 2 at a time");
+    beside->ms--;
+    expect(40, BOTTLENECK_NODES, "about 1 at a time");
+}
+
+static void small_differences_of_time_are_tolerated(void **unused)
+{
+    (void)unused;
+    struct doc_rec *first = ran("a", -1, 3), *second = ran("a", 2, 6);
+    second->start_ms += 450;
+    end_at(20);
+    assert_true(!timeline.is_skewed && timeline.bars[1].lane == 0);
+    second->start_ms -= 2;
+    first->start_ms--;
+    end_at(20);
+    assert_true(timeline.is_skewed && timeline.bars[1].lane == 1);
+    begin(NULL);
+    struct doc_rec *late = ran("a", 20.5, 21);
+    end_at(20);
+    assert_true(!timeline.is_skewed && timeline.bars[0].from_ms == 19500);
+    late->ms++;
+    end_at(20);
+    assert_true(timeline.is_skewed);
+    begin(NULL);
+    ran("a", 5, 5.5);
+    ran("a", 5.25, 6);
+    end_at(20);
+    assert_int_equal(timeline.bars[1].lane, 1);
+}
+
+static void bars_that_start_together_keep_the_order_of_the_plan(void **unused)
+{
+    (void)unused;
+    ran("a", 0, 4.5);
+    ran("a", 0, 1);
+    ran("a", 0, 2);
+    ran("a", 4, 6);
+    end_at(9);
+    expect_bars("a0:0-4 a1:0-1 a2:0-2 a0:4-6");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, forget)
 
 int main(void)
@@ -211,6 +319,11 @@ int main(void)
         TEST(dividing_is_suggested_only_where_it_is_possible),
         TEST(a_queue_asks_for_nodes_unless_it_is_one_process),
         TEST(a_late_start_beside_idle_slots_is_no_queue),
+        TEST(each_finding_begins_at_its_share_of_the_run),
+        TEST(suites_in_one_process_wait_from_their_first_module),
+        TEST(the_width_is_held_for_a_tenth_of_the_run),
+        TEST(small_differences_of_time_are_tolerated),
+        TEST(bars_that_start_together_keep_the_order_of_the_plan),
         TEST(time_without_modules_gets_no_cause),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
