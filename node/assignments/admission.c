@@ -23,7 +23,7 @@ struct merger {
     const struct enrolment *roster;
     bool has_groups;
     struct table ids;   /* indexes of `out->students` */
-    struct table names; /* of stored people */
+    struct table names; /* indexes of `known` */
     struct seat *seats;
     size_t *first_seats;          /* for each stored student */
     const struct person **known;  /* for each seat */
@@ -45,6 +45,11 @@ static uint64_t key_of(const char *text)
 {
     owned_mem char *folded = people_fold(text);
     return hash_u64(folded, strlen(folded));
+}
+
+static bool is_same_name(const char *a, const char *b)
+{
+    return key_of(a) == key_of(b) && people_are_alike(a, b);
 }
 
 static bool is_grouped(const struct merger *self, const struct enrolled *row)
@@ -95,7 +100,7 @@ static size_t list_stored(struct merger *self)
             add_member(student, stored->members[m]);
             self->seats[k] = (struct seat){.student = i, .member = m};
             self->known[k] = &stored->members[m];
-            *table_at(&self->names, key_of(stored->members[m].name)) = 0;
+            *table_at(&self->names, key_of(stored->members[m].name)) = (uint32_t)k;
         }
     }
     return count;
@@ -110,7 +115,11 @@ static void list_rows(struct merger *self)
         const struct enrolled *row = &self->roster->rows[r];
         const struct person *person = &row->person;
         uint64_t id = enrolled_id(person);
-        uint32_t *twin = table_at(&people, *person->id ? id : next_id(id, person));
+        uint64_t key = *person->id ? id : next_id(id, person);
+        uint32_t *twin = table_at(&people, key);
+        while (!*person->id && *twin != TABLE_NONE &&
+               !is_same_name(self->roster->rows[*twin].person.name, person->name))
+            twin = table_at(&people, key = next_id(key, person));
         if (!is_grouped(self, row) && *twin != TABLE_NONE) {
             say(&self->out->notes,
                 "%s is in the roster more than once, and gets one link. Give namesakes different "
@@ -118,7 +127,7 @@ static void list_rows(struct merger *self)
                 person->name);
             continue;
         }
-        *twin = is_grouped(self, row) ? *twin : 0;
+        *twin = is_grouped(self, row) ? *twin : (uint32_t)r;
         self->sought[r] = person;
         uint32_t *sharer = table_at(&emails, key_of(person->email));
         if (*person->email && *sharer != TABLE_NONE)
@@ -139,7 +148,7 @@ static void match_stored_id(struct merger *self, size_t r, uint64_t id, const st
     uint64_t ours = people_number_key(self->known[k]->number);
     uint64_t theirs = people_number_key(person->number);
     bool is_other =
-        key_of(self->known[k]->name) != key_of(person->name) || (ours && theirs && ours != theirs);
+        !is_same_name(self->known[k]->name, person->name) || (ours && theirs && ours != theirs);
     if (self->seats[k].is_matched || (is_other && !*person->id))
         return;
     if (match->has_rival)
@@ -190,9 +199,10 @@ static struct person merge(struct merger *self, const struct person *old, const 
     struct person out = *sent->id ? *sent : *old;
     bool keeps_name = (*old->id && !*sent->id) || strcmp(sent->name, sent->email) == 0;
     out.name = keeps_name ? old->name : sent->name;
-    if (key_of(old->name) != key_of(sent->name) && strcmp(sent->name, sent->email) != 0)
-        say(&self->out->notes, "%s was recognised as %s%s.", sent->name, old->name,
-            keeps_name ? "" : ", who is renamed");
+    if (strcmp(old->name, out.name) != 0)
+        say(&self->out->renames, "%s was recognised as %s, who is renamed.", sent->name, old->name);
+    else if (!is_same_name(old->name, sent->name) && strcmp(sent->name, sent->email) != 0)
+        say(&self->out->notes, "%s was recognised as %s.", sent->name, old->name);
     out.id = update(self, out.name, "platform id", old->id, sent->id);
     out.email = update(self, out.name, "address", old->email, sent->email);
     out.number = people_number_key(old->number) == people_number_key(sent->number)
@@ -215,6 +225,8 @@ static struct admitted *open_group(struct merger *self, const char *name)
     uint32_t i = *table_at(&self->ids, id);
     struct admitted *group = i == TABLE_NONE ? add_new(self, id, name) : &self->out->students[i];
     if (!group->is_listed) {
+        if (group->group && strcmp(group->group, name) != 0)
+            say(&self->out->renames, "The group %s is renamed to %s.", group->group, name);
         group->group = name;
         group->member_count = 0;
     }
@@ -237,6 +249,12 @@ static bool keeps_link(const struct merger *self, const struct enrolled *row,
         return !is_grouped(self, row);
     return self->has_groups && (!self->roster->has_group_column ||
                                 (*row->no_group && strcmp(row->no_group, stored->name) == 0));
+}
+
+static bool has_stored_namesake(struct merger *self, const char *name)
+{
+    uint32_t k = *table_at(&self->names, key_of(name));
+    return k != TABLE_NONE && is_same_name(self->known[k]->name, name);
 }
 
 static void place_row(struct merger *self, size_t r)
@@ -267,8 +285,7 @@ static void place_row(struct merger *self, size_t r)
     to->is_listed = true;
     if (seat)
         seat->stays = to == from;
-    else if (!to->stored &&
-             (match->has_rival || *table_at(&self->names, key_of(person.name)) != TABLE_NONE))
+    else if (!to->stored && (match->has_rival || has_stored_namesake(self, person.name)))
         say(&self->out->notes, "%s has the name of another student, but gets a separate link.",
             person.name);
 }
@@ -373,5 +390,6 @@ void admission_fini(struct admission *self)
     free(self->students);
     opt_list_fini(&self->summary);
     opt_list_fini(&self->notes);
+    opt_list_fini(&self->renames);
     *self = (struct admission){0};
 }

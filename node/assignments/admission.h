@@ -20,6 +20,7 @@ struct admission {
     size_t count;
     struct opt_list summary; /* sentences about the whole roster */
     struct opt_list notes;   /* sentences about single people */
+    struct opt_list renames; /* a sentence for each changed name */
 };
 
 /* `out` borrows texts from `before` and `roster`. */

@@ -180,7 +180,7 @@ static void label_students(struct assignment *self)
             const char *label = student->label ? NULL : label_with(self->arena, student, detail);
             if (!label)
                 continue;
-            owned_mem char *folded = people_fold(label);
+            owned_mem char *folded = people_spelling(label);
             uint32_t *first = table_at(&firsts, hash_u64(folded, strlen(folded)));
             if (*first == TABLE_NONE || detail == DETAIL_ID) {
                 *first = (uint32_t)i;

@@ -257,6 +257,8 @@ int edits_enrol(struct edits *self, const struct doc *doc, const struct enrolmen
     }
     note_all(self, &after.summary);
     note_all(self, &after.notes);
+    for (size_t i = 0; i < after.renames.count; i++) /* however many they are */
+        opt_list_add(&self->notes, after.renames.items[i]);
     return 0;
 }
 

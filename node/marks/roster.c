@@ -204,7 +204,8 @@ static void match_groups(const struct matcher *self, key_fn *key_of)
     for (size_t r = 0; r < self->row_count; r++) {
         uint64_t key = is_open(self, r) ? key_of(group_of(self, r)) : 0;
         size_t a = only(&authors, key);
-        if (a == ROSTER_NONE || only(&first_rows, key) == ROSTER_NONE)
+        if (a == ROSTER_NONE || only(&first_rows, key) == ROSTER_NONE ||
+            !people_are_alike(out->authors[a].person.name, group_of(self, r)))
             continue;
         out->project_of[r] = out->authors[a].p;
         out->by_group += !out->authors[a].is_found;

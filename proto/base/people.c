@@ -32,7 +32,7 @@ static utf8proc_int32_t plain_apostrophe(utf8proc_int32_t c, void *unused)
     return c == 0x2019 ? '\'' : c;
 }
 
-char *people_fold(const char *text)
+static char *fold(const char *text, utf8proc_option_t more)
 {
     const char *at = text;
     while (*at && (unsigned char)*at < 0x80)
@@ -43,19 +43,65 @@ char *people_fold(const char *text)
     utf8proc_ssize_t len =
         utf8proc_map_custom((const utf8proc_uint8_t *)text, 0, &out,
                             UTF8PROC_NULLTERM | UTF8PROC_STABLE | UTF8PROC_DECOMPOSE |
-                                UTF8PROC_COMPAT | UTF8PROC_CASEFOLD | UTF8PROC_STRIPMARK,
+                                UTF8PROC_COMPAT | UTF8PROC_CASEFOLD | more,
                             plain_apostrophe, NULL);
     return len >= 0 ? (char *)out : mem_strdup(text);
 }
 
-char *people_letters(const char *text)
+char *people_fold(const char *text) { return fold(text, UTF8PROC_STRIPMARK); }
+
+char *people_spelling(const char *text) { return fold(text, UTF8PROC_IGNORE); }
+
+/* The marks that writers may leave out: those of Latin, Greek and Cyrillic, and the points of
+ * Hebrew and Arabic. In the scripts after these, a mark is a part of its letter. */
+static bool is_accent(utf8proc_int32_t c)
 {
-    char *letters = people_fold(text), *to = letters;
-    for (const char *at = letters; *at; at++)
+    return c < 0x900 && utf8proc_category(c) == UTF8PROC_CATEGORY_MN;
+}
+
+static char *without_accents(const char *text)
+{
+    char *plain = people_spelling(text), *to = plain;
+    for (const char *at = plain; *at;) {
+        utf8proc_int32_t c;
+        utf8proc_ssize_t len =
+            utf8proc_iterate((const utf8proc_uint8_t *)at, (utf8proc_ssize_t)strnlen(at, 4), &c);
+        if (len > 1 && is_accent(c))
+            at += len;
+        else
+            *to++ = *at++;
+    }
+    *to = '\0';
+    return plain;
+}
+
+/* people_spelling() or without_accents(). */
+typedef char *fold_fn(const char *text);
+
+static char *keep_letters(char *text)
+{
+    char *to = text;
+    for (const char *at = text; *at; at++)
         if (is_letter(*at))
             *to++ = *at;
     *to = '\0';
-    return letters;
+    return text;
+}
+
+char *people_letters(const char *text) { return keep_letters(people_fold(text)); }
+
+static bool have_same_letters(char *a_owned, char *b_owned)
+{
+    owned_mem char *a = keep_letters(a_owned);
+    owned_mem char *b = keep_letters(b_owned);
+    return strcmp(a, b) == 0;
+}
+
+bool people_are_alike(const char *a, const char *b)
+{
+    return have_same_letters(people_spelling(a), people_spelling(b)) ||
+           have_same_letters(without_accents(a), people_spelling(b)) ||
+           have_same_letters(people_spelling(a), without_accents(b));
 }
 
 static uint64_t key_exact(const char *text)
@@ -69,9 +115,9 @@ static uint64_t key_any_case(const char *text)
     return key_exact(lower);
 }
 
-static uint64_t key_words(const char *text)
+static uint64_t key_words(const char *text, fold_fn *fold_text)
 {
-    owned_mem char *folded = people_fold(text ? text : "");
+    owned_mem char *folded = fold_text(text ? text : "");
     uint64_t sum = 0;
     for (size_t at = 0, len; folded[at]; at += len > 0 ? len : 1) {
         for (len = 0; is_letter(folded[at + len]);)
@@ -82,12 +128,12 @@ static uint64_t key_words(const char *text)
 }
 
 /* The letters from `first` to `end`, followed by those before `first`. */
-static uint64_t key_letters(const char *text, size_t first, size_t end)
+static uint64_t key_letters(const char *text, size_t first, size_t end, fold_fn *fold_text)
 {
     owned_mem char *turned = mem_new(end + 1);
     memcpy(turned, text + first, end - first);
     memcpy(turned + end - first, text, first);
-    owned_mem char *letters = people_letters(turned);
+    owned_mem char *letters = keep_letters(fold_text(turned));
     return strlen(letters) > 1 ? key_exact(letters) : 0;
 }
 
@@ -106,8 +152,17 @@ uint64_t people_number_key(const char *text)
 
 /* ---- an index of keys ------------------------------------------------------------------------ */
 
+/* The hashes of a text without its accents and with them; equal if it has none. */
+struct key {
+    uint64_t plain, spelled;
+};
+
+static struct key plain_key(uint64_t hash) { return (struct key){hash, hash}; }
+
+static bool has_accents(struct key key) { return key.plain != key.spelled; }
+
 struct entry {
-    uint64_t key;
+    struct key key;
     size_t person;
 };
 
@@ -116,9 +171,9 @@ struct index {
     size_t count, capacity;
 };
 
-static void index_add(struct index *self, uint64_t key, size_t person)
+static void index_add(struct index *self, struct key key, size_t person)
 {
-    if (key == 0)
+    if (key.plain == 0)
         return;
     self->entries =
         mem_grow(self->entries, &self->capacity, self->count + 1, sizeof *self->entries);
@@ -128,7 +183,7 @@ static void index_add(struct index *self, uint64_t key, size_t person)
 static int by_key(const void *a, const void *b)
 {
     const struct entry *left = a, *right = b;
-    return (left->key > right->key) - (left->key < right->key);
+    return (left->key.plain > right->key.plain) - (left->key.plain < right->key.plain);
 }
 
 static void index_sort(struct index *self)
@@ -143,7 +198,7 @@ static size_t index_find(const struct index *self, uint64_t key)
     size_t low = 0, high = self->count;
     while (low < high) {
         size_t middle = low + (high - low) / 2;
-        if (self->entries[middle].key < key)
+        if (self->entries[middle].key.plain < key)
             low = middle + 1;
         else
             high = middle;
@@ -153,13 +208,14 @@ static size_t index_find(const struct index *self, uint64_t key)
 
 static bool index_has(const struct index *self, size_t at, uint64_t key)
 {
-    return at < self->count && self->entries[at].key == key;
+    return at < self->count && self->entries[at].key.plain == key;
 }
 
 /* ---- matching -------------------------------------------------------------------------------- */
 
 struct candidate {
     const struct person *person; /* NULL: skipped, or already paired */
+    const char *name;            /* stays when paired */
     uint64_t platform, id, email, number;
     bool shares_email;
 };
@@ -178,15 +234,16 @@ static struct list list_of(const struct person *const *people, size_t count)
             continue;
         uint64_t platform = key_exact(people[i]->platform);
         out.items[i] = (struct candidate){.person = people[i],
+                                          .name = people[i]->name,
                                           .platform = platform,
                                           .id = platform ? key_exact(people[i]->id) : 0,
                                           .email = key_any_case(people[i]->email),
                                           .number = people_number_key(people[i]->number)};
-        index_add(&emails, out.items[i].email, i);
+        index_add(&emails, plain_key(out.items[i].email), i);
     }
     index_sort(&emails);
     for (size_t i = 1; i < emails.count; i++)
-        if (emails.entries[i].key == emails.entries[i - 1].key)
+        if (emails.entries[i].key.plain == emails.entries[i - 1].key.plain)
             out.items[emails.entries[i].person].shares_email =
                 out.items[emails.entries[i - 1].person].shares_email = true;
     free(emails.entries);
@@ -201,26 +258,32 @@ static bool are_distinct(const struct candidate *a, const struct candidate *b)
            differ(a->number, b->number);
 }
 
+static struct key turned_key(const char *text, size_t first, size_t end)
+{
+    return (struct key){key_letters(text, first, end, without_accents),
+                        key_letters(text, first, end, people_spelling)};
+}
+
 /* `text` is the candidate's name or an alias. */
-static uint64_t key_of(const struct candidate *self, const char *text, enum people_by round)
+static struct key key_of(const struct candidate *self, const char *text, enum people_by round)
 {
     switch (round) {
     case PEOPLE_BY_ID:
-        return self->id ? self->id + self->platform : 0;
+        return plain_key(self->id ? self->id + self->platform : 0);
     case PEOPLE_BY_EMAIL:
-        return self->shares_email ? 0 : self->email;
+        return plain_key(self->shares_email ? 0 : self->email);
     case PEOPLE_BY_NUMBER:
-        return self->number ? self->number + key_words(text) : 0;
+        return plain_key(self->number ? self->number + key_words(text, without_accents) : 0);
     case PEOPLE_BY_NAME:
-        return self->person->is_file_name ? 0 : key_any_case(text);
+        return plain_key(self->person->is_file_name ? 0 : key_any_case(text));
     case PEOPLE_BY_LOGIN:
-        return text && !strchr(text, ' ') ? key_exact(text) : 0;
+        return plain_key(text && !strchr(text, ' ') ? key_exact(text) : 0);
     case PEOPLE_BY_WORDS:
-        return key_words(text);
+        return (struct key){key_words(text, without_accents), key_words(text, people_spelling)};
     case PEOPLE_BY_LETTERS:
     case PEOPLE_ROUNDS:
     default:
-        return text ? key_letters(text, 0, strlen(text)) : 0;
+        return text ? turned_key(text, 0, strlen(text)) : plain_key(0);
     }
 }
 
@@ -233,9 +296,9 @@ static void add_text(struct index *index, const struct list *known, size_t k, co
         return;
     const char *half = strchr(text, ',') ? strchr(text, ',') : strrchr(text, ' ');
     if (half)
-        index_add(index, key_letters(text, (size_t)(half - text), strlen(text)), k);
+        index_add(index, turned_key(text, (size_t)(half - text), strlen(text)), k);
     if (strchr(text, '@'))
-        index_add(index, key_letters(text, 0, strcspn(text, "@")), k);
+        index_add(index, turned_key(text, 0, strcspn(text, "@")), k);
 }
 
 static struct index index_of(const struct list *known, enum people_by round)
@@ -243,8 +306,8 @@ static struct index index_of(const struct list *known, enum people_by round)
     struct index index = {0};
     for (size_t k = 0; k < known->count; k++) {
         const struct person *person = known->items[k].person;
-        if (person)
-            add_text(&index, known, k, person->name, round);
+        if (person || round >= PEOPLE_BY_WORDS) /* see has_several_spellings() */
+            add_text(&index, known, k, known->items[k].name, round);
         if (!person || round < PEOPLE_BY_LOGIN)
             continue;
         add_text(&index, known, k, person->email, round);
@@ -256,20 +319,41 @@ static struct index index_of(const struct list *known, enum people_by round)
     return index;
 }
 
+/* Whether a name has different accents among the sought person and the known ones, paired or not.
+ * Its spelling without accents then stands for none of them. */
+static bool has_several_spellings(const struct index *index, const struct list *known,
+                                  const struct candidate *sought, struct key key)
+{
+    for (size_t at = index_find(index, key.plain); index_has(index, at, key.plain); at++) {
+        const struct entry *entry = &index->entries[at];
+        if (!has_accents(entry->key) || are_distinct(&known->items[entry->person], sought))
+            continue;
+        if (has_accents(key) && key.spelled != entry->key.spelled)
+            return true;
+        key = entry->key;
+    }
+    return false;
+}
+
 /* Returns the only known person that fits, PEOPLE_NONE or SEVERAL. */
 static size_t look_up(const struct index *index, const struct list *known,
                       const struct candidate *sought, const char *text, enum people_by round)
 {
-    uint64_t key = key_of(sought, text, round);
-    size_t found = PEOPLE_NONE, first = index_find(index, key);
-    for (size_t at = first; found != SEVERAL && index_has(index, at, key); at++) {
+    struct key key = key_of(sought, text, round);
+    size_t found = PEOPLE_NONE, first = index_find(index, key.plain);
+    if (index_has(index, first + SHARERS_MAX, key.plain))
+        return PEOPLE_NONE;
+    bool needs_exact = has_several_spellings(index, known, sought, key), has_exact = false;
+    for (size_t at = first; found != SEVERAL && index_has(index, at, key.plain); at++) {
         size_t k = index->entries[at].person;
-        if (at - first == SHARERS_MAX)
-            return PEOPLE_NONE;
-        if (round <= PEOPLE_BY_EMAIL || !are_distinct(&known->items[k], sought))
-            found = found == PEOPLE_NONE || found == k ? k : SEVERAL;
+        bool is_exact = index->entries[at].key.spelled == key.spelled;
+        if (!known->items[k].person || (needs_exact && has_accents(key) && !is_exact) ||
+            (round > PEOPLE_BY_EMAIL && are_distinct(&known->items[k], sought)))
+            continue;
+        found = found == PEOPLE_NONE || found == k ? k : SEVERAL;
+        has_exact |= is_exact;
     }
-    return found;
+    return found != SEVERAL && needs_exact && !has_exact ? PEOPLE_NONE : found;
 }
 
 static size_t choose(const struct index *index, const struct list *known,

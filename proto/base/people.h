@@ -22,14 +22,16 @@ struct person {
 
 /* The rounds of matching, in their order. Each round pairs people that are still unpaired. The
  * rounds after PEOPLE_BY_EMAIL never pair people whose ids on one platform, addresses or numbers
- * differ. The last three compare the sought name with the name, address, number and aliases. */
+ * differ. The last three compare the sought name with the name, address, number and aliases.
+ * In the last two, a spelling without accents matches the only spelling with accents; spellings
+ * with different accents or vowel signs never match. */
 enum people_by {
     PEOPLE_BY_ID,
     PEOPLE_BY_EMAIL,   /* unless several people of one list share the address */
     PEOPLE_BY_NUMBER,  /* together with the words of the name */
     PEOPLE_BY_NAME,    /* as spelled, in any case of ASCII; not for a file's name */
     PEOPLE_BY_LOGIN,   /* a single word, exactly */
-    PEOPLE_BY_WORDS,   /* in any order, case and accents: "Silva, Inês" is "ines silva" */
+    PEOPLE_BY_WORDS,   /* in any order and case: "Silva, Inês" is "ines silva" */
     PEOPLE_BY_LETTERS, /* "silvaana" is "Ana Silva"; also tries the sought person's aliases */
     PEOPLE_ROUNDS,
 };
@@ -46,8 +48,15 @@ struct people_match {
 struct people_match *people_match(const struct person *const *known, size_t known_count,
                                   const struct person *const *sought, size_t sought_count);
 
-/* Returns owned: the text without letter case and accents, so "Inês" equals "INES". Text that is
- * not UTF-8 stays as it is. */
+/* Whether two names have the same letters and digits in any case, and the same accents unless one
+ * of them has none. */
+bool people_are_alike(const char *a, const char *b);
+
+/* Returns owned: the text without letter case, in one normal form of Unicode. Text that is not
+ * UTF-8 stays as it is. */
+char *people_spelling(const char *text);
+
+/* The same without accents and vowel signs. The names of different people can then be equal. */
 char *people_fold(const char *text);
 
 /* The same with only the letters and digits. */

@@ -23,6 +23,7 @@ static const char *const asked[][2] = {
     {"O_Brien", "O_Brien"},
     {"emma reis", "Emma Reis"},
     {"INES", "Inês"},
+    {"Inés", NONE "\"Inés\"; did you mean \"Inês\"?"},
     {"Ine\314\202s", "Inês"},
     {"Jose", "submission_10"},
     {"jose", SEVERAL "\"jose\"; did you mean \"José\" or \"Jose\"?"},
