@@ -198,14 +198,30 @@ static const char *numbered_cell(const struct sheet *sheet, size_t column)
     return numbered * 2 > rows ? first : NULL;
 }
 
-/* The same maximum in every row. `arg`: hundredths. */
-static bool is_maximum(const char *text, void *arg)
+/* Returns the maximum, in hundredths, that most of the numbers in a column state; or 0. `odd` gets
+ * the number of students with another cell. */
+static uint32_t usual_maximum(const struct columns *self, const struct sheet *sheet, size_t column,
+                              size_t *odd)
 {
-    uint32_t *maximum = arg, value;
-    if (!mark_read_out_of(text, &value) || (*maximum && *maximum != value))
-        return false;
-    *maximum = value;
-    return true;
+    owned_table counts = {0};
+    uint32_t usual = 0, value;
+    size_t students = 0, numbers = 0, most = 0;
+    for (size_t r = sheet->head + 1; r < sheet->row_count; r++) {
+        if (!columns_is_student(self, sheet, r))
+            continue;
+        students++;
+        if (!mark_read_out_of(sheet_text(sheet, r, column), &value))
+            continue;
+        numbers++;
+        uint32_t *count = table_at(&counts, hash_u64(&value, sizeof value));
+        *count = *count == TABLE_NONE ? 1 : *count + 1;
+        if (*count > most) {
+            most = *count;
+            usual = value;
+        }
+    }
+    *odd = students - most;
+    return 2 * most > numbers ? usual : 0;
 }
 
 static bool is_mark(const char *text, void *arg)
@@ -257,12 +273,14 @@ static size_t find_comments(const struct columns *self, const struct sheet *shee
     return dates != SHEET_NONE && dates + 1 < sheet_columns(sheet) ? dates + 1 : SHEET_NONE;
 }
 
-/* Takes two columns for the marks and their maximum, if the second one fits. */
+/* Takes two columns for the marks and their maximum, if the second one fits in all but `odd_max`
+ * rows. */
 static bool take_maximum(struct columns *self, const struct sheet *sheet, size_t mark,
-                         size_t column)
+                         size_t column, size_t odd_max)
 {
-    uint32_t maximum = 0;
-    if (mark == SHEET_NONE || !holds(self, sheet, column, is_maximum, &maximum))
+    size_t odd;
+    uint32_t maximum = usual_maximum(self, sheet, column, &odd);
+    if (mark == SHEET_NONE || maximum == 0 || odd > odd_max)
         return false;
     self->mark = mark;
     self->maximum = column;
@@ -272,13 +290,16 @@ static bool take_maximum(struct columns *self, const struct sheet *sheet, size_t
 }
 
 /* By the English titles, else from the right, because profile fields on the left may be numbers. */
-static void find_maximum(struct columns *self, const struct sheet *sheet)
+static void find_maximum(struct columns *self, const struct sheet *sheet, bool has_participants)
 {
     if (take_maximum(self, sheet, sheet_find_title(sheet, "Grade"),
-                     sheet_find_title(sheet, "Maximum grade")))
+                     sheet_find_title(sheet, "Maximum grade"), SIZE_MAX))
         return;
+    /* Without titles, one odd cell is only evident among three rows or more. */
+    size_t odd_max = has_participants && sheet->row_count > sheet->head + 3;
     for (size_t c = searched_columns(sheet); c-- > self->id + 2;)
-        if (holds(self, sheet, c - 1, is_mark, NULL) && take_maximum(self, sheet, c - 1, c))
+        if (holds(self, sheet, c - 1, is_mark, NULL) &&
+            take_maximum(self, sheet, c - 1, c, odd_max))
             return;
 }
 
@@ -315,7 +336,7 @@ static int find_moodle(struct columns *self, const struct sheet *sheet, struct e
     if (!id)
         return 0;
     bool is_moodle = words_length(id) >= MOODLE_WORDS_MIN;
-    find_maximum(&found, sheet);
+    find_maximum(&found, sheet, title_is_participant(id));
     if (found.maximum == SHEET_NONE && is_moodle && refuse_scale(&found, sheet, err))
         return err->code;
     if (found.maximum == SHEET_NONE && !title_is_participant(id))
@@ -585,6 +606,24 @@ int columns_find_students(struct columns *out, const struct sheet *sheet, struct
     return 0;
 }
 
+/* Takes the only column with a title such as "Grade", unless the table's maximum is unclear. */
+static void find_titled_mark(struct columns *self, const struct sheet *sheet)
+{
+    size_t found = SHEET_NONE, count = 0, odd, maximum = sheet_find_title(sheet, "Maximum grade");
+    for (size_t c = 0; c < sheet_columns(sheet) && c < TITLES_MAX; c++) {
+        if (title_read(title_of(sheet, c)) == TITLE_MARK) {
+            found = c;
+            count++;
+        }
+    }
+    uint32_t out_of = usual_maximum(self, sheet, maximum, &odd);
+    if (count != 1 || (maximum != SHEET_NONE && out_of == 0))
+        return;
+    self->mark = found;
+    self->maximum = maximum;
+    self->out_of = out_of;
+}
+
 int columns_find(struct columns *out, const struct sheet *sheet, const char *wanted,
                  struct err *err)
 {
@@ -593,6 +632,8 @@ int columns_find(struct columns *out, const struct sheet *sheet, const char *wan
     size_t last = SHEET_NONE, assignments = count_assignments(out, sheet, &last);
     if (assignments == 1)
         out->mark = last;
+    if (assignments == 0 && out->mark == SHEET_NONE && !wanted)
+        find_titled_mark(out, sheet);
     if (wanted && find_wanted(out, sheet, wanted, err))
         return err->code;
     if (out->mark == SHEET_NONE)

@@ -1,10 +1,10 @@
 /* columns: the meaning of the columns and cells of a course's worksheet. Pure.
  *
  * Moodle's worksheet is recognised by its form, in any language: a column of numbers that all have
- * the same words in front, a column with the same maximum in every row and the marks before it, and
+ * the same words in front, a column with the same maximum in its rows and the marks before it, and
  * the comments after the last dates. The gradebooks of Canvas, Blackboard and Brightspace have a
- * column for each assignment, recognised by the end of its title. In any other table the user names
- * the column. */
+ * column for each assignment, recognised by the end of its title. Any other table has one column
+ * with a title such as "Grade", or the user names the column. */
 #ifndef NODE_MARKS_COLUMNS_H
 #define NODE_MARKS_COLUMNS_H
 
@@ -23,7 +23,7 @@ struct columns {
     size_t number; /* the student number */
     size_t group;  /* recognised by its title */
     size_t mark;
-    size_t maximum;  /* Moodle */
+    size_t maximum;  /* some of its cells may differ from `out_of` */
     size_t unlocked; /* Moodle's "Grade can be changed", if it has this title */
     size_t comments;
     uint32_t out_of; /* the maximum mark in hundredths; 0: the table does not say */

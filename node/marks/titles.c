@@ -32,6 +32,7 @@ static const char *const titles[TITLE_UNKNOWN] = {
     [TITLE_NUMBER] = " id number no nr nummer numero ",
     [TITLE_GROUP] = " group team grupo groupe gruppe gruppo groep grupp grupa grup grupe taldea "
                     "группа группы група ομαδα クルーフ 小组 ",
+    [TITLE_MARK] = " grade mark score bewertung nota calificacion voto cijfer ",
 };
 
 /* Moodle's string "defaultteam". */

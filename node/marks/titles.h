@@ -15,6 +15,7 @@ enum title {
     TITLE_STUDENT_NUMBER,
     TITLE_NUMBER, /* of the student, or of the row */
     TITLE_GROUP,
+    TITLE_MARK,
     TITLE_UNKNOWN,
 };
 

@@ -176,6 +176,22 @@ static void warn_of_maximum(const struct filler *self)
     warn(self, buf_str(&text));
 }
 
+static void warn_of_odd_maximum(const struct filler *self, size_t row)
+{
+    const struct columns *columns = self->columns;
+    owned_buf text = BUF_INIT;
+    uint32_t stated;
+    if (columns->maximum == SHEET_NONE ||
+        (mark_read_out_of(sheet_text(self->sheet, row, columns->maximum), &stated) &&
+         stated == columns->out_of))
+        return;
+    buf_puts(&text, "the maximum in the row of ");
+    columns_put_name(columns, self->sheet, row, &text);
+    buf_puts(&text, " differs from the other rows, and is ignored: all marks are out of ");
+    mark_put_whole(self->report->out_of, '.', &text);
+    warn(self, buf_str(&text));
+}
+
 /* ---- the worksheet --------------------------------------------------------------------------- */
 
 void worksheet_fill(struct sheet *sheet, const struct columns *columns,
@@ -202,6 +218,9 @@ void worksheet_fill(struct sheet *sheet, const struct columns *columns,
     warn_of_ids(&self);
     warn_of_names(&self);
     warn_of_maximum(&self);
+    for (size_t r = sheet->head + 1; r < sheet->row_count; r++)
+        if (self.roster.project_of[r] != ROSTER_NONE)
+            warn_of_odd_maximum(&self, r);
     for (size_t r = sheet->head + 1; r < sheet->row_count; r++) {
         if (self.roster.project_of[r] != ROSTER_NONE)
             fill_row(&self, r, self.roster.project_of[r]);

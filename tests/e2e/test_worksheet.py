@@ -86,7 +86,7 @@ def test_students_are_known_by_name_address_or_login(node: Node) -> None:
     answer = post(node, id, table.encode(), "?column=Nota")
     assert answer.body.decode() == table.replace("example;\nCosta", "example;20,00\nCosta").replace(
         "x1@uni.example;", "x1@uni.example;13,33")
-    assert post(node, id, table.encode()).status == 422
+    assert post(node, id, table.replace("Nota", "TP1").encode()).status == 422
 
 
 def test_an_instructors_own_comment_stays(node: Node, id: str) -> None:

@@ -249,6 +249,34 @@ static void a_worksheet_may_have_been_edited(void **unused)
     changes("Student,ID,Section,Lab (7)\nEva,3.0,A,\nEva,30.0,A,{>10.00}\n", pupils + 2, 1, 0);
 }
 
+static void the_only_column_of_grades_needs_no_option(void **unused)
+{
+    (void)unused;
+    struct summary_project ana = project("Ana", "");
+    changes("Name,Email,Grade\nAna,a@x.org,{>10.00}\n", &ana, 1, 0);
+    changes("Name,Grade,Maximum Grade\nAna,{>50.00},100\n", &ana, 1, 0);
+    assert_int_equal(fill("Name,Grade,Score\nAna,,\n", &ana, 1), ERR_UNPROCESSABLE);
+    changes("Name,Grade\nAna,{>10.00}\nRui,absent\n", &ana, 1, 0);
+}
+
+static void an_odd_maximum_is_named_and_ignored(void **unused)
+{
+    (void)unused;
+    static const char *const heads[] = {"Identifier,Full name,Grade,Maximum Grade",
+                                        "ID,Name,Wertung,Bestwertung"};
+    static const char *const cells[] = {"", "100", "#REF!"};
+    struct summary_project ana = project("Ana", "");
+    for (size_t i = 0; i < countof(heads) * countof(cells); i++) {
+        owned_mem char *table = mem_printf(
+            "%s\nParticipant 1,Ana,{>5.00},%s\nParticipant 2,Rui,,10\nParticipant 3,Eva,,10\n",
+            heads[i % 2], cells[i / 2]);
+        changes(table, &ana, 1, 0);
+        assert_true(has_note(WORKSHEET_WARNING, "the maximum in the row of Ana"));
+    }
+    assert_int_equal(fill(HEAD ROW("1", "Ana", "", "") "Participant 2,Rui,,,100,-,\n", &ana, 1),
+                     ERR_UNPROCESSABLE);
+}
+
 static void extra_credit_is_capped(void **unused)
 {
     (void)unused;
@@ -363,6 +391,8 @@ int main(void)
         CASE(different_ids_never_match),
         CASE(existing_marks_are_listed_or_kept),
         CASE(a_worksheet_may_have_been_edited),
+        CASE(the_only_column_of_grades_needs_no_option),
+        CASE(an_odd_maximum_is_named_and_ignored),
         CASE(extra_credit_is_capped),
         CASE(a_moodle_scale_is_refused),
         CASE(comments_follow_an_empty_column_of_dates),
