@@ -168,10 +168,10 @@ int stage_keep_output(struct prepare_work *work, struct err *err)
 {
     struct prepare_output *output = &work->output;
     assert(output->fresh && !output->is_kept);
-    if (rename(output->fresh, output->path) == 0) {
+    if (file_rename_new(output->fresh, output->path) == 0) {
         mem_free_at(&output->fresh);
         units_record(work->host, output->path, output->origin);
-    } else if (errno != EEXIST && errno != ENOTEMPTY) {
+    } else if (errno != EEXIST) {
         return err_set(err, ERR_IO, "keep %s: %m", output->path);
     }
     output->is_kept = true;

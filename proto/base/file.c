@@ -44,6 +44,19 @@ int file_write_all(int fd, const void *bytes, size_t len, struct err *err)
     return 0;
 }
 
+int file_rename_new(const char *from, const char *to)
+{
+    int rc = renameat2(AT_FDCWD, from, AT_FDCWD, to, RENAME_NOREPLACE);
+    if (rc == 0 || (errno != EINVAL && errno != ENOSYS))
+        return rc;
+    /* Some file systems, such as NFS, lack the flag. */
+    if (!file_exists(to) && rename(from, to) == 0)
+        return 0;
+    int failure = errno;
+    errno = file_exists(to) ? EEXIST : failure;
+    return -1;
+}
+
 int file_sync_dir(const char *path, struct err *err)
 {
     owned_fd int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);

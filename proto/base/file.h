@@ -22,6 +22,10 @@ int file_write_all(int fd, const void *bytes, size_t len, struct err *err) ERR_C
 int file_replace(const char *path, const void *bytes, size_t len, mode_t mode,
                  struct err *err) ERR_CHECKED;
 
+/* As rename(), but fails with EEXIST if `to` exists. rename() replaces an empty folder, which
+ * another process may have open. Returns 0, or -1 with errno. */
+int file_rename_new(const char *from, const char *to);
+
 /* Syncs a folder, so that names made in it last. */
 int file_sync_dir(const char *path, struct err *err) ERR_CHECKED;
 

@@ -166,11 +166,11 @@ static int write_tree(struct task *self, struct err *err)
 /* Another helper may have been quicker with the same tree: then there is nothing left to do. */
 static int publish(struct task *self, struct err *err)
 {
-    if (rename(self->temporary, self->out_dir) == 0) {
+    if (file_rename_new(self->temporary, self->out_dir) == 0) {
         self->made = false;
         return 0;
     }
-    if (errno == ENOTEMPTY || errno == EEXIST)
+    if (errno == EEXIST)
         return 0;
     return err_set(err, ERR_IO, "name %s: %m", self->out_dir);
 }
