@@ -20,20 +20,11 @@
 
 #include <cmocka.h>
 
-/* As in lockin.c: under a sanitizer there is no lock. */
-#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-#define SANITIZED 1
-#else
-#define SANITIZED 0
-#endif
-
 #define ABI_NET 4
 
 static long abi(void)
 {
-    return SANITIZED
-               ? 0
-               : syscall(SYS_landlock_create_ruleset, NULL, 0, LANDLOCK_CREATE_RULESET_VERSION);
+    return syscall(SYS_landlock_create_ruleset, NULL, 0, LANDLOCK_CREATE_RULESET_VERSION);
 }
 
 static uint16_t listen_somewhere(int *fd)
@@ -104,7 +95,7 @@ static void only_what_was_named_is_reached(void **unused)
     owned_fd int one = -1;
     owned_fd int two = -1;
     if (abi() < ABI_NET) {
-        print_message("skipped: no Landlock for networks here, or built with a sanitizer\n");
+        print_message("skipped: no Landlock for networks here\n");
         skip();
     }
     assert_non_null(mkdtemp(own));
@@ -126,8 +117,29 @@ static void only_what_was_named_is_reached(void **unused)
     assert_int_equal(without.own, 0);
 }
 
+static void a_helper_sees_no_file_but_its_own(void **unused)
+{
+    (void)unused;
+    char own[] = "/tmp/lockin-XXXXXX";
+    owned_fd int listener = -1;
+    if (abi() < 1) {
+        print_message("skipped: this kernel has no Landlock\n");
+        skip();
+    }
+    assert_non_null(mkdtemp(own));
+    uint16_t port = listen_somewhere(&listener);
+    struct reach reach = try_with(own, port, port, false);
+    owned_mem char *file = mem_printf("%s/file", own);
+    unlink(file);
+    rmdir(own);
+    assert_int_equal(reach.secret, EACCES);
+    assert_int_equal(reach.elsewhere, EACCES);
+    assert_int_equal(reach.own, 0);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(only_what_was_named_is_reached)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(only_what_was_named_is_reached),
+                                       cmocka_unit_test(a_helper_sees_no_file_but_its_own)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
