@@ -336,9 +336,12 @@ static int send_tests(struct call *self, const char *path, const char *tests, js
     if (options->is_dry_run)
         return 0;
     putchar('\n');
+    /* The notes on replaced tests include the remarks of their check. */
+    bool has_shown_remarks =
+        *path != '\0' && json_array_size(json_object_get(self->assignment, "notes")) > 0;
     self->code = check_follow(
         self->http, json_in_str(json_object_get(self->assignment, "tests"), "evaluation", ""),
-        &options->shared);
+        &options->shared, has_shown_remarks);
     return 0;
 }
 

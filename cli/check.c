@@ -93,13 +93,16 @@ static int show(struct http_client *http, const struct result *result, bool is_j
     return controls_exit_code(report);
 }
 
-int check_follow(struct http_client *http, const char *id, const struct verb_shared *shared)
+int check_follow(struct http_client *http, const char *id, const struct verb_shared *shared,
+                 bool has_shown_remarks)
 {
     owned_result result = {0};
     const struct follow_options follow = {
         .id = id, .timeout_ms = shared->timeout_ms, .is_accepted = true, .json = true};
     int code = follow_wait(http, &follow, &result);
-    return code == CLI_PASSED ? show(http, &result, shared->json) : code;
+    struct result shown = result; /* borrows */
+    shown.remarks.count = has_shown_remarks ? 0 : result.remarks.count;
+    return code == CLI_PASSED ? show(http, &shown, shared->json) : code;
 }
 
 static int check(struct http_client *http, const struct client_upload *upload,
@@ -112,7 +115,7 @@ static int check(struct http_client *http, const struct client_upload *upload,
         int code = verb_fail(&err);
         return err.code == ERR_BUSY ? CLI_TIME : code;
     }
-    int code = check_follow(http, id, shared);
+    int code = check_follow(http, id, shared, false);
     if (client_delete(http, id, true, &err) == NULL)
         (void)fprintf(stderr, "testmesh: the check stays in the list as evaluation %s: %s\n", id,
                       err.text);

@@ -9,7 +9,8 @@ void check_put_options(uint64_t test_timeout_ms, int64_t scale, const char *pyth
                        bool trusts_tests, struct buf *out);
 
 /* Waits for the control runs of an evaluation that the node has accepted, and prints their report.
- * Returns the exit code of `testmesh check`. */
-int check_follow(struct http_client *http, const char *id, const struct verb_shared *shared);
+ * Returns the exit code of `testmesh check`. `has_shown_remarks`: the caller has printed them. */
+int check_follow(struct http_client *http, const char *id, const struct verb_shared *shared,
+                 bool has_shown_remarks);
 
 #endif

@@ -42,8 +42,11 @@ json_t *client_ask_json(struct http_client *http, const struct http_request *req
                         struct err *err)
 {
     owned_answer answer = {0};
-    if (http_expect(http, request, &answer, err) != 0)
+    if (http_expect(http, request, &answer, err) != 0) {
+        owned_json *problem = json_in_parse(buf_str(&answer.body), answer.body.len, NULL);
+        client_warn_notes(problem); /* of a request that has partly succeeded */
         return NULL;
+    }
     client_note_missing(&answer);
     json_t *value = json_in_parse(buf_str(&answer.body), answer.body.len, err);
     if (value == NULL)

@@ -45,6 +45,7 @@ struct repro {
     const char *folder;
     char python[16];         /* "3.11"; "": not known */
     const char *own_plugins; /* the value of that key; NULL if the module's rules lack it */
+    bool keeps_own_tests;
     const struct cli_parts *parts;
 };
 
@@ -108,6 +109,7 @@ static int find_module(struct repro *self, bool *is_given, struct err *err)
                                             is_found ? json_object_iter_key(found) : self->project);
     const json_t *module = json_object_get(modules, self->module);
     *is_given = json_in_bool(module, "given", false);
+    self->keeps_own_tests = json_in_bool(document, "keeps_own_tests", false);
     if (*is_given && json_in_int(document, "marking_rules", 0) > 0)
         self->own_plugins = json_in_bool(document, "own_plugins", false) ? "yes" : "no";
     if (modules == NULL)
@@ -136,8 +138,8 @@ static int put_sources(const struct repro *self, bool is_given, struct err *err)
     owned_buf above = BUF_INIT;
     if (fetch(self, sources, false, &below, err) != 0 || fetch(self, tests, true, &above, err) != 0)
         return err->code;
-    return unpack_bundle(folder, &below, above.len > 0 ? &above : NULL, is_given,
-                         self->own_plugins != NULL, err);
+    return unpack_bundle(folder, &below, above.len > 0 ? &above : NULL,
+                         is_given && !self->keeps_own_tests, self->own_plugins != NULL, err);
 }
 
 /* The list begins with "# Python 3.11.2". */

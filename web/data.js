@@ -5,7 +5,8 @@ import { logIn } from './account.js';
 /** A problem document. */
 export class Refusal extends Error {
   constructor(status, problem) {
-    super(problem.detail ?? problem.title ?? `The node responded with ${status}.`);
+    const detail = problem.detail ?? problem.title ?? `The node responded with ${status}.`;
+    super(problem.notes?.length ? `${detail}. ${problem.notes.join(' ')}` : detail);
     this.status = status;
     this.code = problem.code;
     this.hint = problem.hint;

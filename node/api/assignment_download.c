@@ -14,6 +14,38 @@
 #include <assert.h>
 #include <string.h>
 
+static bool has_new_attempt(const struct assignment_request *self, uint64_t student)
+{
+    for (size_t i = 0; i < hand_ins_count(&self->batch); i++)
+        if (self->downloaded[i].student == student && hand_ins_is_accepted(&self->batch, i))
+            return true;
+    return false;
+}
+
+/* Names each added attempt. The changes and notes of the refused ones are left out. */
+static void refuse_rest(struct assignment_request *self, const struct err *err)
+{
+    __attribute__((cleanup(opt_list_fini))) struct opt_list notes = {0};
+    const struct opt_list *planned = &self->edits.notes;
+    owned_mem bool *is_void = mem_new_array(planned->count + 1, sizeof *is_void);
+    for (size_t i = 0; i < hand_ins_count(&self->batch); i++) {
+        const struct downloaded *attempt = &self->downloaded[i];
+        if (hand_ins_is_accepted(&self->batch, i)) {
+            owned_mem char *note = mem_printf("%s was added.", attempt->name);
+            opt_list_add(&notes, note);
+            continue;
+        }
+        for (size_t n = attempt->first_note; n < attempt->end_note; n++)
+            is_void[n] = true;
+        if (!has_new_attempt(self, attempt->student))
+            impact_drop(&self->changes, attempt->student);
+    }
+    for (size_t n = 0; n < planned->count; n++)
+        if (!is_void[n])
+            opt_list_add(&notes, planned->items[n]);
+    assignment_request_refuse_rest(self, err, &notes);
+}
+
 static void on_added(void *arg)
 {
     struct assignment_request *self = arg;
@@ -25,7 +57,7 @@ static void on_added(void *arg)
     err_refuse(&err, ERR_UNAVAILABLE, "unavailable",
                "%zu of %zu submissions were not added; send the download again: %.300s",
                self->batch.refused, hand_ins_count(&self->batch), self->batch.why.text);
-    assignment_request_refuse(self, &err);
+    refuse_rest(self, &err);
 }
 
 /* A project that fits no student gets a student of its own. */
@@ -156,6 +188,15 @@ static void note_added(struct edits *edits, const struct pairing *pair,
                 project->name, row->counted->number, row->student->label));
 }
 
+static const char *bundle_path(const struct intake_result *sent, const struct hash *bundle)
+{
+    for (size_t i = 0; i < sent->project_count; i++)
+        if (sent->projects[i].path &&
+            memcmp(&sent->projects[i].bundle, bundle, sizeof *bundle) == 0)
+            return sent->projects[i].path;
+    return NULL;
+}
+
 /* The time identifies an attempt, so it differs for each project. */
 static void draft_attempts(struct assignment_request *self)
 {
@@ -164,6 +205,7 @@ static void draft_attempts(struct assignment_request *self)
     bool is_readable = assignment_request_forecast(self, &enrolled);
     assert(is_readable); /* the edits only add students */
     pair(&paired, &enrolled.ledger, self->download);
+    self->downloaded = mem_new_array(paired.count + 1, sizeof *self->downloaded);
     uint64_t first_ms = clock_wall_ms() - paired.project_count;
     for (const struct pairing *at = paired.pairs; at < paired.pairs + paired.count; at++) {
         const struct doc_project *project = &paired.projects[at->project];
@@ -174,12 +216,15 @@ static void draft_attempts(struct assignment_request *self)
             edits_note(&self->edits, mem_printf("%s was not added: %s", project->name, why));
             continue;
         }
+        size_t first_note = self->edits.notes.count;
         note_added(&self->edits, at, project, row, &paired.ledger->assignment->settings);
+        self->downloaded[hand_ins_count(&self->batch)] = (struct downloaded){
+            project->name, row->student->id, first_note, self->edits.notes.count};
         graft_draft(paired.ledger->assignment, row->student,
                     ledger_next_place(paired.ledger, row, first_ms + at->project,
                                       self->edits.older != NULL),
                     project, NULL, &draft);
-        hand_ins_add(&self->batch, &draft, 0);
+        hand_ins_add(&self->batch, &draft, 0, bundle_path(self->download, &project->bundle));
     }
 }
 

@@ -95,6 +95,7 @@ static void fini(struct pending *pending)
     if (self->job)
         submit_job_free(self->job);
     hand_ins_fini(&self->batch);
+    free(self->downloaded);
     edits_fini(&self->edits);
     impact_fini(&self->changes);
     if (self->texts[TEXT_TOKEN].capacity > 0)
@@ -136,6 +137,25 @@ void assignment_request_refuse(struct assignment_request *self, const struct err
     struct http_exchange *x = pending_end(&self->pending).x;
     if (x)
         http_reply_problem(x, &why);
+}
+
+void assignment_request_refuse_rest(struct assignment_request *self, const struct err *err,
+                                    const struct opt_list *notes)
+{
+    owned_buf text = BUF_INIT;
+    struct json_out out;
+    json_out_init(&out, &text);
+    json_out_open_object(&out);
+    struct http_exchange *x = self->pending.request.x;
+    problem_put(&out, err, x ? http_path(x) : NULL);
+    impact_put(&self->changes, notes, &out);
+    json_out_close_object(&out);
+    int status = problem_status(err);
+    x = pending_end(&self->pending).x;
+    if (!x)
+        return;
+    http_set_header(x, "Retry-After", "5");
+    http_reply_take(x, status, PROBLEM_TYPE, &text);
 }
 
 void assignment_request_respond(struct assignment_request *self, int status, struct buf *text)

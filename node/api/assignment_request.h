@@ -25,6 +25,11 @@ struct assignment_request {
     struct hand_ins batch;
     uint64_t student;
     const struct intake_result *download; /* borrowed from the job */
+    struct downloaded {
+        const char *name; /* borrowed from `download` */
+        uint64_t student;
+        size_t first_note, end_note; /* of `edits`: the notes about this attempt */
+    } * downloaded;                  /* owned; for each run of `batch` */
 
     /* of a form */
     struct submit_job *job;
@@ -61,6 +66,10 @@ struct assignment_request *assignment_request_new(const struct request *request,
 const struct doc *assignment_request_doc(const struct assignment_request *self);
 
 void assignment_request_refuse(struct assignment_request *self_owned, const struct err *err);
+
+/* For an edit that has partly succeeded: the problem also has the changes, and these notes. */
+void assignment_request_refuse_rest(struct assignment_request *self_owned, const struct err *err,
+                                    const struct opt_list *notes);
 
 /* Responds with JSON, and leaves `text` empty. */
 void assignment_request_respond(struct assignment_request *self_owned, int status,

@@ -208,13 +208,29 @@ void impact_put(const struct impact *self, const struct opt_list *notes, struct 
     json_out_close_array(out);
 }
 
+static void change_fini(struct impact_change *change)
+{
+    free(change->name);
+    free(change->project);
+    free(change->reason);
+}
+
+void impact_drop(struct impact *self, uint64_t student)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < self->count; i++) {
+        if (self->items[i].student == student)
+            change_fini(&self->items[i]);
+        else
+            self->items[kept++] = self->items[i];
+    }
+    self->count = kept;
+}
+
 void impact_fini(struct impact *self)
 {
-    for (size_t i = 0; i < self->count; i++) {
-        free(self->items[i].name);
-        free(self->items[i].project);
-        free(self->items[i].reason);
-    }
+    for (size_t i = 0; i < self->count; i++)
+        change_fini(&self->items[i]);
     free(self->items);
     opt_list_fini(&self->notes);
     *self = (struct impact){0};

@@ -50,6 +50,9 @@ struct impact_side {
  * moves to a link with another mark is added under that link, with the person's own name. */
 void impact_find(struct impact *self, struct impact_side before, struct impact_side after);
 
+/* Removes the changes of a student for whom the edit has failed. */
+void impact_drop(struct impact *self, uint64_t student);
+
 /* Writes the fields "changes" and "notes" of an open object. The edit's own `notes` come first. */
 void impact_put(const struct impact *self, const struct opt_list *notes, struct json_out *out);
 

@@ -48,28 +48,33 @@ static void write_fields(struct json_out *json, const struct problem_field *fiel
     json_out_close_array(json);
 }
 
-void problem_write(struct buf *out, const struct err *err, const char *instance,
-                   const struct problem_field *fields, size_t field_count)
+void problem_put(struct json_out *json, const struct err *err, const char *instance)
 {
     const struct problem *row = problem_of(err);
     const char *detail = err->text[0] || !row ? err->text : row->title;
-    struct json_out json;
     owned_buf type = BUF_INIT;
     buf_printf(&type, "/problems/%s", err_name(err));
+    json_out_key_str(json, "type", buf_str(&type));
+    json_out_key_str(json, "title", row ? row->title : err_name(err));
+    json_out_key_int(json, "status", problem_status(err));
+    json_out_key_str(json, "detail", detail);
+    if (instance)
+        json_out_key_str(json, "instance", instance);
+    json_out_key_str(json, "code", err_name(err));
+    if (row && row->hint)
+        json_out_key_str(json, "hint", row->hint);
+    json_out_key_str(json, "error", detail);
+}
+
+void problem_write(struct buf *out, const struct err *err, const char *instance,
+                   const struct problem_field *fields, size_t field_count)
+{
+    struct json_out json;
     json_out_init(&json, out);
     json_out_open_object(&json);
-    json_out_key_str(&json, "type", buf_str(&type));
-    json_out_key_str(&json, "title", row ? row->title : err_name(err));
-    json_out_key_int(&json, "status", problem_status(err));
-    json_out_key_str(&json, "detail", detail);
-    if (instance)
-        json_out_key_str(&json, "instance", instance);
-    json_out_key_str(&json, "code", err_name(err));
-    if (row && row->hint)
-        json_out_key_str(&json, "hint", row->hint);
+    problem_put(&json, err, instance);
     if (field_count > 0)
         write_fields(&json, fields, field_count);
-    json_out_key_str(&json, "error", detail);
     json_out_close_object(&json);
 }
 

@@ -43,6 +43,10 @@ int problem_status(const struct err *err);
 void problem_write(struct buf *out, const struct err *err, const char *instance,
                    const struct problem_field *fields, size_t field_count);
 
+/* Writes the fields of that document, except `errors`, into an open object. */
+struct json_out;
+void problem_put(struct json_out *json, const struct err *err, const char *instance);
+
 /* Appends an HTML page about a row, for people who open its type. */
 void problem_page(struct buf *out, const struct problem *row);
 

@@ -47,7 +47,8 @@ void doubts_check_class(struct doubts *self);
 /* doubts_files.c: the instructor's files that replace submitted ones. */
 void doubts_check_files(struct doubts *self);
 
-/* doubts_runs.c: complete runs that are not complete, or disagree with their second runs. */
+/* doubts_runs.c: complete runs that are not complete, second runs that disagree or are lost, and
+ * submitted files that could not be imported. */
 void doubts_check_runs(struct doubts *self);
 
 /* doubts_lines.c: rows of testmesh.ini that name no function. */

@@ -1,7 +1,12 @@
-/* Warnings about complete runs (node/doc/doc_runs.h). */
+/* Warnings about how the tests ran: complete runs (node/doc/doc_runs.h), and imports. */
 #include "node/doc/doc_runs.h"
 #include "node/score/doubts.h"
 #include "proto/base/mem.h"
+
+#include <string.h>
+
+/* In a note of runner/harness/standard_names.py, behind the files. */
+#define NOT_IMPORTED ": not imported, because "
 
 #define NAMES_MAX 5 /* of tests, and of projects, in one warning */
 
@@ -22,6 +27,14 @@ static char *end_names(struct names *self)
     if (self->count > NAMES_MAX)
         buf_printf(&self->text, " and %zu more", self->count - NAMES_MAX);
     return buf_steal(&self->text);
+}
+
+static const char *name_of(const struct summary *summary, uint32_t p)
+{
+    const struct summary_project *project = &summary->projects[p];
+    if (p >= summary->project_count)
+        return "the solution";
+    return project->student.name ? project->student.name : project->name;
 }
 
 /* Both runs usually list the same functions, so the search begins at the same place. */
@@ -85,13 +98,63 @@ static void check_agreement(struct doubts *self)
             project == summary_control(summary, DOC_CONTROL_EMPTY))
             continue;
         uint32_t index = doc_given_index(grading, module->path);
-        const char *name = project->student.name ? project->student.name : project->name;
         if (compare_runs(self->weights, module, index, differs))
-            add_name(&projects[index], module->p < summary->project_count ? name : "the solution");
+            add_name(&projects[index], name_of(summary, module->p));
     }
     for (size_t index = 0; index < grading->module_count; index++)
         if (projects[index].count > 0)
             warn_of_module(self, index, differs, &projects[index]);
+}
+
+static void check_lost_seconds(struct doubts *self)
+{
+    const struct summary *summary = self->summary;
+    const struct doc_grading *grading = self->weights->grading;
+    owned_mem struct names *projects = mem_new_array(grading->module_count, sizeof *projects);
+    for (size_t i = 0; i < summary->module_count; i++) {
+        const struct summary_module *module = &summary->modules[i], *second = module->second;
+        if (second && second->phase == SUMMARY_FINISHED && summary_has_given_result(module) &&
+            !summary_has_given_result(second))
+            add_name(&projects[doc_given_index(grading, module->path)],
+                     name_of(summary, module->p));
+    }
+    for (size_t index = 0; index < grading->module_count; index++) {
+        if (projects[index].count == 0)
+            continue;
+        owned_mem char *whose = end_names(&projects[index]);
+        doubts_warn(
+            self, "second-run-lost", grading->modules[index],
+            mem_printf("The run of %s without the hidden tests was lost or cancelled for %s. The "
+                       "marks are complete, but these students get no messages for its tests.",
+                       grading->modules[index], whose));
+    }
+}
+
+static void check_imports(struct doubts *self)
+{
+    const struct summary *summary = self->summary;
+    struct names files = {0};
+    uint32_t named = UINT32_MAX; /* the last project */
+    for (size_t i = 0; i < summary->module_count + summary->control_module_count; i++) {
+        const struct summary_module *module = &summary->modules[i];
+        const char *notes = module->rec ? module->rec->notes : NULL;
+        const char *end = notes ? strstr(notes, NOT_IMPORTED) : NULL;
+        if (!end || module->p == named)
+            continue;
+        const char *line = memrchr(notes, '\n', (size_t)(end - notes));
+        line = line ? line + 1 : notes;
+        owned_mem char *file =
+            mem_printf("%.*s of %s", (int)(end - line), line, name_of(summary, module->p));
+        add_name(&files, file);
+        named = module->p;
+    }
+    if (files.count == 0)
+        return;
+    owned_mem char *which = end_names(&files);
+    doubts_warn(self, "not-imported", "",
+                mem_printf("The tests got a module of Python's standard library instead of %s. The "
+                           "notes of these projects say why.",
+                           which));
 }
 
 /* Otherwise a deselected test is one that the tests themselves leave out, as load_tests() may. */
@@ -125,9 +188,11 @@ static bool has_partial_run(const struct doubts *self, const struct summary_proj
 void doubts_check_runs(struct doubts *self)
 {
     const struct summary *summary = self->summary;
+    check_imports(self);
     if (!self->weights->grading->runs)
         return;
     check_agreement(self);
+    check_lost_seconds(self);
     for (size_t p = 0; p < summary->project_count + summary->control_count; p++) {
         if (!has_partial_run(self, &summary->projects[p]))
             continue;

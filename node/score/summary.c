@@ -441,6 +441,18 @@ static bool was_planned(const struct doc *doc, uint32_t p)
                     plan->setup.outcome == OUTCOME_SETUP_FAILED);
 }
 
+/* The modules then run, or wait for a slot. */
+static bool is_prepared(const struct doc *doc)
+{
+    for (uint32_t p = 0; p < doc->req->project_count; p++) {
+        struct doc_project project;
+        doc_project(doc, p, &project);
+        if (!project.failure && !doc_plan(doc, p))
+            return false;
+    }
+    return true;
+}
+
 enum summary_status summary_status_of(const struct doc *doc)
 {
     if (!doc_is_final(doc)) {
@@ -448,7 +460,7 @@ enum summary_status summary_status_of(const struct doc *doc)
             return SUMMARY_RUNNING;
         for (uint32_t p = 0; p < doc->plan_room; p++)
             if (doc->plans[p])
-                return SUMMARY_PREPARING;
+                return doc->req && is_prepared(doc) ? SUMMARY_RUNNING : SUMMARY_PREPARING;
         for (uint32_t p = 0; doc->req && p < doc->req->project_count; p++)
             if (doc_is_uncloned(doc, p))
                 return SUMMARY_PREPARING;

@@ -5,10 +5,12 @@
 
 #include <assert.h>
 
-void hand_ins_add(struct hand_ins *self, struct delta *draft_owned, uint64_t files)
+void hand_ins_add(struct hand_ins *self, struct delta *draft_owned, uint64_t files,
+                  const char *bundle)
 {
     self->items = mem_grow(self->items, &self->capacity, self->count + 1, sizeof *self->items);
-    self->items[self->count++] = (struct hand_in_item){.draft = *draft_owned, .files = files};
+    self->items[self->count++] =
+        (struct hand_in_item){.draft = *draft_owned, .files = files, .bundle = bundle};
     *draft_owned = (struct delta){0};
 }
 
@@ -42,7 +44,9 @@ static void fill(struct hand_ins *self);
 static void on_done(void *arg, const struct submit *submit)
 {
     struct hand_in_slot *slot = arg;
-    if (submit->outcome.kind == SUBMIT_ACCEPTED)
+    struct hand_in_item *item = &slot->batch->items[slot->item];
+    item->is_accepted = submit->outcome.kind == SUBMIT_ACCEPTED;
+    if (item->is_accepted)
         classes_notice(slot->batch->backend, submit->outcome.id);
     else
         note_refusal(slot->batch, &submit->outcome.err);
@@ -51,14 +55,24 @@ static void on_done(void *arg, const struct submit *submit)
         fill(slot->batch);
 }
 
+/* The store consumes the path, and equal submissions share one file. */
+static int link_bundle(struct submit_job *job, const char *bundle, struct err *err)
+{
+    struct submit_input *input = submit_job_input(job);
+    input->draft_bundle = submit_job_archive_path(job, SUBMIT_PROJECTS);
+    return link(bundle, input->draft_bundle) ? submit_job_disk_error(err) : 0;
+}
+
 /* All runs of an assignment's batches share one turn, so students who hand in do not wait. */
 static void submit_next(struct hand_ins *self, struct hand_in_slot *slot)
 {
     struct err err = ERR_INIT;
-    struct hand_in_item *item = &self->items[self->next++];
-    *slot = (struct hand_in_slot){.batch = self};
+    struct hand_in_item *item = &self->items[self->next];
+    *slot = (struct hand_in_slot){.batch = self, .item = self->next++};
     if (backend_check_ready(self->backend, &err) == 0)
         slot->job = submit_job_new(self->backend, &err);
+    if (slot->job && item->bundle && link_bundle(slot->job, item->bundle, &err))
+        submit_job_free(steal_ptr(&slot->job));
     if (!slot->job) {
         note_refusal(self, &err);
         return;

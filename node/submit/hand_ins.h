@@ -1,4 +1,4 @@
-/* hand_ins: submits many runs of attempts whose files are stored already, a few at a time. */
+/* hand_ins: submits many runs of attempts whose files are bundles already, a few at a time. */
 #ifndef NODE_SUBMIT_HAND_INS_H
 #define NODE_SUBMIT_HAND_INS_H
 
@@ -21,19 +21,30 @@ struct hand_ins {
     struct hand_in_item {
         struct delta draft;
         uint64_t files;
+        const char *bundle;
+        bool is_accepted;
     } * items;
     size_t count, capacity, next;
     struct hand_in_slot {
         struct hand_ins *batch;
+        size_t item;
         struct submit_job *job; /* or NULL */
     } slots[HAND_INS_AT_ONCE];
     bool is_filling;
 };
 
-/* Takes a draft of graft_draft(). `files` is an evaluation that has its files, or 0. */
-void hand_ins_add(struct hand_ins *self, struct delta *draft_owned, uint64_t files);
+/* Takes a draft of graft_draft(). `files` is an evaluation that has its files. Otherwise it is 0,
+ * and `bundle` is their path in the store's temporary folder, borrowed until `done`. Each run
+ * stores its own bundle, so the store gets none that no document names. */
+void hand_ins_add(struct hand_ins *self, struct delta *draft_owned, uint64_t files,
+                  const char *bundle);
 
 static inline size_t hand_ins_count(const struct hand_ins *self) { return self->count; }
+
+static inline bool hand_ins_is_accepted(const struct hand_ins *self, size_t index)
+{
+    return self->items[index].is_accepted;
+}
 
 /* Before the start: the state that the run of a draft will have at first. */
 struct marking hand_ins_marking(const struct hand_ins *self, size_t index);

@@ -23,5 +23,6 @@ void submit_input_fini(struct submit_input *self)
     stress_request_fini(&self->search);
     rerun_request_fini(&self->rerun);
     delta_fini(&self->draft);
+    free(self->draft_bundle);
     *self = (struct submit_input){0};
 }

@@ -19,7 +19,7 @@ enum submit_kind {
     SUBMIT_CHECK,    /* only the control runs of an instructor's tests */
     SUBMIT_PREVIEW,  /* an archive of which nothing is stored or run */
     SUBMIT_HAND_IN,  /* one run of an attempt: an archive, a repository, or the draft's files */
-    SUBMIT_DOWNLOAD, /* an archive of a class whose bundles are stored, and nothing else */
+    SUBMIT_DOWNLOAD, /* an archive of a class that is only unpacked; see `draft_bundle` */
     SUBMIT_KINDS
 };
 
@@ -56,6 +56,7 @@ struct submit_input {
     uint64_t seed;          /* of these tests; 0: a new one */
     enum doc_marking rules; /* with `seed`: of the tests that these replace */
     struct delta draft;     /* SUBMIT_HAND_IN: of graft_draft() */
+    char *draft_bundle;     /* likewise: the path of the draft's bundle if it is not stored yet */
     struct err refusal; /* likewise: ends it unless it repeats an accepted request; or ERR_NONE */
 };
 

@@ -66,7 +66,7 @@ static void add_run(struct remarker *self, const struct ledger *ledger,
     graft_draft(ledger->assignment, row->student,
                 (struct ledger_place){earlier->of.at_ms, earlier->of.order_ms}, &files, doc->req,
                 &draft);
-    hand_ins_add(&self->batch, &draft, earlier->id);
+    hand_ins_add(&self->batch, &draft, earlier->id, NULL);
 }
 
 /* Attempts that count go first. A random start keeps runs that are always refused from blocking

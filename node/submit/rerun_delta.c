@@ -7,6 +7,7 @@
 #include "node/score/parts.h"
 #include "node/submit/rerun_match.h"
 #include "node/submit/rerun_request.h"
+#include "node/submit/submit_options.h"
 #include "node/submit/submit_run.h"
 #include "proto/base/mem.h"
 #include "runner/intake/layout.h"
@@ -15,6 +16,7 @@
 
 #define NOBODY        ((struct ballot){.epoch = 1}) /* what was kept is no leader's work */
 #define VERSIONS_LOST "the earlier versions of its packages could not be kept, and are chosen again"
+#define NO_EFFECT     " has no effect: a rerun keeps the earlier value; upload again to change it"
 
 /* One project of the new evaluation. */
 struct entry {
@@ -270,7 +272,7 @@ static bool is_replaced(const struct rerun *self, const char *folder)
 /* Rows without a path are about an upload as a whole, which is gone. */
 static bool is_outdated(const struct rerun *self, const struct doc_ignored *row)
 {
-    if (strcmp(row->why, VERSIONS_LOST) == 0)
+    if (strcmp(row->why, VERSIONS_LOST) == 0 || strstr(row->why, NO_EFFECT))
         return true;
     if (self->sent->project_count == 0)
         return false;
@@ -318,6 +320,25 @@ static void say_what_came(const struct rerun *self, struct rows *to)
         entry->told = describe_sent(self, entry);
         add_row(to, entry->project.name, entry->told);
     }
+}
+
+static void say_what_is_ignored(const struct rerun *self, struct rows *to)
+{
+    static const struct doc_grading none;
+    const struct submit_options *asked = self->request->asked;
+    const struct doc_grading *kept =
+        self->earlier->req->grading ? self->earlier->req->grading : &none;
+    enum submit_own own_tests = kept->counts_own  ? SUBMIT_OWN_COUNT
+                                : kept->keeps_own ? SUBMIT_OWN_KEEP
+                                                  : SUBMIT_OWN_SKIP;
+    if (!asked)
+        return;
+    if (asked->scale && asked->scale != (kept->scale ? kept->scale : DOC_SCALE_DEFAULT))
+        add_row(to, "", "the option scale" NO_EFFECT);
+    if (asked->own_tests != SUBMIT_OWN_UNSAID && asked->own_tests != own_tests)
+        add_row(to, "", "the option own_tests" NO_EFFECT);
+    if (asked->test_timeout_s && asked->test_timeout_s * 1000 != kept->test_timeout_ms)
+        add_row(to, "", "the option test_timeout_s" NO_EFFECT);
 }
 
 /* ---- all of it ------------------------------------------------------------------------------- */
@@ -392,6 +413,7 @@ static void build(const struct rerun *self, struct delta *out)
     struct rows told = {.list = remarks};
     struct delta delta = {.id = self->earlier->id, .plans = plans, .res = recs};
     size_t total = self->count;
+    say_what_is_ignored(self, &told);
     for (size_t p = doc_student_count(before); p < before->project_count; p++)
         self->entries[total++] =
             (struct entry){.project = before->projects[p], .earlier = (int64_t)p};
@@ -420,7 +442,8 @@ static void build(const struct rerun *self, struct delta *out)
     __attribute__((cleanup(kept_weights_fini))) struct kept_weights weights;
     bool keeps_results = delta.res_count > 0 && recs[0].p < self->count;
     req.grading = kept_weights_init(&weights, self->earlier, keeps_results);
-    if (self->request->trusts_tests && doc_has_real_runners(req.grading))
+    const struct submit_options *asked = self->request->asked;
+    if (asked && asked->trusts_tests && doc_has_real_runners(req.grading))
         weights.grading.trusts_tests = true;
     req.ignored = ignored;
     req.ignored_count = left_out.count;

@@ -12,6 +12,8 @@
 #include "node/doc/doc.h"
 #include "node/submit/rerun_kept.h"
 
+struct submit_options;
+
 struct rerun_request {
     bool is_failed; /* only modules that did not pass */
     char **projects;
@@ -20,8 +22,8 @@ struct rerun_request {
     bool has_changes;     /* the files that are sent are those that changed of the only project */
     char **removed;       /* paths of it that are gone */
     size_t removed_count;
-    char *options;     /* JSON of submit_options.h, in the place of the earlier ones; or NULL */
-    bool trusts_tests; /* of these options; the caller sets it */
+    char *options; /* JSON of submit_options.h, in the place of the earlier ones; or NULL */
+    const struct submit_options *asked; /* these options as read; the caller lends it, or NULL */
     /* Not of the JSON: the root of the only project that was sent, in its upload. Borrowed; or
      * NULL. */
     const char *folder;

@@ -113,6 +113,9 @@ static int store(struct submit *self, const struct submit_facts *facts, struct s
             mem_resize(self->bundles, count + results[i]->project_count + 1, sizeof *self->bundles);
         count += add_bundles(self->bundles + count, results[i]);
     }
+    if (self->input.draft_bundle)
+        self->bundles[count++] = (struct submit_bundle){
+            .hash = self->input.draft.req->projects[0].bundle, .path = self->input.draft_bundle};
     self->secret = (struct secret){.host = token ? self->token_url.host : none,
                                    .port = self->token_url.port,
                                    .token = token ? token : none,

@@ -46,7 +46,7 @@ static int ask_earlier(struct submit *self, const struct submit_facts *facts,
 {
     (void)facts;
     (void)err;
-    self->input.rerun.trusts_tests = self->input.options.trusts_tests;
+    self->input.rerun.asked = &self->input.options;
     /* Only the unpacking and the reading of logs need the first answer. */
     if (*self->stage == &stage_find_earlier || self->input.has_archive[SUBMIT_PROJECTS] ||
         !self->input.rerun.options)
@@ -227,7 +227,8 @@ static bool was_sent(const struct submit *self, const struct hash *bundle)
         if (sent->projects[i].path &&
             memcmp(&sent->projects[i].bundle, bundle, sizeof *bundle) == 0)
             return true;
-    return false;
+    return self->input.draft_bundle &&
+           memcmp(&self->input.draft.req->projects[0].bundle, bundle, sizeof *bundle) == 0;
 }
 
 static int fetch_kept(struct submit *self, const struct submit_facts *facts,

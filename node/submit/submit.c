@@ -26,7 +26,7 @@ static const struct submit_stage *const kinds[SUBMIT_KINDS][STAGES_MAX] = {
                       &stage_fetch_kept, &stage_store, &stage_announce},
     [SUBMIT_HAND_IN] = {BEGIN, &stage_refuse, &stage_unpack_projects, &stage_name_repositories,
                         &stage_join_tests, &stage_fetch_kept, &stage_store, &stage_announce},
-    [SUBMIT_DOWNLOAD] = {&stage_admit, &stage_unpack_projects, &stage_store, &stage_preview},
+    [SUBMIT_DOWNLOAD] = {&stage_admit, &stage_unpack_projects, &stage_preview},
 };
 
 static void advance(struct submit *self, int rc)

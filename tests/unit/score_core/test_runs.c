@@ -114,14 +114,18 @@ static void test_a_second_run_can_only_add_a_warning(void **unused)
                 {OUTCOME_FAILED, 0, 0},
                 {OUTCOME_LOST, 1000, 0}};
     for (size_t i = 0; i < countof(rows); i++) {
-        size_t warnings = 0;
+        size_t warnings = 0, lost = 0;
         begin(rows[i].milli);
         finish(0, SECOND, rows[i].second);
         assert_int_equal(sum.projects[0].outcome, OUTCOME_PASSED);
         assert_true(sum.projects[0].has_nota && sum.projects[0].marks.nota_e5 == 2000000);
         assert_true(sum.tally.passed == 2 && summary_bad(&sum.tally) == 0 && sum.executed == 2);
-        for (size_t k = 0; k < sum.warning_count; k++)
+        for (size_t k = 0; k < sum.warning_count; k++) {
             warnings += strcmp(sum.warnings[k].kind, "runs-disagree") == 0;
+            lost += strcmp(sum.warnings[k].kind, "second-run-lost") == 0 &&
+                    strstr(sum.warnings[k].why, "for ana.");
+        }
+        assert_int_equal(lost, rows[i].second == OUTCOME_LOST);
         assert_int_equal(warnings, rows[i].warnings);
         end(unused);
     }

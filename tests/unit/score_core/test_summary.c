@@ -265,7 +265,7 @@ static void an_evaluation_goes_its_way(void **unused)
     struct summary_live live = {.now_ms = 1005000, .preparing = true};
     assert_int_equal(read_live(&live)->status, SUMMARY_PREPARING);
     planned(0, 3);
-    assert_int_equal(read_now()->status, SUMMARY_PREPARING);
+    assert_int_equal(read_now()->status, SUMMARY_RUNNING); /* its modules only wait */
     assert_int_equal(sum.pending, 3);
     assert_int_equal(sum.modules[2].phase, SUMMARY_PENDING);
     ended(0, 0, OUTCOME_PASSED, (struct doc_tally){.passed = 2});

@@ -54,7 +54,7 @@ static const struct scenario {
      {{"file", "1"}, {"options", "{\"changes\": {\"removed\": [\"a.py\"]}}"}, {"env", variables}},
      "AAFUAMFSN"},
     {SUBMIT_HAND_IN, {{"file", "1"}}, "AUAFSN"},
-    {SUBMIT_DOWNLOAD, {{"file", "1"}}, "US"},
+    {SUBMIT_DOWNLOAD, {{"file", "1"}}, "U"},
 };
 
 static const char letters[] = {

@@ -109,7 +109,8 @@ class Tests:
         if module not in self.layout.files:
             return "its file is not sent"
         problem = self.problems.get(self.layout.local_id(module), "").partition("\n")[0]
-        return "the mesh cannot collect it" + (f" ({problem})" if problem else "")
+        # handback.py reports the errors of collectors, so this is an error of pytest's process or of the harness.
+        return f"the run of its module failed on the mesh ({problem})" if problem else "the mesh cannot collect it"
 
     def notes(self, modules: dict[str, Record]) -> list[str]:
         """`modules` are the results of the evaluation, by their paths on the mesh."""
