@@ -16,7 +16,7 @@ TOPICS = {
     "deaths": r"mesh|crash|evidence|faults|histories",
     "mesh": r"mesh_.*|members|final_results|catching_up|copies|workers|parts|"
             r"parcels|poor_links|front|upgrade.*|events.*",
-    "classes": r"class|everyday|assignment.*|notebook.*|real_graders|small_disk",
+    "classes": r"class|everyday|equivalent_forms|assignment.*|notebook.*|real_graders|small_disk",
     "suites": r"differential|plugin.*|editable|index_errors|environments|services|pythons",
     "stress": r"stress.*|pages.*|git.*",
     "rest": r".*",

@@ -70,7 +70,7 @@ from describe_recipe import add_constraints, quote_settings
 from describe_requirements import find_requirements, own_dependencies
 from describe_run import find_run, find_tests, manifest_command
 from describe_services import find_services
-from describe_settings import find_mistake, load_files, nearest_files, read_settings
+from describe_settings import find_mistake, load_files, nearest_files, raise_given, read_settings
 from describe_setup import find_setup
 from describe_simple import count_python, is_simple
 from describe_tests import find_candidates, find_error_filter, find_near, find_test_files, pytest_settings
@@ -152,6 +152,8 @@ def describe(root, args=(), formats=None):
     asked = read_asked(args)
     names, packages, notes = formats.survey_project(root, asked.has_real_runners) if formats else ([], [], [])
     ini_files = load_files(root, asked.settings)
+    if asked.has_real_runners:
+        raise_given(ini_files)
     if asked.is_mirror:
         return clean(describe_mirror(root, asked, ini_files))
     found = describe_upload(root, lambda project: describe_folder(project, asked, packages, ini_files), asked.given)

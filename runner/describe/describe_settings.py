@@ -69,11 +69,24 @@ def load_files(root: str, path: str) -> List[Dict[str, Any]]:
         return list(json.load(file))
 
 
+def raise_given(files: List[Dict[str, Any]]) -> None:
+    """The instructor's file applies as if it were at the top, also from a folder such as tests/. It is the file that
+    runner/intake/given.c has chosen."""
+    path = min((file["path"] for file in files if file["is_given"] and file["path"].count("/") <= 1),
+               key=lambda path: len(path.encode()), default=None)
+    for file in files:
+        if file["path"] == path:
+            file["place"] = NAME
+
+
 def nearest_files(project: Project) -> List[Dict[str, Any]]:
     """The parsed files at the path that applies to this folder. The last one has replaced the others."""
-    name = project.nearest(NAME)
-    return [file for file in project.ini_files
-            if name and file["path"] == os.path.normpath(os.path.join(project.folder, name))]
+    for up in project.ups:
+        place = os.path.normpath(os.path.join(project.folder, up + NAME))
+        files = [file for file in project.ini_files if file.get("place", file["path"]) == place]
+        if files:
+            return files
+    return []
 
 
 def read_section(rows: Sequence[Sequence[Any]], section: str) -> Dict[str, Row]:
@@ -226,5 +239,9 @@ def read_requirements(project: Project, text: str) -> Tuple[List[str], List[str]
 
 
 def find(project: Project, name: str) -> Optional[str]:
+    """A file beside the instructor's settings comes first."""
     name = unquote(name)
-    return project.find(name) or project.find(name.replace("\\", "/"))
+    beside = [os.path.join(project.ups[-1], os.path.dirname(file["path"])) for file in nearest_files(project)[-1:]
+              if file.get("place", file["path"]) != file["path"]]
+    paths = (os.path.join(folder, path) for folder in [*beside, ""] for path in (name, name.replace("\\", "/")))
+    return next(filter(None, map(project.find, paths)), None)

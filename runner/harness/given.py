@@ -22,6 +22,7 @@ if TYPE_CHECKING:  # server.py supplies these at run time
     import records
     import seeds
     import source
+    import standard_names
     import titles
     import together
     import watch
@@ -47,10 +48,15 @@ def run(job: dict[str, Any], root: str, stream: Any) -> int:
     if payload.is_isolated(job):
         recorder.arguments[:0] = recorder.formats.isolate()
         payload.pose_as_main(recorder.arguments)
+        if job["given"]["has_real_runners"]:  # without a note: a pytest that a command starts does load them
+            recorder.helpers.append(own_plugins.Blocker(own_plugins.Origins(root), lambda note: None))
     else:
         payload.pose_as_pytest(root, recorder.arguments)
-        sys.path.extend(source.find_code(root, imports_of(root, job["sources"]), recorder.owner.is_given))
+        trees = trees_of(root, job["sources"])
+        imported = {name for tree in trees for name in source.list_imports(tree)}
+        sys.path.extend(source.find_code(root, imported, recorder.owner.is_given))
         if job["given"]["has_real_runners"]:
+            recorder.helpers.append(standard_names.Finder(root, trees, imported, recorder))
             recorder.helpers += own_plugins.list_plugins(root, recorder.modules, recorder.has_settings,
                                                          job["given"]["loads_own_plugins"], recorder.notes.append)
     if not recorder.has_settings:
@@ -92,12 +98,12 @@ def keep_plugins() -> None:
     config.Config._validate_args = validate_ours  # type: ignore[method-assign]
 
 
-def imports_of(root: str, sources: dict[str, Any]) -> set[str]:
-    """What the modules and the conftests above them import."""
+def trees_of(root: str, sources: dict[str, Any]) -> list[Any]:
+    """The syntax trees of the modules and of the conftests above them."""
     folders = {path[:at] for path in sources for at, letter in enumerate(path) if letter == "/"}
     trees = [each.tree for each in sources.values()]
     trees += [source.parse(os.path.join(root, folder, "conftest.py")) for folder in folders]
-    return {name for tree in trees if tree for name in source.list_imports(tree)}
+    return [tree for tree in trees if tree]
 
 
 class Timeouts:

@@ -1,7 +1,8 @@
 """Keeps a project's conftest.py files and plugins out of the pytest that runs an instructor's tests.
 
 Only this run of pytest is affected. The files stay, so a test that starts pytest on the project's own tests gets them.
-Plugins of installed packages are loaded as usual. describe.zip has a copy of this file, for `testmesh repro`.
+Plugins of installed packages are loaded, except those in DISTURBING. describe.zip has a copy of this file, for
+`testmesh repro`.
 """
 from __future__ import annotations
 
@@ -11,6 +12,7 @@ import importlib.machinery
 import importlib.metadata
 import importlib.util
 import os
+import re
 import sys
 import types
 from typing import Any, Callable, Collection, Iterator, Sequence
@@ -27,6 +29,14 @@ SETTINGS = {"pytest.toml": b"", ".pytest.toml": b"", "pytest.ini": b"", ".pytest
             "pyproject.toml": b"[tool.pytest", "tox.ini": b"[pytest]", "setup.cfg": b"[tool:pytest]"}
 ASIDE = ".testmesh-aside"
 NOT_LOADED = "%s is not loaded for the instructor's tests; own_plugins = yes in their testmesh.ini allows it"
+# Packages whose plugins shuffle, select or repeat tests, with the options and markers that name them.
+DISTURBING = {"pytest-randomly": r"--randomly-|-p\W*randomly", "pytest-random-order": r"--random-order|random_order\b",
+              "pytest-reverse": r"--reverse\b", "pytest-testmon": r"--testmon", "pytest-picked": r"--picked\b",
+              "pytest-split": r"--splits\b", "pytest-shard": r"--num-shards\b",
+              "pytest-repeat": r"--count\b|mark\.repeat\b", "pytest-flakefinder": r"--flake-finder\b",
+              "pytest-rerunfailures": r"\breruns\b|mark\.flaky\b", "pytest-retry": r"--retries\b|mark\.flaky\b"}
+BLOCKED = "%s is not loaded for the instructor's tests, which do not name it: it shuffles, selects or repeats tests"
+SEARCHED_BYTES = 1 << 20  # of one file
 
 
 class Origins:
@@ -62,11 +72,11 @@ def list_plugins(root: str, modules: Sequence[str], has_settings: bool, is_allow
         if rivals:
             note("the instructor's settings for pytest replace those in " + ", ".join(map(origins.name, rivals)))
     if is_allowed:
-        return []
+        return [Blocker(origins, note)]
     plugin = Filter(origins, note)
     for path in filter(origins.is_projects, list_above(root, modules, ["conftest.py"])):  # also under --noconftest
         plugin.tell("the project's " + origins.name(path))
-    return [plugin]
+    return [Blocker(origins, note), plugin]
 
 
 def list_above(root: str, modules: Sequence[str], names: Collection[str]) -> list[str]:
@@ -126,6 +136,39 @@ def replaced(owner: object, name: str, value: object) -> Iterator[None]:
         yield
     finally:
         setattr(owner, name, before)
+
+
+def read_instructors(origins: Origins) -> str:
+    """The texts in which an instructor can name a plugin: arguments, settings and requirements, and the imports,
+    markers and `pytest_plugins` of code. Comments are left out."""
+    texts = [*sys.argv[1:], os.environ.get("PYTEST_ADDOPTS", ""), os.environ.get("PYTEST_PLUGINS", "")]
+    for folder, _, names in os.walk(origins.root):
+        for path in (os.path.join(folder, name) for name in names):
+            if origins.is_projects(path) or not os.path.isfile(path):
+                continue
+            with open(path, "rb") as file:  # without its zeros, UTF-16 is readable too
+                text = re.sub(r"#.*|(?<!\S);.*", "", file.read(SEARCHED_BYTES).replace(b"\0", b"").decode("latin-1"))
+            texts += re.findall(r"\b(?:pytest_|mark\.)\w+", text) if path.endswith(".py") else [text]
+    return "\n".join(texts)
+
+
+class Blocker:
+    """A pytest plugin that does `-p no:NAME` for the installed DISTURBING plugins that the instructor does not name."""
+
+    def __init__(self, origins: Origins, note: Callable[[str], None]) -> None:
+        self.origins, self.note = origins, note
+
+    def pytest_addoption(self, pluginmanager: Any) -> None:
+        installed = {name: package for name in DISTURBING for package in importlib.metadata.distributions(name=name)}
+        text = read_instructors(self.origins) if installed else ""
+        for name, package in installed.items():
+            if re.search(name.replace("-", "[-_.]") + r"\b|" + DISTURBING[name], text, re.I):
+                continue
+            self.note(BLOCKED % name)
+            for point in package.entry_points:
+                if point.group == "pytest11":
+                    pluginmanager.set_blocked(point.name)
+                    pluginmanager.set_blocked(point.value)
 
 
 class Filter:

@@ -160,6 +160,7 @@ def load_plugin(parts, will_serve):
     parts["titles"] = load("titles", grades=load("grades"))
     parts["missing"] = load("missing", cause=parts["cause"], records=parts["records"])
     parts["own_plugins"] = load("own_plugins", blake2b=blake2b)
+    parts["standard_names"] = load("standard_names", source=parts["source"], started=STARTED)
     parts["given"] = load("given", late=load("late"), watch=load("watch"), **parts)
     parts["given"].load_whole = lambda: load("whole", late=parts["given"].late, **parts)
     load("names").look_at_fewer([parts[name] for name in ("plugin", "ending", "together", "given", "seeds")], will_serve)

@@ -219,14 +219,19 @@ def find_code(root: str, names: Iterable[str], is_given: Callable[[str], bool]) 
     known = getattr(sys, "stdlib_module_names", sys.builtin_module_names)
     missing = [name for name in sorted(names) if name not in known and name != "pytest"
                and not _has(root, name) and not _has(os.path.join(root, "src"), name)]
-    places: dict[str, list[str]] = {name: [] for name in missing}
-    for count, (folder, inner, _) in enumerate(os.walk(root) if missing else ()):
+    return sorted({found[0] for found in find_places(root, missing, is_given).values() if len(found) == 1})
+
+
+def find_places(root: str, names: Sequence[str], is_given: Callable[[str], bool]) -> dict[str, list[str]]:
+    """For each name, the folders that have a module or a package of that name."""
+    places: dict[str, list[str]] = {name: [] for name in names}
+    for count, (folder, inner, _) in enumerate(os.walk(root) if names else ()):
         # What is found comes onto the path: never from a folder that may be the rest of a virtual environment.
         inner[:] = sorted(name for name in inner if skip.is_searched(name) and name not in ("venv", "env")
                           and not is_given(os.path.join(folder, name)))
-        for name in missing:
+        for name in names:
             if _has(folder, name):
                 places[name].append(folder)
         if count >= FOLDERS_MAX:
-            return []
-    return sorted({found[0] for found in places.values() if len(found) == 1})
+            return {}
+    return places

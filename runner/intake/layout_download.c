@@ -88,7 +88,7 @@ static int compare_parts(const struct item *a, struct platform_part left, const 
     return order ? order : (int)left.len - (int)right.len;
 }
 
-/* The length of a file's name up to its ending, without the number that Canvas puts there when the
+/* The length of a file's name up to its ending, without the suffix that Canvas puts there when the
  * same name is handed in again. */
 static size_t plain_stem(const struct item *item, size_t *end)
 {
@@ -97,13 +97,7 @@ static size_t plain_stem(const struct item *item, size_t *end)
     const char *dot = memrchr(name, '.', len);
     size_t stem = dot ? (size_t)(dot - name) : len;
     *end = stem;
-    size_t digits = 0;
-    while (digits < stem && name[stem - digits - 1] >= '0' && name[stem - digits - 1] <= '9')
-        digits++;
-    bool is_again = item->name.platform == PLATFORM_CANVAS && digits > 0 && digits < 3 &&
-                    stem > digits + 1 && name[stem - digits - 1] == '-' &&
-                    name[stem - digits - 2] != '.';
-    return is_again ? stem - digits - 1 : stem;
+    return item->name.platform == PLATFORM_CANVAS ? platform_canvas_stem(name, stem) : stem;
 }
 
 /* Files of one student that would have one name without such a number lie beside each other. */

@@ -2,6 +2,7 @@
 
 #include "proto/base/mem.h"
 
+#include <ctype.h>
 #include <string.h>
 #include <strings.h>
 #include <time.h>
@@ -75,6 +76,29 @@ static bool read_canvas(const char *name, struct platform_name *out)
         return strspn(start, DIGITS) < out->who.len;
     }
     return false;
+}
+
+/* In `form`, '0' is a decimal digit and 'x' a hexadecimal one. */
+static bool has_form(const char *text, const char *form)
+{
+    for (; *form; form++, text++) {
+        unsigned char c = (unsigned char)*text;
+        if (*form == '0' ? !isdigit(c) : *form == 'x' ? !isxdigit(c) : *text != *form)
+            return false;
+    }
+    return true;
+}
+
+size_t platform_canvas_stem(const char *stem, size_t len)
+{
+    static const char *const forms[] = {"-0", "-00", "-xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx"};
+    for (size_t i = 0; i < countof(forms); i++) {
+        size_t suffix = strlen(forms[i]);
+        if (len > suffix && stem[len - suffix - 1] != '.' &&
+            has_form(stem + len - suffix, forms[i]))
+            return len - suffix;
+    }
+    return len;
 }
 
 static bool read_blackboard(const char *name, struct platform_name *out)

@@ -3,6 +3,7 @@
 #define INTAKE_LAYOUT_PLATFORM_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 enum platform {
@@ -33,6 +34,10 @@ bool platform_read(const char *name, struct platform_name *out);
 
 /* The part of `read->id` that is the student's alone: Brightspace adds the assignment's number. */
 struct platform_part platform_user(const char *name, const struct platform_name *read);
+
+/* Canvas appends "-1" to "-7", and then "-" and a UUID, to a file name that a user has uploaded
+ * before. Returns the length of `stem` (`len` bytes, no extension) without such a suffix. */
+size_t platform_canvas_stem(const char *stem, size_t len);
 
 /* "Moodle" for people, and "moodle" as in struct student_facts; static. */
 const char *platform_title(enum platform platform);

@@ -3,6 +3,7 @@
 #include "proto/base/mem.h"
 #include "runner/intake/fold.h"
 #include "runner/intake/layout_internal.h"
+#include "runner/intake/layout_platform.h"
 #include "runner/intake/name.h"
 
 #include <string.h>
@@ -108,6 +109,13 @@ static bool cut_number(char *text)
     return true;
 }
 
+static bool cut_canvas_suffix(char *text)
+{
+    size_t len = strlen(text), stem = platform_canvas_stem(text, len);
+    text[stem] = '\0';
+    return stem < len;
+}
+
 /* Whether `base` is the accepted name with what browsers, editors and file managers add to it. */
 static bool is_similar(const struct accepted *self, const char *base)
 {
@@ -122,7 +130,8 @@ static bool is_similar(const struct accepted *self, const char *base)
         if (cut(name, extension))
             has_extension = true;
         else if (!cut(name, ".txt") && !cut(name, ".json") && !cut(name, " copy") &&
-                 !cut(name, " -") && !cut(name, " ") && !cut_number(name))
+                 !cut(name, " -") && !cut(name, " ") && !cut_canvas_suffix(name) &&
+                 !cut_number(name))
             return false;
     }
 }

@@ -30,7 +30,8 @@ int reserved_clear(const char *root, struct opt_list *notes, struct err *err)
 void reserved_add_given(struct buf *lines, const char *path)
 {
     const char *dot = strrchr(path, '.');
-    if (!dot || !(strncmp(dot, ".py", 3) == 0 || given_is_settings(path)))
+    if (!dot || !(strncmp(dot, ".py", 3) == 0 || strcasecmp(dot, ".txt") == 0 ||
+                  strcmp(dot, ".in") == 0 || given_is_settings(path)))
         return;
     char hex[HASH_HEX];
     struct hash hash = hash_of(path, strlen(path));

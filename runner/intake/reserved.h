@@ -14,7 +14,7 @@
  * `notes` for each that existed. Blocks. Errors: ERR_IO. */
 int reserved_clear(const char *root, struct opt_list *notes, struct err *err) ERR_CHECKED;
 
-/* Appends the line for a file of the instructor's, if pytest could load it: code or settings. */
+/* Appends the line for a file of the instructor's, if it can be code, settings or requirements. */
 void reserved_add_given(struct buf *lines, const char *path);
 
 /* Replaces .testmesh by a folder that has only the list. Blocks. Errors: ERR_IO. */

@@ -48,7 +48,8 @@ def test_submission_moves_the_files_unless_they_are_there(place, folder, moves):
 
 @pytest.mark.parametrize("name", ["Calc.py", "CALC.PY", "calc (1).py", "calc(12).py", "calc.py.txt", "calc.py.py",
                                   "calc-1.py", "calc - Copy (2).py", "calc copy 2.py", "calc.py (1).txt",
-                                  "calc-Copy1.py", "calc.py.json"])
+                                  "calc-Copy1.py", "calc.py.json", "calc-3f2b8c1e-7d4a-4e9b-a1c6-5b0e9d2f7a48.py",
+                                  "calc-3F2B8C1E-7D4A-4E9B-A1C6-501293847561 (1).py"])
 def test_accept_takes_the_only_similar_name(place, name):
     files, answer = place("accept=calc.py\n", [name, "calc2.py", "calc.txt", "mycalc.py", ".old/Calc.py"])
     assert files["calc.py"] == name and name not in files

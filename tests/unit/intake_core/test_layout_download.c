@@ -65,6 +65,8 @@ static const struct {
 } downloads[] = {
     {"silvaana_10231_884411_calc.py|costarui_LATE_10232_884412_calc-1.py",
      "costarui<costarui|silvaana<silvaana", "calc.py|calc.py", ""},
+    {"a_1_100_c-3f2b8c1e-7d4a-4e9b-a1c6-5b0e9d2f7a48.py|b_2_101_c-3f2b8c1e.py", "a<a|b<b",
+     "c.py|c-3f2b8c1e.py", ""},
     {"a_1_100_ex-1.py|a_1_101_ex-2.py|b_2_102_x.py|b_2_103_x-1.py|c_3_104_d-12.csv|c_3_105_y.py",
      "a<a|b<b|c<c", "ex-1.py|ex-2.py|x-1.py|x.py|d.csv|y.py", ""},
     {"silvaana_1_100_c.py|silvaana_2_101_c.py|costarui_3_102_c.py",
