@@ -232,7 +232,7 @@ def run_program(name, path):
 def programs(kind, options):
     """The cmocka programs of one kind that ctest knows: what no longer belongs to the tree is not
     run although it may still lie in the build folder."""
-    ctest = subprocess.run(["ctest", "--show-only=json-v1"], cwd=options.debug, text=True,
+    ctest = subprocess.run(["ctest", "--show-only=json-v1", "--test-dir", options.debug], text=True,
                            stdout=subprocess.PIPE, stderr=subprocess.PIPE, stdin=subprocess.DEVNULL)
     if ctest.returncode != 0:
         return [("ctest", "")]
