@@ -138,7 +138,7 @@ struct doc_fault {
 
 /* Facts of a clone that can leave its project without a mark. They need `doc_req.is_lasting`. */
 struct doc_lacks {
-    bool access;    /* it failed because the host refused the sender's token */
+    bool access;    /* the host refused the sender's token, or a rerun has to do without it */
     bool submodule; /* the repository has one, whose files are not in the bundle */
 };
 

@@ -32,6 +32,7 @@ struct clone {
     char *folder; /* of the child; gone at the end */
     struct fetch *fetch;
     bool has_token;
+    bool had_token;  /* a rerun has none, but its original may have had one */
     bool is_lasting; /* only then may the document have `lacks` */
     uint64_t pause_key;
     uint64_t paused_ms;   /* in all, since its evaluation last got a repository with this key */
@@ -194,6 +195,14 @@ static int check_hand_in(const struct clone *self, const struct intake_project *
     return 0;
 }
 
+/* Without a token, a private repository looks like one that does not exist. */
+static bool lacks_access(const struct clone *self, const struct err *err)
+{
+    if (git_reason_is_denial(err->reason))
+        return self->has_token || self->had_token;
+    return self->had_token && strcmp(err_name(err), "repo-not-found") == 0;
+}
+
 static void on_fetched(void *arg, struct intake_result *result, const struct fetch_facts *facts,
                        const struct err *err)
 {
@@ -211,8 +220,7 @@ static void on_fetched(void *arg, struct intake_result *result, const struct fet
         return;
     if (!result) {
         found_fail(&self->found, buf_str(&source), err);
-        self->found.source.lacks.access =
-            self->is_lasting && self->has_token && git_reason_is_denial(err->reason);
+        self->found.source.lacks.access = self->is_lasting && lacks_access(self, err);
         return;
     }
     reset_waits(self);
@@ -292,6 +300,7 @@ static int start_child(struct clone *self, const struct doc_req *req, struct err
                           "the mesh did not begin to clone it within %" PRIu64 " s of the hand-in, "
                           "and it may have changed since", wait_ms / 1000);
     self->is_lasting = req->is_lasting;
+    self->had_token = req->projects[self->work.p].lacks.access;
     self->max_bytes = req->hand_in.max_bytes;
     self->needs_code = req->hand_in.needs_code;
     self->has_recipes = doc_has_recipes(req);

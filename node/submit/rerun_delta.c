@@ -58,9 +58,13 @@ static void open_again(const struct rerun *self, struct entry *entry)
 {
     uint32_t p = (uint32_t)entry->earlier;
     const struct doc_source *source = doc_source(self->earlier, p);
-    if (source && source->failure && !source->lacks.access &&
-        (source->is_clusters || is_wanted(self, entry)))
-        entry->project = self->earlier->req->projects[p];
+    const struct doc_req *req = self->earlier->req;
+    if (!source || !source->failure || source->lacks.access ||
+        !(source->is_clusters || is_wanted(self, entry)))
+        return;
+    entry->project = req->projects[p];
+    entry->project.lacks.access |=
+        source->is_clusters && req->is_lasting && doc_hash_is_set(&req->secret);
 }
 
 /* The project keeps its name, and all that a platform has said of its student. */

@@ -45,6 +45,9 @@ class Host(gitserver.OddServer):
             pack = gitserver.run("git", "pack-objects", "--revs", "--stdout", cwd=path, data=b"main\n")
             self.send_pack(request, 3, pack[12:-20])
 
+    def get_spent(self, request: Request) -> None:
+        self.answer(request, 429 if request.headers.get("Authorization") else 401)
+
     def get_sso(self, request: Request) -> None:
         sent = request.headers.get("Authorization")
         self.answer(request, 403 if sent else 401, body=f"Authorize {self.server.token} for SSO.\n{sent}\n".encode())
@@ -165,6 +168,13 @@ def test_a_refused_token_gives_no_mark(node: Node, server: GitServer, host: Host
         assert junit_errors(node, document["id"]) == ["project"]
     assert "Authorize *** for SSO. Basic ***" in denied["projects"]["x"]["message"]
     assert server.token not in node.tail(1 << 20)
+
+
+def test_a_rerun_without_the_token_gives_a_private_repository_no_mark(node: Node, host: Host) -> None:
+    limited = run(node, host.url("spent/x"), auth_token="spent-token")
+    assert limited["projects"]["x"]["blame"] == "cluster"
+    project = rerun(node, limited)["projects"]["x"]
+    assert project["nota"] is None and "needs a token" in project["message"]
 
 
 def test_the_variable_goes_only_to_github(node: Node, server: GitServer, host: Host) -> None:
