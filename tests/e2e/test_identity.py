@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 import released
 from node import Node
-from test_withheld import CLASS, GOOD, STARTER, STARTER_CLASS, TESTS, grade, marks
+from small_class import CLASS, GOOD, STARTER, STARTER_CLASS, TESTS, grade, marks
 
 pytestmark = pytest.mark.ci
 

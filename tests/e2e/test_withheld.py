@@ -4,7 +4,6 @@ from __future__ import annotations
 import json
 import subprocess
 from pathlib import Path
-from typing import Any
 
 import classrooms
 import gradescope_course
@@ -14,21 +13,12 @@ import zips
 from course import STAFF, Course, token_options
 from formats import write
 from node import PROGRAM, Node
+from small_class import CLASS, GOOD, HALF, STARTER, STARTER_CLASS, TESTS, Files, grade, marks
 
 pytestmark = pytest.mark.ci
 
-Files = dict[str, str]
-
-GOOD = gradescope_course.GOOD
-HALF = GOOD.replace("a * b", "0")
-CLASS = {"ana/calc.py": GOOD, "rui/calc.py": HALF}
-TESTS = "import calc\ndef test_add(): assert calc.add(2, 3) == 5\ndef test_mul(): assert calc.mul(2, 3) == 6\n"
 LACKING = {"test_calc.py": TESTS + "import yaml\n"}
 WITH_ANSWERS = {"test_calc.py": "import sys\nsys.path.insert(0, 'answers')\n" + TESTS, "answers/calc.py": GOOD}
-STARTER = {"shapes.py": "def area(w, h): pass\n",
-           "test_calc.py": "import calc, shapes\ndef test_add(): assert calc.add(2, 3) == 5\n"
-                           "def test_area(): assert shapes.area(2, 3) == 6\n"}
-STARTER_CLASS = {**CLASS, "ana/shapes.py": "def area(w, h): return w * h\n", "rui/shapes.py": STARTER["shapes.py"]}
 DECORATED = {"run_autograder": gradescope_course.SCRIPT, "run_tests.py": gradescope_course.RUNNER,
              "requirements.txt": "gradescope-utils\n", "tests/test_calc.py": """import unittest, yaml, calc
 from gradescope_utils.autograder_utils.decorators import weight
@@ -36,15 +26,6 @@ class Calc(unittest.TestCase):
     @weight(10)
     def test_add(self): self.assertEqual(calc.add(2, 3), 5)
 """}
-
-
-def grade(node: Node, students: Files, **archives: Files) -> Any:
-    fields = [(name, name + ".zip", "application/zip", zips.of_files(files)) for name, files in archives.items()]
-    return node.wait_done(node.submit(zips.of_files(students), fields=[*fields, ("layout", None, None, b"class")]))
-
-
-def marks(document: Any) -> list[float | None]:
-    return [row["nota"] for _, row in sorted(document["projects"].items())]
 
 
 @pytest.mark.parametrize("tests, words, trusted", [
