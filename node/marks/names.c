@@ -177,6 +177,7 @@ int names_find(struct names *self, const char *wanted, size_t *at, struct err *e
     }
     if (!found || json_integer_value(found) == SEVERAL)
         return refuse(self, wanted, found != NULL, err);
+    assert(self->items);
     const struct names_item *item = &self->items[json_integer_value(found)];
     if (!people_are_alike(wanted, item->name) && !people_are_alike(wanted, item->shown))
         return refuse(self, wanted, false, err);

@@ -16,8 +16,8 @@ static const char *const openings[CHANGES] = {
     [PUBLISHED] = "these hidden tests now become visible when you publish",
     [GONE] =
         "these hidden tests are gone; if you have renamed them, check that they are still hidden",
-    [UNKNOWN] = "these files hide tests as they run, so only the check of the new tests shows "
-                "which are visible"};
+    [UNKNOWN] = ("these files hide tests as they run, so only the check of the new tests shows "
+                 "which are visible")};
 
 /* A function, or one of its cases. Without a name: all tests of a module that no list has. */
 struct test {
@@ -183,6 +183,7 @@ static void follow(struct comparison *self, struct test test, bool is_listed)
     const char *module = find_module(&self->now, &self->before, test.module);
     const struct test *same = module ? find(&self->now, module, test.name) : NULL;
     const json_t *moved = json_object_get(self->arrived, last_name(test.name));
+    assert(!moved || self->now.tests);
     if (same)
         compare(self, test, *same);
     else if (moved)

@@ -126,7 +126,7 @@ static void a_stated_maximum_replaces_the_largest_sum(void **unused)
     POINTS({.what = WEIGHTS_ALL, .milli = 10000, .is_of_format = true});
     expect("2 8 0");
     assert_true(sum.projects[2].has_score && sum.projects[2].earned == -CREDIT_POINT &&
-                sum.projects[2].whole == 10 * WEIGHTS_POINT);
+                sum.projects[2].whole == (unsigned __int128)10 * WEIGHTS_POINT);
     course.works[2].is_pending = true;
     mark();
     assert_false(sum.projects[2].has_score);
