@@ -124,7 +124,20 @@ class Causes:
         path = error.filename if isinstance(error, FileNotFoundError) else None
         if not isinstance(path, str) or self._name(path) is None:
             return self._unset(error)
-        return "; the project does not contain it, and a file of tests that runs alone starts with a fresh copy"
+        return self._elsewhere(error) or \
+            "; the project does not contain it, and a file of tests that runs alone starts with a fresh copy"
+
+    def _elsewhere(self, error: BaseException) -> str:
+        """Names the project's files that have the name of a missing one, but lie in another folder."""
+        path = error.filename if isinstance(error, FileNotFoundError) else None
+        if not isinstance(path, str) or self._name(path) is None:
+            return ""
+        try:
+            found = [each for each in walk_files(self.root)
+                     if os.path.basename(each) == os.path.basename(path) and each != self._name(path)]
+        except Exception:  # a test may have replaced the functions for files
+            return ""
+        return "; a file of that name is at %s" % " and at ".join(found[:3]) if found else ""
 
     def _say(self, error: BaseException) -> str:
         name = type(error).__name__
@@ -145,7 +158,7 @@ class Causes:
         first = text.split("\n")[0]
         return "%s%s%s%s%s" % (self._hidden(error), name, ": " + first if first else "", place,
                                interpreter.explain_import(chain(error)) or self._near(error) or of_limit(error) or
-                               of_service(error) or self._unset(error))
+                               of_service(error) or self._elsewhere(error) or self._unset(error))
 
     def _near(self, error: BaseException) -> str:
         """Where a module that is not found lies, or under which name."""
@@ -360,6 +373,8 @@ def missing_settings(settings: Any, error: Any) -> List[str]:
 def of_limit(error: BaseException) -> str:
     """Names the node's limit that caused an exception or one in its chain; "" if no limit did."""
     try:
+        if any(isinstance(each, OSError) and each.errno == errno.EXDEV and each.filename2 for each in chain(error)):
+            return "; on the node, the project and /tmp are on different file systems: shutil.move() works across them"
         limit = next(filter(None, map(find_limit, chain(error))), None)
     except Exception:  # an exception of the project's may have any attributes
         return ""

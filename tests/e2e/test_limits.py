@@ -33,6 +33,10 @@ def test_sockets():
     finally:
         kept.clear()
 
+def test_rename(tmp_path):
+    (tmp_path / "new").touch()
+    (tmp_path / "new").rename("new")
+
 def test_would_block():
     one, _other = socket.socketpair()
     one.setblocking(False)
@@ -53,6 +57,7 @@ def test_default_limits(node: Node) -> None:
     tests = {item["test"].split("::")[1]: item for item in node.tests(id)}
     assert tests["test_threads"]["outcome"] == tests["test_files"]["outcome"] == "passed", tests
     assert tests["test_sockets"]["message"].endswith("limit on open files was reached (--module-files)")
+    assert "the project and /tmp are on different file systems" in tests["test_rename"]["message"]
     assert "--module" not in tests["test_would_block"]["message"]
     if os.access("/sys/fs/cgroup/pids", os.W_OK):
         assert tests["test_child"]["message"].endswith("processes limit reached: 600 of 600 (--module-processes)")

@@ -227,6 +227,12 @@ def test_names_inside_a_package_start_nothing_anew(jail):
     assert jail.module("import sys\ndef test(): assert 'asyncio' not in sys.modules")["outcome"] == "passed"
 
 
+def test_a_missing_file_that_lies_in_another_folder(jail):
+    jail.write("data/n.txt", "")
+    assert jail.module("open('n.txt')")["message"].endswith("; a file of that name is at data/n.txt")
+    assert jail.module("def test(): open('n.txt')")["cases"][0]["message"].endswith("is at data/n.txt")
+
+
 def test_a_standard_module_that_the_node_lacks(jail):
     """None in sys.modules would count as loaded, so a finder hides the module."""
     jail.write("conftest.py", "import sys\nclass Without:\n    def find_spec(name, *rest):\n"
