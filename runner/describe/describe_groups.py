@@ -37,10 +37,21 @@ def read_extra(project: Project, name: str) -> Group:
                  poetry_extras(project)[name] if is_poetrys else own_dependencies(project).expand(name), name)
 
 
+def read_hatch(project: Project) -> Iterator[Group]:
+    """Hatch's environments for tests, and their extras. hatch.toml takes precedence over pyproject.toml."""
+    environments = table(project.toml("hatch.toml") or {}, "envs") or table(project.pyproject, "tool", "hatch", "envs")
+    for name in ("hatch-test", *FOR_TESTS):
+        found = table(environments, name)
+        lines = strings(found.get("dependencies")) + strings(found.get("extra-dependencies"))
+        yield Group("Hatch's environment " + name, lines, name)
+        yield from (read_extra(project, normalise(extra)) for extra in strings(found.get("features")))
+
+
 def choose_groups(project: Project, found: Dict[str, Any], text: str) -> Iterator[Group]:
     """Yields the groups that are installed whole, and then the needed part of each other `dev`."""
     names = dict.fromkeys([*FOR_TESTS, *(uv_default_groups(project) if uses_uv(project) else ())])
     whole = [read_group(project, name) for name in names] + [read_extra(project, name) for name in FOR_TESTS]
+    whole += read_hatch(project)
     yield from whole
     listed = names_in(text) | {name_of(line) for group in whole for line in group.lines}
     has_test_list = "pytest" in listed or any("test" in name.lower() for name in found["files"]) or \

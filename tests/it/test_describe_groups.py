@@ -76,3 +76,11 @@ def test_notes_for_a_url_ask_for_no_file(tmp_path: Path, files: dict[str, str], 
     for flags in [], ["--url"]:
         found = read(tmp_path, "", "--as-author", *flags, files=files)
         assert (advice in str([found["notes"], found["requirements"]["rows"]])) == (not flags)
+
+
+@pytest.mark.parametrize("has_own_file", [True, False])
+def test_the_environment_of_hatch(tmp_path: Path, has_own_file: bool) -> None:
+    environment = 'envs.hatch-test]\nextra-dependencies = ["a"]\nfeatures = ["Fast"]\n'
+    tables = EXTRAS + 'fast = ["b"]\n' + ("" if has_own_file else "[tool.hatch." + environment)
+    found = read(tmp_path, tables, "--as-author", files={"hatch.toml": "[" + environment} if has_own_file else {})
+    assert found["grouped"]["text"].split() == ["a", "b"]
