@@ -159,7 +159,7 @@ CASES = {
             assert 1 == snapshot(2)
         """, "1 failed, 2 passed", with_xdist=("outcomes", "totals"), loss="mesh: inline-snapshot proposes"),
     "instafail": Case("pytest-instafail==0.5.0", "instafail", BAD, ONE_OF_EACH, "--instafail",
-                      lines(r"^E  .*|= FAILURES =")),
+                      lines(r"^E  .*|= FAILURES ="), loss="mesh: with --instafail"),
     "json-report": Case("pytest-json-report==1.5.0 pytest-metadata==3.1.1", "pytest_jsonreport metadata", """
         import logging
         def test_a(json_metadata):

@@ -20,6 +20,8 @@ def name_losses(item: pytest.Item, record: Record) -> Iterator[str]:
     """Notes on the help that plain pytest gives for this failure, and that no report carries."""
     if item.get_closest_marker("hypothesis"):
         yield "Hypothesis has saved no failing example here; a run without --mesh does"
+    if item.config.getoption("instafail", False):
+        yield "with --instafail, too, the tracebacks arrive only when the mesh has finished"
     if item.config.pluginmanager.hasplugin("inline_snapshot") and "snapshot" in record.get("longrepr", ""):
         yield "inline-snapshot proposes its changes only with --inline-snapshot=report, which runs the tests here"
 
