@@ -53,6 +53,7 @@ class Handback:
         self.recorder = recorder
         self.texts = {WARNING: job.setdefault("warnings", []), NOTE: job.setdefault("notes", [])}
         self.warned: set[str] = set()
+        self.delivered: dict[tuple[str, str], int] = {}  # numbers of texts, by module and category
         self.main = getpid(), get_ident()
         self.uses: list[str] = []            # of the current test or collector
         self.is_owned = False                # a use belongs to that test or collector now
@@ -82,11 +83,14 @@ class Handback:
         name = records.cut(self.recorder.ids.of(nodeid, ""), records.ID_MAX)
         self.recorder.stream.send(records.WARNED, name, category, records.cut(text, records.MESSAGE_MAX), "", 0)
 
-    def _deliver(self) -> None:
-        """The node takes warnings only during the turn of a module."""
+    def _deliver(self, nodeid: str) -> None:
+        """The node takes warnings only during the turn of a module. Each module gets all of them, because a module that
+        moves to another slot loses its records of this process."""
         for category, texts in self.texts.items():
-            while texts:
-                self._send(category, texts.pop(0))
+            key = nodeid.partition("::")[0], category
+            for text in texts[self.delivered.get(key, 0):]:
+                self._send(category, text)
+                self.delivered[key] = self.delivered.get(key, 0) + 1
 
     def _own(self, may_abort: bool) -> Generator[None, Any, Any]:
         """Wraps a hook in which the code of one test or collector runs."""
@@ -120,7 +124,7 @@ class Handback:
         if not self.uses or message != "it " + self.uses[0]:
             message = "the mesh cannot collect it (%s)" % message.partition("\n")[0]
         self._send(REASON, message, nodeid)
-        self._deliver()
+        self._deliver(nodeid)
 
     @pytest.hookimpl(hookwrapper=True)
     def pytest_runtestloop(self, session: pytest.Session) -> Iterator[None]:
@@ -142,7 +146,7 @@ class Handback:
         unset = set(self.observer.unset)
         yield
         self.observer.unset = unset
-        self._deliver()
+        self._deliver(item.nodeid)
 
     @pytest.hookimpl(hookwrapper=True, trylast=True)
     def pytest_runtest_setup(self) -> Wrapper:

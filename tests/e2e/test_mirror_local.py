@@ -126,6 +126,9 @@ def test_red_tests_stay_red(node: Node, caller: Caller, tmp_path: Path, dist: st
         assert text in done.stdout, done.stdout
     assert re.findall("mesh: warning: (.*)", done.stdout) == [
         "the suite reads the variable RUN_SLOW, which is not sent (--mesh-env RUN_SLOW sends it)"]
+    evaluation = re.findall(r"mesh: evaluation (\w+) took", done.stdout)[0]
+    warned = node.get_json(f"/evaluation/{evaluation}/tests")["warnings"]
+    assert "test_full.py" in [row["module"] for row in warned if "RUN_SLOW" in row["message"]]  # others may move
     elsewhere = {} if dist == "no" else {"elsewhere": 14}  # one process may have stopped at its failure
     assert stored(node, done.stdout) == {"passed": 2, "failed": 1, "skipped": 2, **elsewhere}
 

@@ -20,10 +20,10 @@ class Summary:
 
     def warn(self, text: str) -> None:
         """Reports that the result may differ from a local one. In a forced mirror this fails the run."""
-        if self.is_strict:
-            self.faults.append(Fault(text))
-        else:
+        if not self.is_strict:
             self.warnings.append("warning: " + text)
+        elif Fault(text) not in self.faults:
+            self.faults.append(Fault(text))
 
     def lines(self, is_quiet: bool) -> Iterator[tuple[str, dict[str, bool]]]:
         """Yields each line with its colours."""
