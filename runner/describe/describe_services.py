@@ -7,6 +7,7 @@ from urllib.parse import quote
 from describe_asked import Asked
 from describe_project import Project, strings, table
 from describe_servers import SERVERS, Server
+from describe_settings import read_own_key
 from describe_variables import read_dotenv
 from describe_workflow import find_test_jobs, items, load_yaml, text_of
 
@@ -47,7 +48,7 @@ def find_services(project: Project, key: Optional[str], asked: Asked, requiremen
     """`key` is the value of `services` in the project's testmesh.ini, None if it has none."""
     own = read_names(key or "")
     is_class = asked.given
-    if is_class and set(own) - set(asked.services):
+    if is_class and set(read_names(read_own_key(project, "services") or "")) - set(asked.services):
         project.note("testmesh.ini: with an instructor's tests only their key services applies")
     explicit = list(dict.fromkeys(asked.services + ([] if is_class else own)))[:NAMES_MAX]
     containers = [] if is_class or (key is not None and not explicit) else find_containers(project)

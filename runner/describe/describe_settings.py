@@ -30,6 +30,7 @@ from packaging.requirements import InvalidRequirement, Requirement
 from packaging.specifiers import InvalidSpecifier, SpecifierSet
 
 NAME = "testmesh.ini"
+PACKAGE_KEYS = ("requirements", "dependencies")
 RECIPE_KEYS = ("tox", "setup", "as_of", "constraints")
 SWITCHES = {**dict.fromkeys(("yes", "true", "on", "1"), "yes"), **dict.fromkeys(("no", "false", "off", "0"), "no")}
 QUOTES = "\"'`«»‘’‚“”„"
@@ -95,13 +96,21 @@ def read_section(rows: Sequence[Sequence[Any]], section: str) -> Dict[str, Row]:
             for row in map(Row._make, rows) if row.section == section}
 
 
+def read_own_key(project: Project, key: str) -> Optional[str]:
+    """The value in the project's own file, even if the instructor's has replaced it; None if it has no such key."""
+    rows = (read_section(file["rows"], "testmesh").get(key) for file in nearest_files(project) if not file["is_given"])
+    return next((row.text for row in rows if row), None)
+
+
 def read_settings(project: Project) -> Settings:
     parsed = nearest_files(project)
     found, env = read_values(project, parsed[-1]) if parsed else ({}, {})
+    if parsed and parsed[-1]["is_given"] and any(read_own_key(project, key) for key in PACKAGE_KEYS):
+        project.note("testmesh.ini: its packages are ignored, because the instructor's testmesh.ini replaces it")
     files, items = read_requirements(project, found.get("requirements", ""))
     preload = SWITCHES.get(unquote(found.get("preload", "")).lower())
     return Settings(
-        names_requirements="requirements" in found or "dependencies" in found,
+        names_requirements=any(key in found for key in PACKAGE_KEYS),
         files=files,
         items=items + read_dependencies(found.get("dependencies", "")),
         python=read_python(unquote(found.get("python", ""))) or None,

@@ -146,13 +146,15 @@ def test_a_refused_connection_and_a_missing_table_get_hints(serving: Node) -> No
 
 
 def test_only_the_instructor_chooses_the_services_of_a_class(serving: Node) -> None:
-    students = {"ana/testmesh.ini": "services = mongodb\n", "ana/a.py": "", "rui/compose.yml": COMPOSE, "rui/a.py": ""}
+    students = {"ana/testmesh.ini": "services = mongodb\ndependencies = six\n", "ana/a.py": "",
+                "rui/compose.yml": COMPOSE, "rui/a.py": ""}
     test = "import a\n" + USES_REDIS
     test += "    assert os.environ['REDIS_URL'] and not os.path.exists('/work/.services/postgresql')\n"
     tests = {"tests/test_a.py": test, "tests/testmesh.ini": "services = redis\n"}
     projects = run(serving, students, tests, layout="class")
     assert [project["nota"] for project in projects.values()] == [20, 20], projects
     assert any("only their key services applies" in note for note in projects["ana"]["notes"])
+    assert any("its packages are ignored" in note for note in projects["ana"]["notes"])
 
 
 def test_a_server_that_does_not_start_costs_no_mark(serving: Node) -> None:
