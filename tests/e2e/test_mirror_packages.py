@@ -91,7 +91,7 @@ def test_editable_and_sent_packages_reach_the_tests_and_their_children(node: Nod
            f"7 ran on 1 node, 0 here; {len(list(caller.site.glob('*.dist-info')))} packages equal")
     assert "mesh: ERROR" not in done.stdout
 
-    done = caller.run(work / "shop", f"--mesh={node.address}", "--unknown-here")
+    done = caller.run(work / "shop", f"--mesh={node.address}", "-n2")  # without xdist, it falls back
     expect(done, 4, "--mesh: detect mode takes inflection from")
 
 
