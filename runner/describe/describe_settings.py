@@ -105,7 +105,7 @@ def read_own_key(project: Project, key: str) -> Optional[str]:
 def read_settings(project: Project) -> Settings:
     parsed = nearest_files(project)
     found, env = read_values(project, parsed[-1]) if parsed else ({}, {})
-    if parsed and parsed[-1]["is_given"] and any(read_own_key(project, key) for key in PACKAGE_KEYS):
+    if any(read_own_key(project, key) not in (None, "", found.get(key)) for key in PACKAGE_KEYS):
         project.note("testmesh.ini: its packages are ignored, because the instructor's testmesh.ini replaces it")
     files, items = read_requirements(project, found.get("requirements", ""))
     preload = SWITCHES.get(unquote(found.get("preload", "")).lower())
