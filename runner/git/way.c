@@ -70,7 +70,6 @@ uint16_t way_enter(void)
     return port > 0 ? (uint16_t)port : 0;
 }
 
-/* What a proxy says of itself is kept from those who read the host's headers. */
 /* libcurl has a file and a folder of authorities, and each option replaces one. The machine's are
  * cheaper to use in its folder, which is read on demand. */
 static void add_authorities(CURL *curl, const char *ca_file, const char *ca_dir)
@@ -89,6 +88,7 @@ static void add_authorities(CURL *curl, const char *ca_file, const char *ca_dir)
     curl_easy_setopt(curl, CURLOPT_CAINFO_BLOB, &blob);
 }
 
+/* What a proxy says of itself is kept from those who read the host's headers. */
 void way_set_up(void *curl, uint16_t port, const char *ca_file, const char *ca_dir)
 {
     char proxy[40] = "";

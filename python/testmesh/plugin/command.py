@@ -157,7 +157,7 @@ class Command:
         return [name for name in map(str.strip, plugins_of_variable() + self.values("-p")) if name not in OWN_NAMES]
 
     def _inline_flags(self) -> set[str]:
-        """Those of inline-snapshot, which also has shortcuts such as --fix."""
+        """The flags of --inline-snapshot, also if a shortcut such as --fix has set them."""
         text = getattr(self.config.option, "inline_snapshot", None) or "".join(self.values("--inline-snapshot")[-1:])
         return set(text.split(",")) - {"", "disable"}
 

@@ -136,7 +136,7 @@ static inline void set_rule(size_t m, size_t f, uint32_t rule)
         course.works[p].functions[m][f].rule = rule;
 }
 
-/* What a function of the first module was told as it ran. */
+/* Gives function `f` of the first module the score that a grader sets at run time. */
 static inline void tell(struct work *work, size_t f, int earned, int points)
 {
     work->functions[0][f].credit = (struct credit){.is_told = true,

@@ -1,4 +1,4 @@
-/* What the index keeps of an attempt. */
+/* Tests the summary of an attempt that the store's index keeps. */
 #include "node/score/marking.h"
 
 #include "graded.h"
