@@ -287,12 +287,10 @@ static void put_earned(struct json_out *out, const struct compare_row *row)
         if (!row->changes[i].is_of_credit)
             continue;
         if (!is_open) {
-            json_out_key(out, "earned");
-            json_out_open_object(out);
+            json_out_key_object(out, "earned");
         }
         is_open = true;
-        json_out_key(out, row->changes[i].test);
-        json_out_open_array(out);
+        json_out_key_array(out, row->changes[i].test);
         json_out_real(out, row->changes[i].earned_before, 5);
         json_out_real(out, row->changes[i].earned_after, 5);
         json_out_close_array(out);
@@ -303,15 +301,12 @@ static void put_earned(struct json_out *out, const struct compare_row *row)
 
 static void put_project(struct json_out *out, const struct compare_row *row)
 {
-    json_out_key(out, row->project);
-    json_out_open_object(out);
+    json_out_key_object(out, row->project);
     put_number(out, "mark_before", row->has_before, row->before);
     put_number(out, "mark", row->has_after, row->after);
-    json_out_key(out, "tests");
-    json_out_open_object(out);
+    json_out_key_object(out, "tests");
     for (size_t i = 0; i < row->change_count; i++) {
-        json_out_key(out, row->changes[i].test);
-        json_out_open_array(out);
+        json_out_key_array(out, row->changes[i].test);
         json_out_str(out, word_of(row->changes[i].before));
         json_out_str(out, word_of(row->changes[i].after));
         json_out_close_array(out);
@@ -323,8 +318,7 @@ static void put_project(struct json_out *out, const struct compare_row *row)
 
 static void put_names(struct json_out *out, const char *key, const struct compare_side *side)
 {
-    json_out_key(out, key);
-    json_out_open_array(out);
+    json_out_key_array(out, key);
     for (size_t i = 0; i < side->project_count; i++)
         json_out_str(out, side->projects[i]);
     json_out_close_array(out);
@@ -335,8 +329,7 @@ void compare_put_json(const struct compare *self, struct buf *text)
     struct json_out out;
     json_out_init(&out, text);
     json_out_open_object(&out);
-    json_out_key(&out, "projects");
-    json_out_open_object(&out);
+    json_out_key_object(&out, "projects");
     for (size_t i = 0; i < self->row_count; i++)
         if (is_changed(&self->rows[i]))
             put_project(&out, &self->rows[i]);

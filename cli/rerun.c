@@ -77,8 +77,7 @@ static void put_request(const struct rerun_options *self, struct buf *out)
     if (self->by != NULL)
         json_out_key_str(&json, "by", self->by);
     if (self->projects.count > 0) {
-        json_out_key(&json, "projects");
-        json_out_open_array(&json);
+        json_out_key_array(&json, "projects");
         for (size_t i = 0; i < self->projects.count; i++)
             json_out_str(&json, self->projects.items[i]);
         json_out_close_array(&json);

@@ -99,8 +99,7 @@ static int put_program(struct json_out *json, const char *name, const char *path
         return err->code;
     if (!saved_decode(bytes.data, bytes.len, &text))
         return err_set(err, ERR_INVALID, "%.300s: this is not a text file", path);
-    json_out_key(json, name);
-    json_out_open_object(json);
+    json_out_key_object(json, name);
     json_out_key_str(json, "source", buf_str(&text));
     json_out_key_str(json, "language", ending + 1);
     json_out_close_object(json);

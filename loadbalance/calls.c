@@ -1,5 +1,6 @@
 #include "loadbalance/calls.h"
 
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 
 #include <string.h>
@@ -27,8 +28,7 @@ struct calls_away {
 
 static void add_effect(struct calls_out *out, struct calls_effect effect)
 {
-    out->effects = mem_grow(out->effects, &out->capacity, out->count + 1, sizeof *out->effects);
-    out->effects[out->count++] = effect;
+    array_append(out->effects, out->count, out->capacity, effect);
 }
 
 static struct calls_entry *find(const struct calls *self, uint64_t id)

@@ -61,8 +61,7 @@ int account_check_passwords(const char *current, const char *wanted, struct err 
 
 void account_put_rights(const struct account *self, struct json_out *out)
 {
-    json_out_key(out, "scopes");
-    json_out_open_array(out);
+    json_out_key_array(out, "scopes");
     for (unsigned bit = 0; bit < SCOPE_COUNT; bit++)
         if (self->scopes >> bit & 1)
             json_out_str(out, scope_name(bit));

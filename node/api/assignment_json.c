@@ -84,8 +84,7 @@ void assignment_json_head(const struct assignment_shown *self, struct json_out *
     json_out_key_uint(out, "scale", assignment->tests.scale);
     document_put_time(out, "created_at", assignment->created_ms);
     json_out_key_str(out, "owner", assignment->owner);
-    json_out_key(out, "tests");
-    json_out_open_object(out);
+    json_out_key_object(out, "tests");
     put_id(out, "evaluation", assignment->tests.id);
     json_out_key_str(out, "status", summary_status_name(self->tests_status));
     document_put_time(out, "changed_at", assignment->tests.changed_ms);
@@ -101,8 +100,7 @@ void assignment_json_head(const struct assignment_shown *self, struct json_out *
 
 static void put_members(const struct assignee *student, struct json_out *out)
 {
-    json_out_key(out, "members");
-    json_out_open_array(out);
+    json_out_key_array(out, "members");
     for (size_t i = 0; i < student->member_count; i++) {
         json_out_open_object(out);
         json_out_key_str(out, "name", student->members[i].name);
@@ -149,22 +147,19 @@ void assignment_json_students(const struct assignment_shown *self, const struct 
     troubles_of_node(ledger, self->causes, &warnings);
     troubles_of_release(ledger, self->older, &warnings);
     troubles_of_class(ledger, &warnings);
-    json_out_key(out, "warnings");
-    json_out_open_array(out);
+    json_out_key_array(out, "warnings");
     for (size_t i = 0; i < warnings.count; i++)
         json_out_str(out, warnings.items[i]);
     json_out_close_array(out);
     opt_list_fini(&warnings);
-    json_out_key(out, "students");
-    json_out_open_array(out);
+    json_out_key_array(out, "students");
     for (size_t i = 0; i < ledger->assignment->student_count; i++) {
         if (only && only != &ledger->rows[i])
             continue;
         json_out_open_object(out);
         put_student(self, &ledger->rows[i], out);
         if (only) {
-            json_out_key(out, "history");
-            json_out_open_array(out);
+            json_out_key_array(out, "history");
             for (size_t a = 0; a < only->attempt_count; a++)
                 put_for_staff(ledger, only, &only->attempts[a], out);
             json_out_close_array(out);
@@ -204,8 +199,7 @@ void assignment_json_page(const struct assignment_shown *self, const struct ledg
     standing_put_reasons(&standing, out);
     document_put_gaps(out, gaps_of_assignment(self->causes, ledger->assignment->id,
                                               ledger->assignment->created_ms));
-    json_out_key(out, "history");
-    json_out_open_array(out);
+    json_out_key_array(out, "history");
     for (size_t a = 0; a < row->attempt_count; a++) {
         json_out_open_object(out);
         assignment_json_receipt(ledger, row, &row->attempts[a], out);

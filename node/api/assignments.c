@@ -64,8 +64,7 @@ void assignments_list(struct http_exchange *x, void *arg)
     qsort(all, kept, sizeof *all, newest_first);
     json_out_init(&out, &text);
     json_out_open_object(&out);
-    json_out_key(&out, "items");
-    json_out_open_array(&out);
+    json_out_key_array(&out, "items");
     for (size_t i = 0; i < kept; i++) {
         json_out_open_object(&out);
         assignment_json_head(&all[i], &out);

@@ -172,8 +172,7 @@ static void put_result(struct json_out *out, const struct call_result *result)
     json_out_key(out, "output");
     json_out_strn(out, buf_str(&result->output), result->output.len);
     put_errors(out, result);
-    json_out_key(out, "files");
-    json_out_open_array(out);
+    json_out_key_array(out, "files");
     for (size_t i = 0; i < result->files.count; i++)
         put_file(out, &result->files.list[i]);
     json_out_close_array(out);

@@ -96,8 +96,7 @@ static void put_request(const struct room *room, struct buf *to)
     for (size_t i = 0; i < ROOM_PROGRAMS; i++) {
         if (!room->sources[i][0])
             continue;
-        json_out_key(&out, search_programs[i]);
-        json_out_open_object(&out);
+        json_out_key_object(&out, search_programs[i]);
         json_out_key_str(&out, "source", room->sources[i]);
         json_out_key_str(&out, "language", room->languages[i]);
         json_out_close_object(&out);

@@ -50,8 +50,7 @@ static void put_rights(struct json_out *out, const struct request *request)
 {
     const struct viewer *viewer = &request->viewer;
     json_out_key_str(out, "user", viewer->name[0] ? viewer->name : NULL);
-    json_out_key(out, "scopes");
-    json_out_open_array(out);
+    json_out_key_array(out, "scopes");
     for (unsigned bit = 0; bit < SCOPE_COUNT; bit++)
         if (viewer->scopes >> bit & 1)
             json_out_str(out, scope_name(bit));
@@ -71,8 +70,7 @@ void sign_in_show(struct http_exchange *x, void *arg)
     json_out_init(&out, &text);
     json_out_open_object(&out);
     json_out_key_str(&out, "account", row ? row->is.name : NULL);
-    json_out_key(&out, "rooms");
-    json_out_open_array(&out);
+    json_out_key_array(&out, "rooms");
     if (doc)
         room_put_names(doc, &out);
     json_out_close_array(&out);

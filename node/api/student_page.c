@@ -145,8 +145,7 @@ static int add_repository(struct assignment_request *self, struct err *err)
     json_out_init(&out, &text);
     json_out_open_object(&out);
     json_out_key_str(&out, "auth_token", buf_str(&self->texts[TEXT_TOKEN]));
-    json_out_key(&out, "projects");
-    json_out_open_array(&out);
+    json_out_key_array(&out, "projects");
     json_out_str(&out, buf_str(&self->texts[TEXT_URL]));
     json_out_close_array(&out);
     json_out_close_object(&out);

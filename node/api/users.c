@@ -115,8 +115,7 @@ void users_show(struct http_exchange *x, void *arg)
     account_put_rights(&row->is, &out);
     json_out_key(&out, "room");
     rooms_put(doc, "", &out);
-    json_out_key(&out, "rooms");
-    json_out_open_array(&out);
+    json_out_key_array(&out, "rooms");
     room_put_names(doc, &out);
     json_out_close_array(&out);
     json_out_close_object(&out);
@@ -172,8 +171,7 @@ void users_list(struct http_exchange *x, void *arg)
     struct json_out out;
     json_out_init(&out, &text);
     json_out_open_object(&out);
-    json_out_key(&out, "users");
-    json_out_open_array(&out);
+    json_out_key_array(&out, "users");
     accounts_each(auth_accounts(backend->config.auth), put_account, &out);
     json_out_close_array(&out);
     json_out_close_object(&out);

@@ -1,6 +1,7 @@
 #include "node/assignments/admission.h"
 
 #include "node/marks/table.h"
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 
 #include <stdarg.h>
@@ -73,9 +74,7 @@ static struct admitted *add_student(struct merger *self, uint64_t id)
 
 static void add_member(struct admitted *to, struct person person)
 {
-    to->members =
-        mem_grow(to->members, &to->member_capacity, to->member_count + 1, sizeof *to->members);
-    to->members[to->member_count++] = person;
+    array_append(to->members, to->member_count, to->member_capacity, person);
 }
 
 /* ---- recognising ----------------------------------------------------------------------------- */

@@ -2,6 +2,7 @@
 
 #include "node/assignments/admission.h"
 #include "node/doc/put.h"
+#include "proto/base/array.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "runner/intake/layout.h"
@@ -42,9 +43,8 @@ void edits_note_about(struct edits *self, const char *path, const char *why)
 
 static void add(struct edits *self, const char *key, uint64_t rev, const char *value)
 {
-    self->facts = mem_grow(self->facts, &self->capacity, self->count + 1, sizeof *self->facts);
-    self->facts[self->count++] =
-        (struct doc_fact){.key = mem_strdup(key), .rev = rev, .value = mem_strdup(value)};
+    array_append(self->facts, self->count, self->capacity,
+                 (struct doc_fact){.key = mem_strdup(key), .rev = rev, .value = mem_strdup(value)});
 }
 
 static void change(struct edits *self, const struct doc *doc, const char *key, const char *value)
@@ -202,8 +202,7 @@ static void put_student(struct buf *text, const char *project, const struct admi
     json_out_key_str(&out, "name", name_of(student));
     put_optional(&out, "platform", platform);
     put_flag(&out, "group", student->group != NULL);
-    json_out_key(&out, "members");
-    json_out_open_array(&out);
+    json_out_key_array(&out, "members");
     for (size_t m = 0; m < student->member_count; m++) {
         const struct person *person = &student->members[m];
         bool is_foreign = platform && person->platform && strcmp(person->platform, platform) != 0;

@@ -3,6 +3,7 @@
 #include "node/doc/arena.h"
 #include "node/marks/columns.h"
 #include "node/marks/titles.h"
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/saved.h"
 #include "proto/base/utf8.h"
@@ -37,17 +38,18 @@ static const char *keep(struct enrolment *self, const char *text)
 void enrolment_add(struct enrolment *self, const struct enrolled *row)
 {
     self->arena = self->arena ? self->arena : arena_new(4096);
-    self->rows = mem_grow(self->rows, &self->capacity, self->count + 1, sizeof *self->rows);
-    self->rows[self->count++] = (struct enrolled){
-        .person = {.name = keep(self, row->person.name),
-                   .email = keep(self, row->person.email),
-                   .id = keep(self, row->person.id),
-                   .platform = row->person.platform ? keep(self, row->person.platform) : NULL,
-                   .number = keep(self, row->person.number)},
-        .group = keep(self, row->group),
-        .no_group = keep(self, row->no_group),
-        .former_name = keep(self, row->former_name),
-        .former_email = keep(self, row->former_email)};
+    array_append(
+        self->rows, self->count, self->capacity,
+        (struct enrolled){
+            .person = {.name = keep(self, row->person.name),
+                       .email = keep(self, row->person.email),
+                       .id = keep(self, row->person.id),
+                       .platform = row->person.platform ? keep(self, row->person.platform) : NULL,
+                       .number = keep(self, row->person.number)},
+            .group = keep(self, row->group),
+            .no_group = keep(self, row->no_group),
+            .former_name = keep(self, row->former_name),
+            .former_email = keep(self, row->former_email)});
 }
 
 static uint64_t id_of(const char *kind, const char *text)

@@ -3,6 +3,7 @@
 #include "node/assignments/moves.h"
 #include "node/assignments/reasons.h"
 #include "node/assignments/standing.h"
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 
 #include <assert.h>
@@ -57,14 +58,13 @@ static bool may_differ(struct impact_mark a, struct impact_mark b, bool has_othe
 static void add(struct impact *self, const struct assignee *student, const char *name,
                 struct impact_mark before, struct impact_mark after, const char *reason)
 {
-    self->items = mem_grow(self->items, &self->capacity, self->count + 1, sizeof *self->items);
-    self->items[self->count++] =
-        (struct impact_change){.student = student->id,
-                               .name = mem_strdup(name),
-                               .project = mem_strdup(student->project),
-                               .before = before,
-                               .after = after,
-                               .reason = mem_strdup(reason + (*reason == ' '))};
+    array_append(self->items, self->count, self->capacity,
+                 (struct impact_change){.student = student->id,
+                                        .name = mem_strdup(name),
+                                        .project = mem_strdup(student->project),
+                                        .before = before,
+                                        .after = after,
+                                        .reason = mem_strdup(reason + (*reason == ' '))});
 }
 
 static const char *why_adjusted(const struct standing *was, const struct standing *now)
@@ -183,8 +183,7 @@ static void put_mark(struct json_out *out, const char *key, struct impact_mark m
 
 void impact_put(const struct impact *self, const struct opt_list *notes, struct json_out *out)
 {
-    json_out_key(out, "changes");
-    json_out_open_array(out);
+    json_out_key_array(out, "changes");
     for (size_t i = 0; i < self->count; i++) {
         const struct impact_change *change = &self->items[i];
         char id[ID_EVAL_TEXT];
@@ -199,8 +198,7 @@ void impact_put(const struct impact *self, const struct opt_list *notes, struct 
         json_out_close_object(out);
     }
     json_out_close_array(out);
-    json_out_key(out, "notes");
-    json_out_open_array(out);
+    json_out_key_array(out, "notes");
     for (size_t i = 0; i < notes->count; i++)
         json_out_str(out, notes->items[i]);
     for (size_t i = 0; i < self->notes.count; i++)

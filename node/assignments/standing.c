@@ -122,8 +122,7 @@ void standing_put_attention(const struct standing *self, struct json_out *out)
         [STANDING_EARLIER_BETTER] = "earlier-better",
         [STANDING_OUTDATED] = "outdated-adjustment",
     };
-    json_out_key(out, "attention");
-    json_out_open_array(out);
+    json_out_key_array(out, "attention");
     for (enum standing_warning warning = 0; warning < STANDING_WARNINGS; warning++) {
         if (!self->warns[warning])
             continue;
@@ -140,8 +139,7 @@ void standing_put_attention(const struct standing *self, struct json_out *out)
 void standing_put_reasons(const struct standing *self, struct json_out *out)
 {
     const struct summary_project project = as_project(self);
-    json_out_key(out, "mark_reasons");
-    json_out_open_array(out);
+    json_out_key_array(out, "mark_reasons");
     for (enum result_change change = 0; change < RESULT_CHANGES; change++) {
         owned_buf sentence = BUF_INIT;
         if (result_put_change(&project, change, self->scale * 100, "", &sentence))

@@ -1,5 +1,6 @@
 #include "node/calls/call_inner.h"
 
+#include "proto/base/array.h"
 #include "proto/base/clock.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
@@ -26,9 +27,7 @@ static void list_args(struct call *self)
     const char *end = buf_str(&self->args) + self->args.len;
     size_t capacity = 0;
     for (const char *at = buf_str(&self->args); at < end; at += strlen(at) + 1) {
-        self->arg_list =
-            mem_grow(self->arg_list, &capacity, self->arg_count + 1, sizeof *self->arg_list);
-        self->arg_list[self->arg_count++] = at;
+        array_append(self->arg_list, self->arg_count, capacity, at);
     }
 }
 

@@ -1,5 +1,6 @@
 #include "node/calls/files.h"
 
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 
 #include <dirent.h>
@@ -38,8 +39,7 @@ static char **list_names(struct walk *walk, int folder, size_t *count)
             walk->files->left_out++;
             break;
         }
-        names = mem_grow(names, &capacity, *count + 1, sizeof *names);
-        names[(*count)++] = mem_strdup(entry->d_name);
+        array_append(names, *count, capacity, mem_strdup(entry->d_name));
     }
     if (dir)
         closedir(dir);

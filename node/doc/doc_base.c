@@ -61,8 +61,7 @@ void put_bases(struct json_out *json, const struct doc_base *bases, size_t count
 {
     if (count == 0)
         return;
-    json_out_key(json, "bases");
-    json_out_open_array(json);
+    json_out_key_array(json, "bases");
     for (size_t i = 0; i < count; i++) {
         json_out_open_object(json);
         put_base(json, &bases[i]);

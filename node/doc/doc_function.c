@@ -33,8 +33,7 @@ static void put_details(struct json_out *json, const struct doc_rec *rec)
         at++;
     if (at == rec->function_count)
         return;
-    json_out_key(json, "details");
-    json_out_open_array(json);
+    json_out_key_array(json, "details");
     for (; at < rec->function_count; at++) {
         const struct doc_function *function = &rec->functions[at];
         if (!has_details(function))
@@ -57,8 +56,7 @@ static void put_details(struct json_out *json, const struct doc_rec *rec)
 void put_functions(struct json_out *json, const struct doc_rec *rec)
 {
     if (rec->function_count > 0) {
-        json_out_key(json, "functions");
-        json_out_open_array(json);
+        json_out_key_array(json, "functions");
         for (size_t i = 0; i < rec->function_count; i++) {
             json_out_uint(json, rec->functions[i].id);
             json_out_uint(json, rec->functions[i].good);

@@ -128,8 +128,7 @@ static void put_points(struct json_out *json, const struct doc_grading *self)
 {
     if (self->point_count == 0)
         return;
-    json_out_key(json, "points");
-    json_out_open_array(json);
+    json_out_key_array(json, "points");
     for (size_t i = 0; i < self->point_count; i++) {
         json_out_open_object(json);
         json_out_key_str(json, "what", self->points[i].what);
@@ -146,8 +145,7 @@ static void put_hidden(struct json_out *json, const struct doc_grading *self)
 {
     if (self->hidden_count == 0)
         return;
-    json_out_key(json, "hidden");
-    json_out_open_array(json);
+    json_out_key_array(json, "hidden");
     for (size_t i = 0; i < self->hidden_count; i++) {
         json_out_open_object(json);
         json_out_key_str(json, "what", self->hidden[i].what);
@@ -166,8 +164,7 @@ static void put_weights(struct json_out *json, const struct doc_grading *self)
 {
     if (self->weight_count == 0)
         return;
-    json_out_key(json, "weights");
-    json_out_open_array(json);
+    json_out_key_array(json, "weights");
     for (size_t i = 0; i < self->weight_count; i++) {
         json_out_uint(json, self->weights[i].module);
         json_out_uint(json, self->weights[i].id);
@@ -180,8 +177,7 @@ static void put_runs(struct json_out *json, const struct doc_grading *self)
 {
     if (!self->runs)
         return;
-    json_out_key(json, "runs");
-    json_out_open_array(json);
+    json_out_key_array(json, "runs");
     for (size_t i = 0; i < self->module_count; i++)
         json_out_uint(json, self->runs[i]);
     json_out_close_array(json);
@@ -191,8 +187,7 @@ void put_grading(struct json_out *json, const struct doc_grading *self)
 {
     if (!self)
         return;
-    json_out_key(json, "grading");
-    json_out_open_object(json);
+    json_out_key_object(json, "grading");
     put_texts(json, "modules", self->modules, self->module_count);
     put_texts(json, "files", self->files, self->file_count);
     put_flag(json, "own", self->counts_own);

@@ -7,8 +7,7 @@ void put_hand_in(struct json_out *json, const struct doc_hand_in *self)
 {
     if (!self->assignment)
         return;
-    json_out_key(json, "hand_in");
-    json_out_open_object(json);
+    json_out_key_object(json, "hand_in");
     json_out_key_uint(json, "assignment", self->assignment);
     put_count(json, "student", self->student);
     put_count(json, "at_ms", self->at_ms);

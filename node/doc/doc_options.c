@@ -156,8 +156,7 @@ static bool is_set(struct doc_option_value value)
 
 void doc_options_put(const struct doc_options *self, struct json_out *json)
 {
-    json_out_key(json, "options");
-    json_out_open_object(json);
+    json_out_key_object(json, "options");
     for (size_t i = 0; i < doc_options_row_count; i++) {
         const struct doc_option *row = &doc_options_rows[i];
         struct doc_option_value value = get(self, row);

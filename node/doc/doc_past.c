@@ -69,8 +69,7 @@ void put_past(struct json_out *json, const struct doc_past *past)
 {
     if (!past)
         return;
-    json_out_key(json, "past");
-    json_out_open_object(json);
+    json_out_key_object(json, "past");
     put_hex(json, "digest", past->digest);
     put_count(json, "created_ms", past->created_ms);
     json_out_key_uint(json, "version", past->version);

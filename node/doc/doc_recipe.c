@@ -114,8 +114,7 @@ void put_kept(struct json_out *json, const struct doc_req *req)
 {
     if (req->kept_count == 0)
         return;
-    json_out_key(json, "kept");
-    json_out_open_array(json);
+    json_out_key_array(json, "kept");
     for (size_t i = 0; i < req->kept_count; i++) {
         json_out_open_object(json);
         put_choices(json, &req->kept[i].choices);

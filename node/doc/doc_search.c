@@ -64,8 +64,7 @@ void put_search(struct json_out *json, const struct doc_search *self)
 {
     if (!self)
         return;
-    json_out_key(json, "search");
-    json_out_open_object(json);
+    json_out_key_object(json, "search");
     json_out_key_uint(json, "rounds", self->rounds);
     json_out_key_uint(json, "seed", self->seed);
     json_out_key_uint(json, "size", self->size);
@@ -79,8 +78,7 @@ void put_found(struct json_out *json, const struct doc_found *self)
 {
     if (!self)
         return;
-    json_out_key(json, "found");
-    json_out_open_object(json);
+    json_out_key_object(json, "found");
     json_out_key_str(json, "verdict", self->verdict);
     json_out_key_str(json, "program", self->program);
     json_out_key_uint(json, "first_seed", self->first_seed);

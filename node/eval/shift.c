@@ -9,6 +9,7 @@
 #include "node/eval/divide.h"
 #include "node/eval/early.h"
 #include "node/eval/suite.h"
+#include "proto/base/array.h"
 #include "proto/base/clock.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
@@ -54,9 +55,7 @@ static struct attempt *take(struct shift *self, size_t module)
 
 static void append(struct shift *self, struct attempt *attempt)
 {
-    self->modules =
-        mem_grow(self->modules, &self->capacity, self->count + 1, sizeof(struct attempt *));
-    self->modules[self->count++] = attempt;
+    array_append(self->modules, self->count, self->capacity, attempt);
 }
 
 /* Modules earn the time that their session was forgiven. The time of a repeat is extra in full, for

@@ -3,6 +3,7 @@
 #include "node/marks/plain.h"
 #include "node/marks/said.h"
 #include "node/marks/told.h"
+#include "proto/base/array.h"
 #include "proto/base/buf.h"
 #include "proto/base/byid.h"
 #include "proto/base/json.h"
@@ -120,9 +121,7 @@ static void add_told(struct cells_maker *self, const json_t *test, const char *n
                                     told_title(test, parts ? parts + 2 : name)};
     if (!told.credit.is_told && told.credit.visibility == VISIBILITY_ALL && !told.title)
         return;
-    self->told =
-        mem_grow(self->told, &self->told_capacity, self->told_count + 1, sizeof *self->told);
-    self->told[self->told_count++] = told;
+    array_append(self->told, self->told_count, self->told_capacity, told);
     self->message_bytes += sizeof told + (told.title ? strlen(told.title) : 0);
 }
 

@@ -59,8 +59,7 @@ static void put_verdict(struct json_out *out, const struct weights *weights)
             problems[count++] = "The solution does not get full marks.";
     }
     json_out_key_bool(out, "ok", count == 0);
-    json_out_key(out, "problems");
-    json_out_open_array(out);
+    json_out_key_array(out, "problems");
     for (size_t i = 0; i < count; i++)
         json_out_str(out, problems[i]);
     json_out_close_array(out);
@@ -146,8 +145,7 @@ static void put_tests(struct json_out *out, const struct weights *weights)
         points = (double)weights->maximum / WEIGHTS_POINT;
     qsort(lines, weights->function_count, sizeof *lines, by_id);
     json_out_key_real(out, "points", points, 3);
-    json_out_key(out, "tests");
-    json_out_open_array(out);
+    json_out_key_array(out, "tests");
     for (size_t i = 0; i < weights->function_count; i++) {
         put_test(out, weights, &lines[i]);
         free(lines[i].id);

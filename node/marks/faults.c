@@ -1,6 +1,7 @@
 #include "node/marks/faults.h"
 
 #include "node/marks/table.h"
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 
 #include <string.h>
@@ -35,9 +36,7 @@ static uint64_t function_of(const struct matrix *matrix, uint32_t test)
 
 static void add_test(struct fault *fault, uint32_t test)
 {
-    fault->tests =
-        mem_grow(fault->tests, &fault->test_capacity, fault->test_count + 1, sizeof *fault->tests);
-    fault->tests[fault->test_count++] = test;
+    array_append(fault->tests, fault->test_count, fault->test_capacity, test);
 }
 
 /* Adds failures of a test that say the same, in order of their projects. */
@@ -55,11 +54,11 @@ static void add(struct faults *self, struct table *known, const struct matrix *m
     if (at == TABLE_NONE) {
         size_t cell = (size_t)projects[0] * matrix->test_count + test;
         at = (uint32_t)self->count;
-        self->items = mem_grow(self->items, &self->capacity, self->count + 1, sizeof *self->items);
-        self->items[self->count++] = (struct fault){.message = matrix->messages[cell],
-                                                    .letter = matrix->letters[cell],
-                                                    .projects = steal_ptr(&projects),
-                                                    .project_count = count};
+        array_append(self->items, self->count, self->capacity,
+                     (struct fault){.message = matrix->messages[cell],
+                                    .letter = matrix->letters[cell],
+                                    .projects = steal_ptr(&projects),
+                                    .project_count = count});
     }
     for (size_t i = 0; i < countof(keys); i++)
         *table_at(known, keys[i]) = at;

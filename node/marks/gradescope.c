@@ -48,8 +48,7 @@ void gradescope_begin(struct gradescope *self, const struct summary_project *pro
     json_out_key_str(out, "output_format", "text");
     json_out_key_str(out, "test_output_format", "text");
     json_out_key_str(out, "test_name_format", "text");
-    json_out_key(out, "tests");
-    json_out_open_array(out);
+    json_out_key_array(out, "tests");
 }
 
 void gradescope_end(struct gradescope *self)

@@ -1,6 +1,7 @@
 #include "node/marks/matrix.h"
 
 #include "node/marks/table.h"
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 
 #include <assert.h>
@@ -97,14 +98,13 @@ static uint32_t add_column(struct builder *self, struct table *functions, const 
     uint32_t *first = table_at(functions, hash_u64(name, len));
     if (*first == TABLE_NONE)
         *first = at;
-    self->columns = mem_grow(self->columns, &self->column_capacity, self->column_count + 1,
-                             sizeof *self->columns);
-    self->columns[self->column_count++] = (struct column){.name = name,
-                                                          .module = module,
-                                                          .function = *first,
-                                                          .next = UNREAL,
-                                                          .last = at,
-                                                          .is_only_missing = true};
+    array_append(self->columns, self->column_count, self->column_capacity,
+                 (struct column){.name = name,
+                                 .module = module,
+                                 .function = *first,
+                                 .next = UNREAL,
+                                 .last = at,
+                                 .is_only_missing = true});
     struct column *function = &self->columns[*first];
     function->has_parameters |= name[len] != '\0';
     if (*first != at)
@@ -202,10 +202,9 @@ static void put_told(struct builder *self, const struct place *place)
         uint32_t index = self->columns[place->columns[told->test]].index;
         if (index == UNREAL)
             continue;
-        out->told =
-            mem_grow(out->told, &self->told_capacity, out->told_count + 1, sizeof *out->told);
-        out->told[out->told_count++] = (struct matrix_told){
-            place->module->p * out->test_count + index, index, place->module, told};
+        array_append(out->told, out->told_count, self->told_capacity,
+                     (struct matrix_told){place->module->p * out->test_count + index, index,
+                                          place->module, told});
     }
 }
 

@@ -1,6 +1,7 @@
 #include "node/marks/names.h"
 
 #include "node/marks/student.h"
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/opt.h"
 #include "proto/base/people.h"
@@ -26,8 +27,8 @@ void names_fini(struct names *self)
 void names_add(struct names *self, const char *name, const char *shown)
 {
     assert(!self->tables[NAMES_EXACT]);
-    self->items = mem_grow(self->items, &self->capacity, self->count + 1, sizeof *self->items);
-    self->items[self->count++] = (struct names_item){name, mem_strdup(shown)};
+    array_append(self->items, self->count, self->capacity,
+                 (struct names_item){name, mem_strdup(shown)});
 }
 
 /* ---- tables ---------------------------------------------------------------------------------- */

@@ -1,6 +1,7 @@
 #include "node/marks/review.h"
 
 #include "node/marks/mark.h"
+#include "proto/base/array.h"
 #include "proto/base/clock.h"
 #include "proto/base/grade.h"
 #include "proto/base/mem.h"
@@ -75,8 +76,7 @@ void adjustment_put(const struct adjustment *self, bool is_outdated, bool is_stu
 {
     char when[CLOCK_TEXT];
     json_out_key_real(out, "mark", (double)self->mark_e5 / E5, 5);
-    json_out_key(out, "adjustment");
-    json_out_open_object(out);
+    json_out_key_object(out, "adjustment");
     json_out_key_str(out, "comment", self->comment);
     json_out_key_str(out, "at", clock_format(self->at_ms, when));
     if (!is_student) {
@@ -189,9 +189,10 @@ static void add(const struct doc *review, const char *key, const char *value, ui
                 struct review_change *out)
 {
     uint64_t next = review ? doc_fact_next(review, key) : 1;
-    out->facts = mem_grow(out->facts, &out->capacity, out->count + 1, sizeof *out->facts);
-    out->facts[out->count++] = (struct doc_fact){
-        .key = mem_strdup(key), .rev = next > now_ms ? next : now_ms, .value = mem_strdup(value)};
+    array_append(out->facts, out->count, out->capacity,
+                 (struct doc_fact){.key = mem_strdup(key),
+                                   .rev = next > now_ms ? next : now_ms,
+                                   .value = mem_strdup(value)});
 }
 
 void review_adjust(const struct doc *review, const char *project,

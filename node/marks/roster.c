@@ -2,6 +2,7 @@
 
 #include "node/marks/student.h"
 #include "node/marks/titles.h"
+#include "proto/base/array.h"
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
 
@@ -53,10 +54,8 @@ static size_t only(struct table *table, uint64_t key)
 
 static void add_author(struct roster *self, size_t p, struct person person)
 {
-    self->authors = mem_grow(self->authors, &self->author_capacity, self->author_count + 1,
-                             sizeof *self->authors);
-    self->authors[self->author_count++] =
-        (struct roster_author){.p = p, .person = person, .other_name = ROSTER_NONE};
+    array_append(self->authors, self->author_count, self->author_capacity,
+                 (struct roster_author){.p = p, .person = person, .other_name = ROSTER_NONE});
 }
 
 /* `prefix`: the bytes that all project names begin with. */

@@ -1,6 +1,7 @@
 #include "node/marks/sheet.h"
 
 #include "node/marks/csv.h"
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/saved.h"
 #include "proto/base/utf8.h"
@@ -124,16 +125,12 @@ static void read_rows(struct sheet *self, size_t at, size_t rows_max)
         for (bool is_more = true; is_more;) {
             struct sheet_cell cell = {.at = at};
             cell.end = at = cell_end(self, at, &cell.is_quoted);
-            self->cells = mem_grow(self->cells, &self->cell_capacity, self->cell_count + 1,
-                                   sizeof *self->cells);
-            self->cells[self->cell_count++] = cell;
+            array_append(self->cells, self->cell_count, self->cell_capacity, cell);
             is_more = at < end && !is_end(unit_at(self, at));
             at += is_more ? w : 0;
         }
         row.count = self->cell_count - row.first;
-        self->rows =
-            mem_grow(self->rows, &self->row_capacity, self->row_count + 1, sizeof *self->rows);
-        self->rows[self->row_count++] = row;
+        array_append(self->rows, self->row_count, self->row_capacity, row);
         if (at + w < end && unit_at(self, at) == '\r' && unit_at(self, at + w) == '\n')
             at += w;
         at += w;
@@ -302,9 +299,8 @@ size_t sheet_find_title(const struct sheet *self, const char *title)
 
 void sheet_set(struct sheet *self, size_t row, size_t column, const char *text)
 {
-    self->changes = mem_grow(self->changes, &self->change_capacity, self->change_count + 1,
-                             sizeof *self->changes);
-    self->changes[self->change_count++] = (struct sheet_change){row, column, mem_strdup(text)};
+    array_append(self->changes, self->change_count, self->change_capacity,
+                 (struct sheet_change){row, column, mem_strdup(text)});
 }
 
 static void put_unit(const struct sheet *self, uint32_t unit, struct buf *to)

@@ -5,6 +5,7 @@
 #include "node/marks/result.h"
 #include "node/marks/review.h"
 #include "node/score/caveats.h"
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 
 #include <assert.h>
@@ -25,9 +26,9 @@ static void note(const struct filler *self, enum worksheet_kind kind, const char
                  const char *cell, const char *mark)
 {
     struct worksheet_report *to = self->report;
-    to->notes = mem_grow(to->notes, &to->note_capacity, to->note_count + 1, sizeof *to->notes);
-    to->notes[to->note_count++] =
-        (struct worksheet_note){kind, mem_strdup(text), mem_strdup(cell), mem_strdup(mark)};
+    array_append(
+        to->notes, to->note_count, to->note_capacity,
+        (struct worksheet_note){kind, mem_strdup(text), mem_strdup(cell), mem_strdup(mark)});
 }
 
 static void note_row(const struct filler *self, enum worksheet_kind kind, size_t row,

@@ -2,6 +2,7 @@
 
 #include "node/mesh/keeper.h"
 #include "node/mesh/step.h"
+#include "proto/base/array.h"
 #include "proto/base/byid.h"
 #include "proto/base/mem.h"
 
@@ -550,9 +551,8 @@ static struct holding *new_holding(uint64_t id, bool is_final)
 static void add_stored(void *arg, const struct docs_info *info)
 {
     struct copies *copies = arg;
-    copies->holdings =
-        mem_grow(copies->holdings, &copies->room, copies->count + 1, sizeof(struct holding *));
-    copies->holdings[copies->count++] = new_holding(info->id, info->is_final);
+    array_append(copies->holdings, copies->count, copies->room,
+                 new_holding(info->id, info->is_final));
 }
 
 static int by_id(const void *a, const void *b)

@@ -2,6 +2,7 @@
 
 #include "node/mesh/step.h"
 #include "node/store/ext.h"
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 
 #include <assert.h>
@@ -24,8 +25,8 @@ static void add(struct files *files, enum wire_file_kind kind, const struct hash
 {
     if (!doc_hash_is_set(blob))
         return;
-    files->list = mem_grow(files->list, &files->room, files->count + 1, sizeof *files->list);
-    files->list[files->count++] = (struct wire_file){.kind = (uint8_t)kind, .hash = *blob};
+    array_append(files->list, files->count, files->room,
+                 (struct wire_file){.kind = (uint8_t)kind, .hash = *blob});
 }
 
 static void add_project(struct files *files, const struct doc *doc, uint32_t p)

@@ -3,6 +3,7 @@
 #include "node/mesh/copies.h"
 #include "node/mesh/keeper.h"
 #include "node/mesh/step.h"
+#include "proto/base/array.h"
 #include "proto/base/byid.h"
 #include "proto/base/mem.h"
 
@@ -35,8 +36,7 @@ struct refetch {
 
 static void evals_add(struct evals *evals, uint64_t id)
 {
-    evals->ids = mem_grow(evals->ids, &evals->room, evals->count + 1, sizeof *evals->ids);
-    evals->ids[evals->count++] = id;
+    array_append(evals->ids, evals->count, evals->room, id);
 }
 
 static uint64_t *find_sought(const struct refetch *refetch, const struct hash *blob)

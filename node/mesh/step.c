@@ -1,5 +1,6 @@
 #include "node/mesh/step.h"
 
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 
 #include <assert.h>
@@ -57,9 +58,8 @@ void step_begin(struct mesh *self, struct mesh_out *out)
 void step_hold(struct mesh *self, void *what, void (*fini)(void *what))
 {
     struct step *step = self->step;
-    step->holds =
-        mem_grow(step->holds, &step->hold_room, step->hold_count + 1, sizeof *step->holds);
-    step->holds[step->hold_count++] = (struct hold){.fini = fini, .what = what};
+    array_append(step->holds, step->hold_count, step->hold_room,
+                 (struct hold){.fini = fini, .what = what});
 }
 
 void *step_scratch(struct mesh *self, size_t bytes)
@@ -95,9 +95,7 @@ void mesh_out_fini(struct mesh_out *self)
 static void add(struct mesh *self, struct step_event event)
 {
     struct step *step = self->step;
-    step->events =
-        mem_grow(step->events, &step->event_room, step->event_count + 1, sizeof *step->events);
-    step->events[step->event_count++] = event;
+    array_append(step->events, step->event_count, step->event_room, event);
 }
 
 void step_own(struct mesh *self, struct own_event event)
@@ -156,9 +154,7 @@ static void add_look(struct mesh *self, struct step_look look)
     for (size_t i = step->look_next; i < step->look_count; i++)
         if (is_one_look(&step->looks[i], &look))
             return;
-    step->looks =
-        mem_grow(step->looks, &step->look_room, step->look_count + 1, sizeof *step->looks);
-    step->looks[step->look_count++] = look;
+    array_append(step->looks, step->look_count, step->look_room, look);
 }
 
 void step_look(struct mesh *self, uint64_t eval, uint32_t p)

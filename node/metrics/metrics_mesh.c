@@ -3,6 +3,7 @@
 #include "node/metrics/metrics.h"
 #include "node/request/backend.h"
 
+#include "proto/base/array.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 
@@ -300,8 +301,7 @@ struct counters {
 static void collect(void *arg, const char *part, const char *name, uint64_t value)
 {
     struct counters *self = arg;
-    self->items = mem_grow(self->items, &self->room, self->count + 1, sizeof *self->items);
-    self->items[self->count++] = (struct found){part, name, value};
+    array_append(self->items, self->count, self->room, (struct found){part, name, value});
 }
 
 static const struct found *find(const struct counters *self, const char *part, const char *counter)

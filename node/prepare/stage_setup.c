@@ -17,8 +17,7 @@
 
 static void put_words(struct json_out *json, const char *name, struct doc_words words)
 {
-    json_out_key(json, name);
-    json_out_open_array(json);
+    json_out_key_array(json, name);
     for (size_t i = 0; i < words.count; i++)
         json_out_str(json, words.items[i]);
     json_out_close_array(json);

@@ -58,8 +58,7 @@ static int put_list(const struct project_files *files, struct buf *to, struct er
     struct list list = {0};
     json_out_init(&list.out, to);
     json_out_open_object(&list.out);
-    json_out_key(&list.out, "files");
-    json_out_open_array(&list.out);
+    json_out_key_array(&list.out, "files");
     if (walk(files, &visitor, &list, err))
         return err->code;
     json_out_close_array(&list.out);

@@ -173,8 +173,7 @@ static int open_page(struct reader *reader, struct err *err)
     self->until_ms = clock_mono_ms() + PAGE_WALL_MS;
     json_out_init(&self->out, &self->text);
     json_out_open_object(&self->out);
-    json_out_key(&self->out, "items");
-    json_out_open_array(&self->out);
+    json_out_key_array(&self->out, "items");
     return 0;
 }
 
@@ -209,8 +208,7 @@ static void put_details(struct json_out *out, const json_t *record)
 
 static void put_place(struct json_out *out, const struct explain_place *place)
 {
-    json_out_key(out, "place");
-    json_out_open_object(out);
+    json_out_key_object(out, "place");
     json_out_key(out, "path");
     json_out_strn(out, place->path.at, place->path.len);
     if (place->cell > 0)
@@ -237,8 +235,7 @@ static void put_comparison(struct json_out *out, const json_t *record, const cha
     explain(message, json_in_str(record, "longrepr", NULL), module, NULL, &found);
     if (!found.expected.at)
         return;
-    json_out_key(out, "comparison");
-    json_out_open_object(out);
+    json_out_key_object(out, "comparison");
     put_words(out, "check", found.check);
     put_words(out, "expected", found.expected);
     put_words(out, "got", found.got);

@@ -83,8 +83,7 @@ static void put_more(struct json_out *out, const char *key, const struct opt_lis
 {
     if (list->count < 2)
         return;
-    json_out_key(out, key);
-    json_out_open_array(out);
+    json_out_key_array(out, key);
     for (size_t i = 1; i < list->count; i++)
         json_out_str(out, list->items[i]);
     json_out_close_array(out);
@@ -166,8 +165,7 @@ static void put_fetch(struct json_out *out, const struct host_live *live, size_t
     if (at == live->clone_count || (unsigned)live->clones[at].phase >= MESH_CLONE_PHASES)
         return;
     const struct mesh_clone *clone = &live->clones[at];
-    json_out_key(out, "fetch");
-    json_out_open_object(out);
+    json_out_key_object(out, "fetch");
     json_out_key_str(out, "phase", phases[clone->phase]);
     json_out_key_uint(out, "received_bytes", clone->bytes);
     json_out_key_uint(out, "objects", clone->objects);
@@ -192,8 +190,7 @@ static void put_faults(struct json_out *out, const struct summary_project *proje
 {
     if (project->fault_count == 0)
         return;
-    json_out_key(out, "faults");
-    json_out_open_array(out);
+    json_out_key_array(out, "faults");
     for (size_t i = 0; i < project->fault_count; i++) {
         const char *text = project->faults[i]->text;
         size_t len = strcspn(text, "\n");
@@ -295,8 +292,7 @@ static void put_project(struct json_out *out, const struct view *view,
     put_compared(out, project->compared);
     if (project->as_of)
         json_out_key_str(out, "as_of", project->as_of);
-    json_out_key(out, "notes");
-    json_out_open_array(out);
+    json_out_key_array(out, "notes");
     put_date_note(out, project);
     for (size_t i = 0; i < project->note_count; i++)
         json_out_str(out, project->notes[i]);
@@ -335,8 +331,7 @@ static void put_project(struct json_out *out, const struct view *view,
 
 static void put_run_info(struct json_out *out, const struct summary *summary)
 {
-    json_out_key(out, "_run_info");
-    json_out_open_object(out);
+    json_out_key_object(out, "_run_info");
     json_out_key_uint(out, "errors", summary->tally.errors);
     put_percentages(out, &summary->marks);
     json_out_key_real(out, "nota", summary->marks.nota_e5 / 1e5, 5);
@@ -360,14 +355,12 @@ static bool has_new_module(const struct summary_project *project, const struct c
 static void put_module_results(struct json_out *out, const struct summary *summary,
                                const struct changes *only)
 {
-    json_out_key(out, "module_results");
-    json_out_open_object(out);
+    json_out_key_object(out, "module_results");
     for (size_t p = 0; p < summary->project_count; p++) {
         const struct summary_project *project = &summary->projects[p];
         if (only && !has_new_module(project, only))
             continue;
-        json_out_key(out, project->name);
-        json_out_open_object(out);
+        json_out_key_object(out, project->name);
         for (size_t m = 0; m < project->module_count; m++) {
             const struct summary_module *module = &summary->modules[project->first_module + m];
             if (only && !only->modules[project->first_module + m])
@@ -445,8 +438,7 @@ static void put_all_rows(struct json_out *out, const struct view *view, bool rem
     struct rows rows = {.out = out, .grading = doc->req ? doc->req->grading : NULL};
     /* NULL also after damage to a disk. */
     const struct doc_req *req = remarks && view->is_student ? NULL : doc->req;
-    json_out_key(out, remarks ? "remarks" : "ignored");
-    json_out_open_array(out);
+    json_out_key_array(out, remarks ? "remarks" : "ignored");
     if (req && remarks && summary->late_count > 0)
         put_late(&rows, summary, req->grading);
     if (req)
@@ -476,8 +468,7 @@ static void put_warning(struct json_out *out, const char *kind, const char *path
 
 static void open_warnings(struct json_out *out, struct gaps gaps)
 {
-    json_out_key(out, "warnings");
-    json_out_open_array(out);
+    json_out_key_array(out, "warnings");
     for (enum gap gap = 0; gap < GAP_KINDS; gap++)
         if (gaps.has[gap])
             put_warning(out, gap_kind(gap), "", gap_why(gap));
@@ -504,8 +495,7 @@ static void put_projects(struct json_out *out, const struct view *view,
                          const struct host_live *live, const struct changes *only)
 {
     const struct summary *summary = &view->summary;
-    json_out_key(out, "projects");
-    json_out_open_object(out);
+    json_out_key_object(out, "projects");
     for (size_t p = 0; p < summary->project_count; p++) {
         if (only && !only->projects[p])
             continue;

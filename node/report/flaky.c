@@ -73,8 +73,7 @@ static int open_report(struct reader *reader, struct err *err)
     }
     json_out_init(&self->out, &self->text);
     json_out_open_object(&self->out);
-    json_out_key(&self->out, "items");
-    json_out_open_array(&self->out);
+    json_out_key_array(&self->out, "items");
     return 0;
 }
 

@@ -10,15 +10,13 @@
 static void put_fault(struct json_out *out, const struct matrix *matrix, const struct fault *fault)
 {
     json_out_open_object(out);
-    json_out_key(out, "tests");
-    json_out_open_array(out);
+    json_out_key_array(out, "tests");
     for (size_t i = 0; i < fault->test_count; i++)
         json_out_str(out, matrix->tests[fault->tests[i]]);
     json_out_close_array(out);
     json_out_key_str(out, "outcome", cell_outcome(fault->letter));
     json_out_key_str(out, "message", fault->message);
-    json_out_key(out, "projects");
-    json_out_open_array(out);
+    json_out_key_array(out, "projects");
     for (size_t i = 0; i < fault->project_count; i++)
         json_out_str(out, matrix->summary->projects[fault->projects[i]].name);
     json_out_close_array(out);
@@ -29,8 +27,7 @@ static void put_faults(struct json_out *out, const struct matrix *matrix)
 {
     owned_faults faults;
     faults_init(&faults, matrix);
-    json_out_key(out, "failures");
-    json_out_open_array(out);
+    json_out_key_array(out, "failures");
     for (size_t i = 0; i < faults.count; i++)
         put_fault(out, matrix, &faults.items[i]);
     json_out_close_array(out);
@@ -40,8 +37,7 @@ static void put_faults(struct json_out *out, const struct matrix *matrix)
 static void put_titles(struct json_out *out, const struct matrix *matrix)
 {
     owned_mem bool *is_put = mem_new_array(matrix->test_count + 1, sizeof *is_put);
-    json_out_key(out, "titles");
-    json_out_open_object(out);
+    json_out_key_object(out, "titles");
     for (size_t i = 0; i < matrix->told_count; i++) {
         size_t t = matrix->told[i].test;
         const char *title = matrix->told[i].told->title;
@@ -56,8 +52,7 @@ static void put_partial(struct json_out *out, const struct matrix *matrix,
                         const struct scores *scores)
 {
     const struct summary_project *open = NULL;
-    json_out_key(out, "partial");
-    json_out_open_object(out);
+    json_out_key_object(out, "partial");
     for (size_t i = 0; i < matrix->told_count; i++) {
         const struct matrix_told *cell = &matrix->told[i];
         const struct summary_project *project = &matrix->summary->projects[cell->module->p];
@@ -67,12 +62,10 @@ static void put_partial(struct json_out *out, const struct matrix *matrix,
         if (open && open != project)
             json_out_close_object(out);
         if (open != project) {
-            json_out_key(out, project->name);
-            json_out_open_object(out);
+            json_out_key_object(out, project->name);
         }
         open = project;
-        json_out_key(out, matrix->tests[cell->test]);
-        json_out_open_object(out);
+        json_out_key_object(out, matrix->tests[cell->test]);
         score_put_fields(score, out);
         json_out_close_object(out);
     }
@@ -88,13 +81,11 @@ static void put_matrix(struct buf *text, struct view *view, const struct matrix 
     const struct summary *summary = matrix->summary;
     json_out_init(&out, text);
     json_out_open_object(&out);
-    json_out_key(&out, "tests");
-    json_out_open_array(&out);
+    json_out_key_array(&out, "tests");
     for (size_t i = 0; i < matrix->test_count; i++)
         json_out_str(&out, matrix->tests[i]);
     json_out_close_array(&out);
-    json_out_key(&out, "projects");
-    json_out_open_object(&out);
+    json_out_key_object(&out, "projects");
     for (size_t p = 0; p < summary->project_count; p++) {
         json_out_key(&out, summary->projects[p].name);
         json_out_strn(&out, &matrix->letters[p * matrix->test_count], matrix->test_count);

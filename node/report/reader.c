@@ -4,6 +4,7 @@
 #include "node/marks/second.h"
 #include "node/report/reviews.h"
 #include "node/request/classes.h"
+#include "proto/base/array.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 
@@ -45,9 +46,7 @@ void *reader_new(const struct request *request, const struct doc *doc,
 void reader_add(struct reader *self, const struct summary_module *module)
 {
     assert(self->state == READER_NEW);
-    self->modules = mem_grow(self->modules, &self->capacity, self->count + 1,
-                             sizeof(const struct summary_module *));
-    self->modules[self->count++] = module;
+    array_append(self->modules, self->count, self->capacity, module);
 }
 
 /* ---- blobs ----------------------------------------------------------------------------------- */
@@ -92,10 +91,9 @@ static void add_missing(struct reader *self, const struct summary_module *module
     for (size_t part = 0; (rec = rec_of(self, module, part)); part++) {
         if (!has_cases(rec) || !lacks_cases(self, rec))
             continue;
-        self->missing = mem_grow(self->missing, &self->missing_capacity, self->missing_count + 1,
-                                 sizeof *self->missing);
-        self->missing[self->missing_count++] =
-            (struct pending_blob){.hash = rec->cases, .ext = STORE_EXT_CASES, .node = rec->node};
+        array_append(
+            self->missing, self->missing_count, self->missing_capacity,
+            (struct pending_blob){.hash = rec->cases, .ext = STORE_EXT_CASES, .node = rec->node});
     }
 }
 

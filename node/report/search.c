@@ -50,8 +50,7 @@ static void put_words(struct buf *words, const struct doc_found *found, const js
 
 static void put_example(struct json_out *out, const struct doc_found *found, const json_t *texts)
 {
-    json_out_key(out, "counterexample");
-    json_out_open_object(out);
+    json_out_key_object(out, "counterexample");
     json_out_key_uint(out, "first_seed", found->first_seed);
     json_out_key_uint(out, "seed", found->seed);
     json_out_key_uint(out, "size", found->size);

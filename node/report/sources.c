@@ -21,8 +21,7 @@ static void send_listing(struct http_exchange *x, const struct listing *tree)
     struct json_out out;
     json_out_init(&out, &text);
     json_out_open_object(&out);
-    json_out_key(&out, "files");
-    json_out_open_array(&out);
+    json_out_key_array(&out, "files");
     for (size_t i = 0; i < tree->count; i++) {
         const struct listing_row *row = &tree->rows[i];
         if (row->kind == LISTING_FOLDER)

@@ -58,11 +58,9 @@ static void put_timeline(struct json_out *out, const struct timeline *timeline)
     json_out_key_bool(out, "clocks_differ", timeline->is_skewed);
     json_out_key(out, "bottleneck");
     put_bottleneck(out, timeline);
-    json_out_key(out, "nodes");
-    json_out_open_object(out);
+    json_out_key_object(out, "nodes");
     for (size_t at = 0; at < timeline->count;) {
-        json_out_key(out, timeline->bars[at].rec->addr);
-        json_out_open_array(out);
+        json_out_key_array(out, timeline->bars[at].rec->addr);
         for (size_t end = at + timeline_node_count(timeline, at); at < end; at++)
             put_bar(out, timeline, &timeline->bars[at]);
         json_out_close_array(out);

@@ -145,8 +145,7 @@ static void put_report(const struct sheet *sheet, const struct columns *columns,
         columns->comments == SHEET_NONE ? NULL : sheet_text(sheet, sheet->head, columns->comments));
     json_out_key_uint(&out, "kept_comments", report->kept_comments);
     for (size_t l = 0; l < countof(lists); l++) {
-        json_out_key(&out, lists[l].key);
-        json_out_open_array(&out);
+        json_out_key_array(&out, lists[l].key);
         for (size_t i = 0; i < report->note_count; i++)
             if (report->notes[i].kind == lists[l].kind)
                 put_note(&out, &report->notes[i], lists[l].has_marks);

@@ -1,6 +1,7 @@
 #include "node/request/auth.h"
 
 #include "node/assignments/student_link.h"
+#include "proto/base/array.h"
 #include "proto/base/clock.h"
 #include "proto/base/file.h"
 #include "proto/base/log.h"
@@ -76,8 +77,7 @@ static int add_token(void *arg, const char *text, struct err *err)
         return err_set(err, ERR_INVALID, "an earlier line has this token with other fields");
     if (strpbrk(line.token, " \t"))
         log_warn("token_has_whitespace", "token=%zu", self->count + 1);
-    self->list = mem_grow(self->list, &self->capacity, self->count + 1, sizeof *self->list);
-    self->list[self->count++] = token;
+    array_append(self->list, self->count, self->capacity, token);
     return 0;
 }
 

@@ -80,8 +80,7 @@ void caveats_put(unsigned set, struct json_out *out)
 {
     if (set == 0)
         return;
-    json_out_key(out, "warnings");
-    json_out_open_array(out);
+    json_out_key_array(out, "warnings");
     for (enum caveat caveat = 0; caveat < CAVEAT_COUNT; caveat++) {
         if (!(set & CAVEAT_BIT(caveat)))
             continue;

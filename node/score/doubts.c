@@ -1,6 +1,7 @@
 #include "node/score/doubts.h"
 
 #include "node/score/caveats.h"
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 
 #include <string.h>
@@ -11,10 +12,9 @@
 static void add(struct doubts *self, const char *kind, const char *path, char *why_owned)
 {
     struct summary *summary = self->summary;
-    summary->warnings = mem_grow(summary->warnings, &self->capacity, summary->warning_count + 1,
-                                 sizeof *summary->warnings);
-    summary->warnings[summary->warning_count++] =
-        (struct summary_warning){.kind = kind, .path = mem_strdup(path), .why = why_owned};
+    array_append(
+        summary->warnings, summary->warning_count, self->capacity,
+        (struct summary_warning){.kind = kind, .path = mem_strdup(path), .why = why_owned});
 }
 
 void doubts_warn(struct doubts *self, const char *kind, const char *path, char *why_owned)
@@ -241,8 +241,7 @@ struct names {
 
 static void names_add(struct names *self, char *name_owned)
 {
-    self->items = mem_grow(self->items, &self->capacity, self->count + 1, sizeof *self->items);
-    self->items[self->count++] = name_owned;
+    array_append(self->items, self->count, self->capacity, name_owned);
 }
 
 static void add_function(const struct weights *weights, const struct weights_function *function,

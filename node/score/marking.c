@@ -59,8 +59,7 @@ static void put_symptoms(struct json_out *json, const struct symptoms *self)
         return;
     put_flag(json, "free_marks", self->has_free_marks);
     put_count(json, "blocked", self->blocked);
-    json_out_key(json, "imports");
-    json_out_open_array(json);
+    json_out_key_array(json, "imports");
     for (size_t i = 0; i < SYMPTOMS_IMPORTS_MAX && self->imports[i]; i++)
         json_out_uint(json, self->imports[i]);
     json_out_close_array(json);
@@ -83,8 +82,7 @@ void marking_encode(const struct marking *self, struct json_out *json)
     put_hand_in(json, &self->of);
     if (!self->of.assignment)
         return;
-    json_out_key(json, "marking");
-    json_out_open_object(json);
+    json_out_key_object(json, "marking");
     put_count(json, "state", self->state);
     put_count(json, "nota_e5", self->nota_e5);
     put_count(json, "scale", self->scale);

@@ -1,5 +1,6 @@
 #include "node/score/marks.h"
 
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 
 #include <string.h>
@@ -133,10 +134,8 @@ static void find_late(struct summary *summary, const struct doc_grading *grading
         for (size_t k = 0; k < module->rec->late_count; k++) {
             if (!is_late_everywhere(summary, module->path, module->rec->late[k]))
                 continue;
-            summary->late =
-                mem_grow(summary->late, &capacity, summary->late_count + 1, sizeof *summary->late);
-            summary->late[summary->late_count++] =
-                (struct summary_late){.path = module->path, .name = module->rec->late[k]};
+            array_append(summary->late, summary->late_count, capacity,
+                         (struct summary_late){.path = module->path, .name = module->rec->late[k]});
         }
     }
 }

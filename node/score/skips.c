@@ -105,8 +105,7 @@ void skips_put(const struct summary *summary, const struct summary_project *proj
         return;
     const char *reason;
     uint64_t count, named = 0;
-    json_out_key(out, "skip_reasons");
-    json_out_open_array(out);
+    json_out_key_array(out, "skip_reasons");
     for (size_t i = 0; i < SKIPS_REASONS_MAX && (reason = take_largest(counts, &count)); i++) {
         put_row(out, reason, count);
         named += count;

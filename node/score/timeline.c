@@ -1,5 +1,6 @@
 #include "node/score/timeline.h"
 
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 
 #include <assert.h>
@@ -26,8 +27,7 @@ static void gather(struct timeline *self)
                 self->untimed++;
                 continue;
             }
-            self->bars = mem_grow(self->bars, &capacity, self->count + 1, sizeof *self->bars);
-            self->bars[self->count++] = (struct timeline_bar){.rec = rec};
+            array_append(self->bars, self->count, capacity, (struct timeline_bar){.rec = rec});
         }
     }
 }

@@ -2,6 +2,7 @@
 
 #include "node/prepare/unit_name.h"
 #include "node/store/ext.h"
+#include "proto/base/array.h"
 #include "proto/base/byid.h"
 #include "proto/base/mem.h"
 
@@ -127,8 +128,7 @@ struct census_users census_users_of(const struct census *self, const struct docs
         if (!row->user || !id_set_has(&row->bases, hash_short(base)) ||
             !docs->info(docs->arg, row->id, &info) || info.is_gone || info.digest != row->digest)
             continue;
-        users.items = mem_grow(users.items, &users.room, users.count + 1, sizeof *users.items);
-        users.items[users.count++] = *row->user;
+        array_append(users.items, users.count, users.room, *row->user);
         users.digest ^= hash_u64(&row->id, sizeof row->id);
     }
     return users;

@@ -11,6 +11,7 @@
 #include "node/store/store_docs.h"
 #include "node/store/store_sweep.h"
 #include "node/store/walk.h"
+#include "proto/base/array.h"
 #include "proto/base/clock.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
@@ -60,8 +61,7 @@ struct collector {
 
 static void push(struct queue *self, struct census_file file)
 {
-    self->files = mem_grow(self->files, &self->room, self->count + 1, sizeof *self->files);
-    self->files[self->count++] = file;
+    array_append(self->files, self->count, self->room, file);
 }
 
 static void go_on(void *arg)

@@ -2,6 +2,7 @@
  * blob. It needs no checksum: a listed blob stays while a document names it, and the sweep finds an
  * unlisted one later. */
 #include "node/store/store_inner.h"
+#include "proto/base/array.h"
 #include "proto/base/file.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
@@ -37,8 +38,7 @@ static uint64_t id_of_base(const struct hash *base) { return hash_short(base) % 
 static void add_blob(void *arg, const struct hash *blob)
 {
     struct store_deletion *self = arg;
-    self->blobs = mem_grow(self->blobs, &self->room, self->count + 1, sizeof *self->blobs);
-    self->blobs[self->count++] = *blob;
+    array_append(self->blobs, self->count, self->room, *blob);
     self->is_of_base = self->id == id_of_base(blob);
 }
 

@@ -1,5 +1,6 @@
 #include "node/store/id_set.h"
 
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 
 #include <assert.h>
@@ -12,8 +13,7 @@ void id_set_fini(struct id_set *self)
 
 void id_set_add(struct id_set *self, uint64_t id)
 {
-    self->ids = mem_grow(self->ids, &self->room, self->count + 1, sizeof *self->ids);
-    self->ids[self->count++] = id;
+    array_append(self->ids, self->count, self->room, id);
     self->is_unsorted = true;
 }
 

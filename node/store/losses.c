@@ -2,6 +2,7 @@
 
 #include "node/store/line.h"
 #include "node/store/store_inner.h"
+#include "proto/base/array.h"
 #include "proto/base/clock.h"
 #include "proto/base/file.h"
 #include "proto/base/log.h"
@@ -32,8 +33,7 @@ static void append(struct losses *losses, const struct store_loss *loss)
         losses->records_ms = loss->found_ms;
     if (loss->kind == LOSS_OF_RECORDS && loss->is_acknowledged)
         return; /* Only its time matters. */
-    list->items = mem_grow(list->items, &list->room, list->count + 1, sizeof *list->items);
-    list->items[list->count++] = *loss;
+    array_append(list->items, list->count, list->room, *loss);
 }
 
 const struct store_loss *store_losses(const struct store *self, size_t *count)

@@ -2,6 +2,7 @@
  * at a folder at a time, so that records do not wait for it. */
 #include "node/store/id_set.h"
 #include "node/store/store_inner.h"
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 
 #include <dirent.h>
@@ -63,8 +64,7 @@ static void look_at(struct survey *self, int folder, const char *name, enum keep
     found.thing.used_s = st.st_mtime;
     if (!is_tree && st.st_atime > st.st_mtime)
         found.thing.used_s = st.st_atime;
-    self->found = mem_grow(self->found, &self->room, self->count + 1, sizeof *self->found);
-    self->found[self->count++] = found;
+    array_append(self->found, self->count, self->room, found);
 }
 
 static void look_through(struct survey *self, const char *path, enum keep_group group)

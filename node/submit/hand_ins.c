@@ -1,6 +1,7 @@
 #include "node/submit/hand_ins.h"
 
 #include "node/request/classes.h"
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 
 #include <assert.h>
@@ -8,9 +9,8 @@
 void hand_ins_add(struct hand_ins *self, struct delta *draft_owned, uint64_t files,
                   const char *bundle)
 {
-    self->items = mem_grow(self->items, &self->capacity, self->count + 1, sizeof *self->items);
-    self->items[self->count++] =
-        (struct hand_in_item){.draft = *draft_owned, .files = files, .bundle = bundle};
+    array_append(self->items, self->count, self->capacity,
+                 (struct hand_in_item){.draft = *draft_owned, .files = files, .bundle = bundle});
     *draft_owned = (struct delta){0};
 }
 

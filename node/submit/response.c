@@ -10,12 +10,10 @@
 
 static void put_projects(struct json_out *out, const struct intake_result *result)
 {
-    json_out_key(out, "projects");
-    json_out_open_object(out);
+    json_out_key_object(out, "projects");
     for (size_t i = 0; i < result->project_count; i++) {
         const struct intake_project *project = &result->projects[i];
-        json_out_key(out, project->name);
-        json_out_open_object(out);
+        json_out_key_object(out, project->name);
         document_put_student(out, project->name, &project->student);
         json_out_key_str(out, "folder", project->folder);
         json_out_key_uint(out, "files", project->file_count);
@@ -37,8 +35,7 @@ static void put_row(struct json_out *out, const char *path, const char *why)
 
 static void put_ignored(struct json_out *out, const struct doc_req *req)
 {
-    json_out_key(out, "ignored");
-    json_out_open_array(out);
+    json_out_key_array(out, "ignored");
     for (size_t i = 0; i < req->ignored_count; i++)
         put_row(out, req->ignored[i].path, req->ignored[i].why);
     json_out_close_array(out);
@@ -47,8 +44,7 @@ static void put_ignored(struct json_out *out, const struct doc_req *req)
 /* Projects that cannot run come first. */
 static void put_remarks(struct json_out *out, const struct doc_req *req)
 {
-    json_out_key(out, "remarks");
-    json_out_open_array(out);
+    json_out_key_array(out, "remarks");
     for (size_t i = 0; i < req->project_count; i++) /* the solution too */
         if (req->projects[i].failure)
             put_row(out, req->projects[i].name, req->projects[i].failure);
@@ -60,8 +56,7 @@ static void put_remarks(struct json_out *out, const struct doc_req *req)
 
 static void put_list(struct json_out *out, const char *key, const char *const *texts, size_t count)
 {
-    json_out_key(out, key);
-    json_out_open_array(out);
+    json_out_key_array(out, key);
     for (size_t i = 0; i < count; i++)
         json_out_str(out, texts[i]);
     json_out_close_array(out);
@@ -117,8 +112,7 @@ static void send_accepted(struct http_exchange *x, const struct submit *submit, 
     json_out_key_str(&out, "status", "submitted");
     json_out_key_uint(&out, "replicas", submit->outcome.replicas);
     put_tree(&out, submit);
-    json_out_key(&out, "links");
-    json_out_open_object(&out);
+    json_out_key_object(&out, "links");
     json_out_key_str(&out, "self", location);
     if (submit->input.kind != SUBMIT_SEARCH)
         json_out_key_str(&out, "tests", tests);

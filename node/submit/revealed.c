@@ -1,6 +1,7 @@
 #include "node/submit/revealed.h"
 
 #include "node/marks/sight.h"
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 
 #include <assert.h>
@@ -63,8 +64,7 @@ static void add(struct side *self, const char *module, const char *name)
     if (find(self, module, name))
         return;
     json_object_set_new(self->places, sight_plain_id(id), json_integer((json_int_t)self->count));
-    self->tests = mem_grow(self->tests, &self->capacity, self->count + 1, sizeof *self->tests);
-    self->tests[self->count++] = test;
+    array_append(self->tests, self->count, self->capacity, test);
 }
 
 static void side_init(struct side *self, const struct doc_grading *grading, struct doc_words listed)

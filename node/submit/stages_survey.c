@@ -47,14 +47,12 @@ static void put_question(const struct submit *self, const struct given *given, s
     json_out_open_object(json);
     json_out_key_bool(json, "has_real_runners", self->rules >= DOC_MARKING_REAL_RUNNERS);
     json_out_key_bool(json, "has_solution", has_own_solution(self, given));
-    json_out_key(json, "modules");
-    json_out_open_array(json);
+    json_out_key_array(json, "modules");
     for (size_t i = 0; i < given->module_count; i++)
         json_out_str(json, given->modules[i]);
     json_out_close_array(json);
     json_out_key_str(json, "settings_path", given->settings ? given->settings_path : "");
-    json_out_key(json, "rows");
-    json_out_open_array(json);
+    json_out_key_array(json, "rows");
     if (given->settings && ini_read(given->settings, put_row, &question, &ignored))
         question.has_timeout = false;
     json_out_close_array(json);

@@ -1,6 +1,7 @@
 #include "node/submit/submit_grading.h"
 
 #include "node/prepare/variables.h"
+#include "proto/base/array.h"
 #include "proto/base/ini.h"
 #include "proto/base/mem.h"
 #include "runner/intake/placement.h"
@@ -33,10 +34,8 @@ static int refuse(const struct submit_grading *self, const struct ini_row *row, 
 
 static void note(struct submit_grading *self, const char *path, char *why_owned)
 {
-    self->notes =
-        mem_grow(self->notes, &self->note_capacity, self->note_count + 1, sizeof *self->notes);
-    self->notes[self->note_count++] =
-        (struct submit_note){.path = mem_strdup(path), .why = why_owned};
+    array_append(self->notes, self->note_count, self->note_capacity,
+                 (struct submit_note){.path = mem_strdup(path), .why = why_owned});
 }
 
 void submit_grading_note(struct submit_grading *self, const char *text)

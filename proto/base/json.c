@@ -288,3 +288,15 @@ void json_out_key_bool(struct json_out *self, const char *key, bool value)
     json_out_key(self, key);
     json_out_bool(self, value);
 }
+
+void json_out_key_object(struct json_out *self, const char *key)
+{
+    json_out_key(self, key);
+    json_out_open_object(self);
+}
+
+void json_out_key_array(struct json_out *self, const char *key)
+{
+    json_out_key(self, key);
+    json_out_open_array(self);
+}

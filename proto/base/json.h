@@ -66,4 +66,8 @@ void json_out_key_uint(struct json_out *self, const char *key, uint64_t value);
 void json_out_key_real(struct json_out *self, const char *key, double value, int decimals);
 void json_out_key_bool(struct json_out *self, const char *key, bool value);
 
+/* Write a key and open its value, which the caller closes. */
+void json_out_key_object(struct json_out *self, const char *key);
+void json_out_key_array(struct json_out *self, const char *key);
+
 #endif

@@ -19,3 +19,9 @@ bool path_is_in(const char *path, const char *place)
     size_t len = strlen(place);
     return strncmp(path, place, len) == 0 && (path[len] == '/' || path[len] == '\0');
 }
+
+const char *path_base_name(const char *path)
+{
+    const char *slash = strrchr(path, '/');
+    return slash ? slash + 1 : path;
+}

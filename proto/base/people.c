@@ -1,5 +1,6 @@
 #include "proto/base/people.h"
 
+#include "proto/base/array.h"
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
 
@@ -175,9 +176,7 @@ static void index_add(struct index *self, struct key key, size_t person)
 {
     if (key.plain == 0)
         return;
-    self->entries =
-        mem_grow(self->entries, &self->capacity, self->count + 1, sizeof *self->entries);
-    self->entries[self->count++] = (struct entry){key, person};
+    array_append(self->entries, self->count, self->capacity, (struct entry){key, person});
 }
 
 static int by_key(const void *a, const void *b)

@@ -1,5 +1,6 @@
 #include "runner/env/omitted.h"
 
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 
 #include <stdlib.h>
@@ -26,8 +27,7 @@ static struct set set_of(const char *text)
     struct set self = {.text = mem_strdup(text)};
     size_t capacity = 0;
     for (char *rest = self.text; rest != NULL && *rest != '\0';) {
-        self.lines = mem_grow(self.lines, &capacity, self.count + 1, sizeof *self.lines);
-        self.lines[self.count++] = strsep(&rest, "\n");
+        array_append(self.lines, self.count, capacity, strsep(&rest, "\n"));
     }
     if (self.count > 0)
         qsort(self.lines, self.count, sizeof *self.lines, compare);

@@ -1,5 +1,6 @@
 #include "runner/intake/archive_list.h"
 
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/utf8.h"
 
@@ -20,9 +21,8 @@ static const struct archive_fault is_both = {"archive-conflict",
 static const char *keep_text(struct archive *self, const char *text, size_t len)
 {
     if (self->block_left < len + 1) {
-        self->blocks = mem_grow(self->blocks, &self->block_capacity, self->block_count + 1,
-                                sizeof *self->blocks);
-        self->blocks[self->block_count++] = mem_resize(NULL, BLOCK_BYTES, 1);
+        array_append(self->blocks, self->block_count, self->block_capacity,
+                     mem_resize(NULL, BLOCK_BYTES, 1));
         self->block_left = BLOCK_BYTES;
     }
     char *at = self->blocks[self->block_count - 1] + BLOCK_BYTES - self->block_left;
@@ -59,10 +59,9 @@ void archive_note(struct archive *self, const char *path, const char *why, bool 
 {
     if (self->note_count == ARCHIVE_NOTES_MAX)
         return;
-    self->notes =
-        mem_grow(self->notes, &self->note_capacity, self->note_count + 1, sizeof *self->notes);
-    self->notes[self->note_count++] =
-        (struct archive_note){archive_keep(self, path), archive_keep(self, why), is_left_out};
+    array_append(
+        self->notes, self->note_count, self->note_capacity,
+        (struct archive_note){archive_keep(self, path), archive_keep(self, why), is_left_out});
 }
 
 /* The kind that the name gives, and whether the two can be. */

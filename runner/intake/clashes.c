@@ -239,13 +239,11 @@ static void put_replacing(struct json_out *json, const struct listing *project,
                 found[count++] = &tests->files[i];
     if (count == 0)
         return;
-    json_out_key(json, "replacing");
-    json_out_open_array(json);
+    json_out_key_array(json, "replacing");
     for (size_t i = 0; i < count; i++)
         json_out_str(json, found[i]->path);
     json_out_close_array(json);
-    json_out_key(json, "replaced");
-    json_out_open_object(json);
+    json_out_key_object(json, "replaced");
     for (size_t i = 0; i < count; i++) {
         const struct file *own = find_displaced(project, tests, buf_str(&roots), found[i]);
         if (!own)

@@ -1,5 +1,6 @@
 #include "runner/intake/given.h"
 
+#include "proto/base/array.h"
 #include "proto/base/folders.h"
 #include "proto/base/mem.h"
 #include "proto/base/saved.h"
@@ -184,9 +185,8 @@ static int begin_item(void *arg, const struct tar_item *item, struct err *err)
     const char *base = base_of(item->path);
     (void)err;
     if (item->kind == ARCHIVE_FILE && ends_with(base, ".py")) {
-        reading->files = mem_grow(reading->files, &reading->file_capacity, reading->file_count + 1,
-                                  sizeof *reading->files);
-        reading->files[reading->file_count++] = mem_strdup(item->path);
+        array_append(reading->files, reading->file_count, reading->file_capacity,
+                     mem_strdup(item->path));
     }
     reading->is_settings = item->kind == ARCHIVE_FILE && is_near(item->path) &&
                            item->size_bytes <= GIVEN_SETTINGS_MAX &&
@@ -308,8 +308,7 @@ void given_free(struct given *self)
 
 static void write_paths(struct json_out *json, const char *key, char *const *paths, size_t count)
 {
-    json_out_key(json, key);
-    json_out_open_array(json);
+    json_out_key_array(json, key);
     for (size_t i = 0; i < count; i++)
         json_out_str(json, paths[i]);
     json_out_close_array(json);
@@ -325,8 +324,7 @@ static void write_choice(struct json_out *json, const struct given *self)
 static void write_solution(struct json_out *json, const struct given_solution *solution)
 {
     char hex[HASH_HEX];
-    json_out_key(json, "solution");
-    json_out_open_object(json);
+    json_out_key_object(json, "solution");
     json_out_key_str(json, "bundle", hash_hex(&solution->bundle, hex));
     json_out_key_str(json, "tree", hash_hex(&solution->tree, hex));
     json_out_key_uint(json, "source_bytes", solution->source_bytes);
@@ -338,8 +336,7 @@ static void write_solution(struct json_out *json, const struct given_solution *s
 
 void given_write(struct json_out *json, const struct given *self)
 {
-    json_out_key(json, "given");
-    json_out_open_object(json);
+    json_out_key_object(json, "given");
     write_choice(json, self);
     if (self->settings) {
         json_out_key_str(json, "settings", self->settings);
@@ -347,8 +344,7 @@ void given_write(struct json_out *json, const struct given *self)
         json_out_key_uint(json, "inherited_line", self->inherited_line);
     }
     if (self->without_toml) {
-        json_out_key(json, "without_toml");
-        json_out_open_object(json);
+        json_out_key_object(json, "without_toml");
         write_choice(json, self->without_toml);
         json_out_close_object(json);
     }

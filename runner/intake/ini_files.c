@@ -62,12 +62,10 @@ static void put_file(struct json_out *json, const char *path, bool is_given, con
     json_out_open_object(json);
     json_out_key_str(json, "path", path);
     json_out_key_bool(json, "is_given", is_given);
-    json_out_key(json, "rows");
-    json_out_open_array(json);
+    json_out_key_array(json, "rows");
     ini_read_all(text, put_row, &self);
     json_out_close_array(json);
-    json_out_key(json, "notes");
-    json_out_open_array(json);
+    json_out_key_array(json, "notes");
     if (unread)
         json_out_str(json, unread);
     for (size_t i = 0; i < self.notes.count; i++)

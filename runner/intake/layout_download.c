@@ -1,5 +1,6 @@
 /* Undoes what a course platform does to names when all submissions are downloaded: what belongs to
  * one student lies in one folder again, and files have their own names. */
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "runner/intake/layout_internal.h"
 #include "runner/intake/layout_platform.h"
@@ -59,8 +60,7 @@ static void take_child(struct names *self, const struct archive *archive,
                     (self->count == 0 || self->items[0].name.platform == item.name.platform);
     if (is_named) {
         self->wanted += item.is_folder || is_work(name);
-        self->items = mem_grow(self->items, &self->capacity, self->count + 1, sizeof *self->items);
-        self->items[self->count++] = item;
+        array_append(self->items, self->count, self->capacity, item);
     } else if (item.is_folder && !layout_is_tests(child)) {
         self->others += layout_python_below(archive, child) != 0;
         self->inner = *child;

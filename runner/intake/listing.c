@@ -1,5 +1,6 @@
 #include "runner/intake/listing.h"
 
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/path.h"
 
@@ -19,8 +20,7 @@ void listing_fini(struct listing *self)
 
 void listing_add(struct listing *self, const struct listing_row *row)
 {
-    self->rows = mem_grow(self->rows, &self->room, self->count + 1, sizeof *self->rows);
-    self->rows[self->count++] = *row;
+    array_append(self->rows, self->count, self->room, *row);
 }
 
 static int by_path(const void *path, const void *row)

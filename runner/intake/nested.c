@@ -1,5 +1,6 @@
 #include "runner/intake/nested.h"
 
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "runner/intake/archive_list.h"
 #include "runner/intake/layout_internal.h"
@@ -77,9 +78,10 @@ static size_t take_files(struct nested_list *self, const struct archive *archive
         if (self->count == LAYOUT_PROJECTS_MAX || layout_is_folder(archive, &child) ||
             entry->kind != ARCHIVE_FILE || entry->fault || (!is_named && memchr(base, '.', len)))
             continue;
-        self->items = mem_grow(self->items, &self->capacity, self->count + 1, sizeof *self->items);
-        self->items[self->count++] = (struct nested){
-            .entry = child.begin, .folder_len = child.len - len, .is_named = is_named};
+        array_append(self->items, self->count, self->capacity,
+                     (struct nested){.entry = child.begin,
+                                     .folder_len = child.len - len,
+                                     .is_named = is_named});
         named += is_named;
     }
     for (size_t i = first; i < self->count; i++)

@@ -1,5 +1,6 @@
 #include "runner/intake/spelling.h"
 
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 
 #include <string.h>
@@ -36,10 +37,9 @@ static void add_part(struct spelling_list *self, const struct layout_project *pr
         !has_python(archive, at, archive_folder_end(archive, at, path, end))) {
         owned_mem char *other = mem_printf("%.*s%s", (int)start, path, apart);
         if (!archive_find(archive, other)) {
-            self->items =
-                mem_grow(self->items, &self->capacity, self->count + 1, sizeof *self->items);
-            self->items[self->count++] = (struct spelling){
-                .path = mem_strdup(other + project->strip), .name = steal_ptr(&name)};
+            array_append(self->items, self->count, self->capacity,
+                         (struct spelling){.path = mem_strdup(other + project->strip),
+                                           .name = steal_ptr(&name)});
         }
     }
     free(apart);

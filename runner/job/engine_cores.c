@@ -1,6 +1,7 @@
 /* Gives each quiet job a core that no other job uses; cores.h has the rules. The other jobs are
  * moved away. The quiet job keeps all processors, so that its tests see the same machine as in any
  * run, and the kernel finds the idle one. */
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "runner/job/cores.h"
 #include "runner/job/job_inner.h"
@@ -56,8 +57,7 @@ void engine_admit_jobs(struct engine *self)
     for (struct job *job = self->jobs; job; job = job->next) {
         if (!job->is_held || job->is_suspended || job->soon)
             continue;
-        held = mem_grow(held, &capacity, count + 1, sizeof(struct job *));
-        held[count++] = job;
+        array_append(held, count, capacity, job);
     }
     while (count-- > 0) { /* the list has the newest job first */
         struct job *job = held[count];

@@ -1,5 +1,6 @@
 #include "runner/job/verdict_function.h"
 
+#include "proto/base/array.h"
 #include "proto/base/byid.h"
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
@@ -119,9 +120,7 @@ void verdict_list(struct verdict *self, const struct record *record)
     if (!function)
         return;
     self->id_bytes += name.len + sizeof(*function);
-    self->listed = mem_grow(self->listed, &self->listed_capacity, self->listed_count + 1,
-                            sizeof(struct verdict_function *));
-    self->listed[self->listed_count++] = function;
+    array_append(self->listed, self->listed_count, self->listed_capacity, function);
 }
 
 /* Of a test: what stands behind the module's path, without parameters. */

@@ -32,9 +32,18 @@ static void test_what_is_in_a_place(void **state)
     assert_false(path_is_in("tests", "tests/test_a.py"));
 }
 
+static void test_base_names(void **state)
+{
+    (void)state;
+    assert_string_equal(path_base_name("a/b/c.py"), "c.py");
+    assert_string_equal(path_base_name("c.py"), "c.py");
+    assert_string_equal(path_base_name("a/"), "");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_what_is_below_a_folder),
-                                       cmocka_unit_test(test_what_is_in_a_place)};
+                                       cmocka_unit_test(test_what_is_in_a_place),
+                                       cmocka_unit_test(test_base_names)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,17 @@
+/* str: small functions on C strings that <string.h> lacks. They compare bytes, so letter case
+ * matters and the locale does not. */
+#ifndef BASE_STR_H
+#define BASE_STR_H
+
+#include <stdbool.h>
+
+bool str_starts_with(const char *text, const char *prefix);
+bool str_ends_with(const char *text, const char *suffix);
+
+/* Returns an owned copy, or NULL if `text` is NULL. */
+char *str_dup_or_null(const char *text);
+
+/* The comparator of qsort() and bsearch() for an array of pointers to strings. */
+int str_compare_items(const void *a, const void *b);
+
+#endif
