@@ -3,7 +3,7 @@
  * original in their id, student, time and bundle, which is a filler that cannot be unpacked. They
  * go through the store as a node's own do, so its log, files and index are real; only the syncs are
  * left out. */
-#include "node/assignments/assignment.h"
+#include "node/apps/assignments/assignment.h"
 #include "node/store/disk_ops.h"
 #include "node/store/store.h"
 #include "proto/base/mem.h"

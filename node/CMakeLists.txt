@@ -12,16 +12,14 @@ add_subdirectory(prepare)
 add_subdirectory(eval)
 add_subdirectory(host)
 add_subdirectory(space)
-add_subdirectory(calls)
 add_subdirectory(parcels)
-add_subdirectory(accounts)
-add_subdirectory(assignments)
 add_subdirectory(request)
 add_subdirectory(report)
 add_subdirectory(submit)
 add_subdirectory(metrics)
 add_subdirectory(api)
 add_subdirectory(slots)
+add_subdirectory(apps)
 
 # ThreadSanitizer adds a thread to each process, and a process with threads cannot make a sandbox.
 # So that build runs its helpers from the release build.

@@ -2,7 +2,7 @@
 #include "node/node_inner.h"
 
 #include "node/address.h"
-#include "node/calls/call.h"
+#include "node/apps/scripts/call.h"
 #include "node/machine.h"
 #include "node/space/sweep.h"
 #include "proto/base/clock.h"

@@ -1,7 +1,7 @@
 /* The composition root: the one file that knows every part of the program. It chooses which of them
  * runs and hands the client what only a node's parts have. */
 #include "cli/cli.h"
-#include "node/accounts/passwords.h"
+#include "node/apps/accounts/passwords.h"
 #include "node/machine.h"
 #include "node/node.h"
 #include "node/options.h"

@@ -1,8 +1,6 @@
 testmesh_room(api
-    SOURCES assignment_download.c assignment_json.c assignment_request.c assignment_uploads.c assignments.c student_page.c
-            account_request.c api.c cancel.c edit_request.c eval.c execute.c login.c network.c operator.c page.c review.c rooms.c
-            routes.c sign_in.c users.c
-    USES request report submit metrics calls accounts)
+    SOURCES api.c cancel.c edit_request.c network.c operator.c page.c routes.c
+    USES request report submit metrics accounts scripts exports assignments)
 testmesh_embed(api openapi_json ${PROJECT_SOURCE_DIR}/docs/openapi.json)
 testmesh_embed(api web_page_html ${PROJECT_SOURCE_DIR}/web/page.html)
 file(GLOB_RECURSE files CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}/web

@@ -1,7 +1,7 @@
 /* operator: what only who runs the node may ask: to join a mesh, to take no more work, to end. */
 #include "node/api/api.h"
 #include "node/api/handlers.h"
-#include "node/request/classes.h"
+#include "node/apps/assignments/classes.h"
 #include "node/store/losses.h"
 
 #include "proto/base/log.h"

@@ -1,8 +1,8 @@
 #include "node/api/routes.h"
 
-#include "node/accounts/room.h"
 #include "node/api/handlers.h"
-#include "node/marks/sheet.h"
+#include "node/apps/accounts/room.h"
+#include "node/apps/exports/sheet.h"
 #include "node/metrics/metrics.h"
 #include "node/report/report.h"
 #include "node/request/lookup.h"

@@ -4,7 +4,8 @@
  * Each fact is a register of its own: the larger (rev, digest) wins, so that facts merge in any
  * order. Who changes one writes the next revision. A document with facts has no request, and one
  * with a request has no facts: joining the one to the other is refused. So it is no evaluation:
- * nobody leads or seals it, and it stays open for ever. node/accounts/ has what the facts mean. */
+ * nobody leads or seals it, and it stays open for ever. node/apps/accounts/ has what the facts
+ * mean. */
 #ifndef NODE_DOC_DOC_FACTS_H
 #define NODE_DOC_DOC_FACTS_H
 

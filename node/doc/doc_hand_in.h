@@ -1,5 +1,5 @@
 /* doc_hand_in: the place of an evaluation in an assignment. Part of a request (doc.h).
- * node/assignments/ has the meaning. */
+ * node/apps/assignments/ has the meaning. */
 #ifndef NODE_DOC_DOC_HAND_IN_H
 #define NODE_DOC_DOC_HAND_IN_H
 
@@ -21,7 +21,7 @@ struct doc_hand_in {
     bool by_staff;       /* from a platform's download */
 };
 
-/* The mark of a student as the ledger has it (node/assignments/standing.h). Never stored. */
+/* The mark of a student as the ledger has it (node/apps/assignments/standing.h). Never stored. */
 struct doc_standing {
     bool is_set;
     bool has_nota;

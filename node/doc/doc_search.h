@@ -29,7 +29,7 @@ struct doc_search {
     uint32_t size;   /* the largest SIZE that the generator is asked for, from 1 */
     uint32_t time_limit_ms;
     uint32_t memory_mb;
-    uint64_t account; /* whose it is (node/accounts/); 0: of nobody in particular */
+    uint64_t account; /* whose it is (node/apps/accounts/); 0: of nobody in particular */
 };
 
 /* The first failure of a batch. Its texts are the record's `cases`. */

@@ -184,7 +184,7 @@ size_t host_runners(const struct host *self, uint64_t eval, uint64_t **out_owned
 /* ---- scripts and environments ---------------------------------------------------------------- */
 
 enum host_topic {
-    HOST_CALLS,   /* CALL and RETURN: node/calls/ */
+    HOST_CALLS,   /* CALL and RETURN: node/apps/scripts/ */
     HOST_PARCELS, /* SEEK and PARCEL: node/parcels/ */
     HOST_TOPICS
 };

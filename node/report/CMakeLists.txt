@@ -9,7 +9,7 @@ testmesh_room(view_core
     USES marks_core)
 
 testmesh_room(report
-    SOURCES check.c code.c details.c document.c download.c early.c evaluation.c events.c export.c feedback.c flaky.c listing.c
-            live_log.c logs.c matrix.c matrix_reader.c reader.c report.c reviews.c search.c sources.c sources_zip.c
-            project_files.c timing.c viewing.c worksheet.c writer.c
-    USES request changes_core view_core PkgConfig::ZIP)
+    SOURCES code.c details.c document.c download.c early.c evaluation.c events.c flaky.c listing.c
+            live_log.c logs.c matrix.c matrix_reader.c reader.c report.c reviews.c search.c sources.c
+            project_files.c timing.c viewing.c writer.c
+    USES request changes_core view_core)

@@ -1,6 +1,7 @@
 /* evaluation: GET /evaluation/<id> and GET /stress/<id>, and responses that wait for the end. */
 #include "node/report/evaluation.h"
 
+#include "node/apps/assignments/classes.h"
 #include "node/doc/doc_view.h"
 #include "node/marks/names.h"
 #include "node/report/cache.h"
@@ -8,7 +9,6 @@
 #include "node/report/report.h"
 #include "node/report/reviews.h"
 #include "node/report/search.h"
-#include "node/request/classes.h"
 #include "node/request/lookup.h"
 #include "node/request/pending.h"
 #include "proto/base/mem.h"

@@ -11,6 +11,7 @@
  * Nothing is queued for a client that is behind: it gets a `state` when it has read. */
 #include "node/report/events.h"
 
+#include "node/apps/assignments/classes.h"
 #include "node/doc/doc_view.h"
 #include "node/report/cache.h"
 #include "node/report/document.h"
@@ -18,7 +19,6 @@
 #include "node/report/report.h"
 #include "node/report/reviews.h"
 #include "node/report/search.h"
-#include "node/request/classes.h"
 #include "node/request/pending.h"
 #include "proto/base/mem.h"
 

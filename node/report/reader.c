@@ -1,9 +1,9 @@
 #include "node/report/reader.h"
 
+#include "node/apps/assignments/classes.h"
 #include "node/doc/doc_view.h"
 #include "node/marks/second.h"
 #include "node/report/reviews.h"
-#include "node/request/classes.h"
 #include "proto/base/array.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"

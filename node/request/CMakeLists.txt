@@ -8,6 +8,11 @@ testmesh_room(session_core
     SOURCES session.c
     USES base)
 
+# Pure: the known accounts, and the tickets by which they authenticate.
+testmesh_room(auth_core
+    SOURCES account.c accounts.c ticket.c
+    USES store_core wire_core)
+
 testmesh_room(request
-    SOURCES auth.c backend.c class_reader.c classes.c lookup.c pending.c request.c
-    USES access_core session_core accounts_core assignments_core http host pool space)
+    SOURCES auth.c backend.c lookup.c pending.c request.c
+    USES access_core session_core auth_core marks_core assignments http host pool space)

@@ -1,6 +1,6 @@
 #include "node/request/auth.h"
 
-#include "node/assignments/student_link.h"
+#include "node/apps/assignments/student_link.h"
 #include "proto/base/array.h"
 #include "proto/base/clock.h"
 #include "proto/base/file.h"

@@ -5,13 +5,13 @@
  * routes always need the operator's token, made at the first start: behind a proxy every request
  * comes from the loopback, so an address proves nothing.
  *
- * People with an account send the ticket of their log-in (node/accounts/ticket.h). */
+ * People with an account send the ticket of their log-in (node/request/ticket.h). */
 #ifndef NODE_REQUEST_AUTH_H
 #define NODE_REQUEST_AUTH_H
 
-#include "node/accounts/accounts.h"
 #include "node/http/server.h"
 #include "node/request/access.h"
+#include "node/request/accounts.h"
 #include "node/request/session.h"
 #include "proto/base/hash.h"
 

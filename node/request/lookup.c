@@ -1,7 +1,7 @@
 #include "node/request/lookup.h"
 
-#include "node/assignments/assignment.h"
-#include "node/request/class_reader.h"
+#include "node/apps/assignments/assignment.h"
+#include "node/apps/assignments/class_reader.h"
 #include "node/request/pending.h"
 #include "node/store/losses.h"
 #include "proto/base/mem.h"

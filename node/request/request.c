@@ -1,7 +1,7 @@
 #include "node/request/request.h"
 
-#include "node/assignments/assignment.h"
-#include "node/assignments/student_link.h"
+#include "node/apps/assignments/assignment.h"
+#include "node/apps/assignments/student_link.h"
 #include "node/request/auth.h"
 #include "proto/base/mem.h"
 

@@ -2,7 +2,7 @@
  *
  * Its text is the time at which it ends, and a MAC of that under a key that follows from the token.
  * So each node that knows the token can check it, none keeps it, and it ends with the token. For an
- * account it is the ticket itself (node/accounts/ticket.h). */
+ * account it is the ticket itself (node/request/ticket.h). */
 #ifndef NODE_REQUEST_SESSION_H
 #define NODE_REQUEST_SESSION_H
 

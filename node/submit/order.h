@@ -1,5 +1,5 @@
 /* order: places a new evaluation after the known evaluations of its name, whatever the clocks of
- * their nodes said. Attempts have the same rule in node/assignments/ledger.h. */
+ * their nodes said. Attempts have the same rule in node/apps/assignments/ledger.h. */
 #ifndef NODE_SUBMIT_ORDER_H
 #define NODE_SUBMIT_ORDER_H
 

@@ -3,8 +3,8 @@
  * an attempt of a second student, and one side discards its own. The clocks differ by minutes. */
 #include "tests/sim/scenario.h"
 
-#include "node/assignments/edits.h"
-#include "node/assignments/ledger.h"
+#include "node/apps/assignments/edits.h"
+#include "node/apps/assignments/ledger.h"
 #include "node/doc/arena.h"
 #include "node/marks/review.h"
 #include "proto/base/mem.h"

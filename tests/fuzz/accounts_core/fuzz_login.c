@@ -1,5 +1,5 @@
 /* Any body as the form of a log-in: refused, or there are a name and a password without zeros. */
-#include "node/accounts/login.h"
+#include "node/apps/accounts/login.h"
 
 #include <stdint.h>
 #include <stdlib.h>

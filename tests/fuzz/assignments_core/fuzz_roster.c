@@ -1,5 +1,5 @@
 /* Any bytes as a roster: refused, or an assignment that the same roster adds no student to. */
-#include "node/assignments/edits.h"
+#include "node/apps/assignments/edits.h"
 
 #include <stdint.h>
 #include <stdlib.h>

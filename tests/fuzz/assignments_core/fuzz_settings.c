@@ -1,5 +1,5 @@
 /* Any text as settings, and as a deadline: refused, or within the limits. */
-#include "node/assignments/edits.h"
+#include "node/apps/assignments/edits.h"
 
 #include <stdint.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* Any text as a link: refused, or it is that link's text, apart from the case of its digits. */
-#include "node/assignments/student_link.h"
+#include "node/apps/assignments/student_link.h"
 
 #include "proto/base/mem.h"
 

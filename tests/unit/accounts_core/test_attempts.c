@@ -1,4 +1,4 @@
-#include "node/accounts/attempts.h"
+#include "node/apps/accounts/attempts.h"
 
 #include "proto/base/mem.h"
 

@@ -1,4 +1,4 @@
-#include "node/accounts/room.h"
+#include "node/apps/accounts/room.h"
 
 #include "proto/base/mem.h"
 

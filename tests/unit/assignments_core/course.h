@@ -2,7 +2,7 @@
 #ifndef TESTS_UNIT_ASSIGNMENTS_CORE_COURSE_H
 #define TESTS_UNIT_ASSIGNMENTS_CORE_COURSE_H
 
-#include "node/assignments/edits.h"
+#include "node/apps/assignments/edits.h"
 #include "proto/base/mem.h"
 
 #include <setjmp.h>

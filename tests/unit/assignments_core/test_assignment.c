@@ -1,7 +1,7 @@
 #include "tests/unit/assignments_core/course.h"
 
-#include "node/assignments/pairing.h"
-#include "node/assignments/student_link.h"
+#include "node/apps/assignments/pairing.h"
+#include "node/apps/assignments/student_link.h"
 
 #define MOODLE                                                                                     \
     "Identifier,Full name,Email address,Group,Grade,Maximum Grade\n"                               \

@@ -1,6 +1,6 @@
 #include "tests/unit/assignments_core/course.h"
 
-#include "node/assignments/impact.h"
+#include "node/apps/assignments/impact.h"
 #include "node/marks/review.h"
 
 #define DEADLINE    "\"attempt_rules\": 2, \"deadline\": \"2027-03-01T12:00+01:00\""

@@ -1,8 +1,8 @@
 #include "tests/unit/assignments_core/course.h"
 
-#include "node/assignments/ledger.h"
-#include "node/assignments/repeats.h"
-#include "node/assignments/troubles.h"
+#include "node/apps/assignments/ledger.h"
+#include "node/apps/assignments/repeats.h"
+#include "node/apps/assignments/troubles.h"
 #include "proto/base/rand.h"
 
 #include <ctype.h>

@@ -2,7 +2,7 @@
  */
 #include "tests/unit/assignments_core/course.h"
 
-#include "node/assignments/pairing.h"
+#include "node/apps/assignments/pairing.h"
 
 #include <iconv.h>
 

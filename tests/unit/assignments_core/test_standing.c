@@ -1,6 +1,6 @@
 #include "tests/unit/assignments_core/course.h"
 
-#include "node/assignments/standing.h"
+#include "node/apps/assignments/standing.h"
 
 #define POINT 100000
 

@@ -2,7 +2,7 @@
  * exit leaks or uses after it was freed. */
 #include "node/submit/submit.h"
 
-#include "node/assignments/graft.h"
+#include "node/apps/assignments/graft.h"
 #include "node/submit/form.h"
 #include "proto/base/mem.h"
 

@@ -1,0 +1,4 @@
+add_subdirectory(accounts)
+add_subdirectory(scripts)
+add_subdirectory(exports)
+add_subdirectory(assignments)

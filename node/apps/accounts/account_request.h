@@ -1,0 +1,73 @@
+/* account_request: a request about an account that waits for a password to be hashed or checked, or
+ * for facts to become durable. Once facts are being stored, it goes on without its client. */
+#ifndef NODE_APPS_ACCOUNTS_ACCOUNT_REQUEST_H
+#define NODE_APPS_ACCOUNTS_ACCOUNT_REQUEST_H
+
+#include "node/apps/accounts/attempts.h"
+#include "node/apps/accounts/passwords.h"
+#include "node/request/accounts.h"
+#include "node/request/pending.h"
+
+/* The state that the routes of accounts share. */
+struct people {
+    struct passwords *passwords;
+    struct attempts attempts;
+    uint64_t last_ms, last_s; /* the last revisions that this node gave; see account_rev() */
+};
+
+/* Creates `backend->people`, learns the accounts in the store, and follows their changes. */
+void people_open(struct backend *backend);
+void people_close(struct backend *backend);
+
+/* The revision for a change that is made now: of the epoch, and of any other fact. `doc` is NULL
+ * for a new account. */
+uint64_t people_next_epoch(struct backend *backend, const struct doc *doc);
+uint64_t people_next_rev(struct backend *backend, const struct doc *doc, const char *key);
+
+/* The document of the account that sends `x`, borrowed. Errors (NULL): ERR_UNAVAILABLE if it has
+ * not reached this node yet. */
+const struct doc *people_own_doc(struct backend *backend, const struct http_exchange *x,
+                                 struct err *err);
+
+struct account_request {
+    struct pending pending;
+    uint64_t id;
+    struct account is; /* the account as it is to be, or only its name; owned */
+    bool is_signing_up;
+    bool is_removal;   /* as in struct mesh_edit */
+    json_t *body;      /* owned; or NULL */
+    struct buf answer; /* JSON, for when the facts are durable */
+
+    /* private */
+    struct password_job *job;
+    password_done_fn *on_hashed;
+};
+
+extern const struct pending_kind account_request_kind;
+
+/* One of the next four functions must follow. */
+struct account_request *account_request_new(struct backend *backend, struct http_exchange *x);
+
+void account_request_refuse(struct account_request *self_owned, const struct err *err);
+
+/* Responds with `answer`. */
+void account_request_respond(struct account_request *self_owned);
+
+/* Hashes a password, or checks it against `hash` if that is not NULL. `done` gets the request,
+ * unless the client leaves before. */
+void account_request_hash(struct account_request *self_owned, const char *password,
+                          const char *hash, password_done_fn *done);
+
+/* Stores facts of the account `id`, and then responds with `answer`. Copies them. */
+void account_request_store(struct account_request *self_owned, const struct doc_fact *facts,
+                           size_t count);
+
+/* Sets `is` to the account `id` as it is stored now, and returns its document, borrowed. Errors
+ * (NULL): ERR_NOT_FOUND account-not-found, also for a deleted one. */
+const struct doc *account_request_load(struct account_request *self, struct err *err);
+
+/* Stores `is` in the account's document. An `epoch` above 0 voids the earlier tokens. */
+void account_request_save(struct account_request *self_owned, const struct doc *doc,
+                          uint64_t epoch);
+
+#endif

@@ -1,0 +1,39 @@
+#include "node/apps/accounts/attempts.h"
+
+#include "proto/base/hash.h"
+
+#include <string.h>
+
+static uint64_t hash_of_name(const struct attempts *self, const char *name)
+{
+    uint64_t parts[] = {self->seed, hash_u64(name, strlen(name))};
+    uint64_t hash = hash_u64(parts, sizeof parts);
+    return hash ? hash : 1;
+}
+
+uint64_t attempts_wait_ms(const struct attempts *self, const char *name, uint64_t now_ms)
+{
+    uint64_t hash = hash_of_name(self, name);
+    const struct attempt *at = &self->places[hash % ATTEMPTS_PLACES];
+    uint64_t until_ms = at->since_ms + ATTEMPTS_SPAN_MS;
+    return at->name == hash && at->failed >= ATTEMPTS_MAX && until_ms > now_ms ? until_ms - now_ms
+                                                                               : 0;
+}
+
+/* Names that share a place take it from each other: nobody is locked out for another's failures. */
+void attempts_add(struct attempts *self, const char *name, uint64_t now_ms)
+{
+    uint64_t hash = hash_of_name(self, name);
+    struct attempt *at = &self->places[hash % ATTEMPTS_PLACES];
+    if (at->name != hash || at->since_ms + ATTEMPTS_SPAN_MS <= now_ms)
+        *at = (struct attempt){.name = hash, .since_ms = now_ms};
+    at->failed++;
+}
+
+void attempts_clear(struct attempts *self, const char *name)
+{
+    uint64_t hash = hash_of_name(self, name);
+    struct attempt *at = &self->places[hash % ATTEMPTS_PLACES];
+    if (at->name == hash)
+        *at = (struct attempt){0};
+}

@@ -1,0 +1,38 @@
+/* The child that hashes one password (passwords.h). */
+#include "node/apps/accounts/passwords.h"
+
+#include "proto/base/json.h"
+#include "runner/git/request.h"
+
+#include <sodium.h>
+#include <stdio.h>
+#include <string.h>
+
+static int fail(const char *why)
+{
+    (void)fprintf(stderr, "%s\n", why);
+    return 1;
+}
+
+int helper_password_main(int argc, char **argv)
+{
+    owned_buf text = BUF_INIT;
+    char made[crypto_pwhash_STRBYTES];
+    (void)argc;
+    (void)argv;
+    if (sodium_init() < 0 || !request_receive(&text))
+        return fail("no request");
+    owned_json *request = json_in_parse(buf_str(&text), text.len, NULL);
+    const char *password = json_in_str(request, "password", NULL);
+    const char *hash = json_in_str(request, "hash", NULL);
+    if (!password)
+        return fail("no password");
+    if (hash) {
+        bool is_right = crypto_pwhash_str_verify(hash, password, strlen(password)) == 0;
+        return puts(is_right ? "right" : "wrong") < 0;
+    }
+    if (crypto_pwhash_str_alg(made, password, strlen(password), crypto_pwhash_OPSLIMIT_INTERACTIVE,
+                              crypto_pwhash_MEMLIMIT_INTERACTIVE, crypto_pwhash_ALG_ARGON2ID13))
+        return fail("out of memory");
+    return puts(made) < 0;
+}

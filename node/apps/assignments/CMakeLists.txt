@@ -1,0 +1,16 @@
+# Pure: what an assignment's facts say, and which attempts count.
+testmesh_room(assignments_core
+    SOURCES admission.c assignment.c class_doc.c edits.c enrolment.c graft.c impact.c ledger.c
+            moves.c pairing.c reasons.c repeats.c settings.c standing.c student_link.c troubles.c
+    USES auth_core exports_core store_core wire_core)
+
+# Pure: the stages that assignments add to a submission.
+testmesh_room(assignment_stages_core
+    SOURCES revealed.c stages_hand_in.c stages_replace.c
+    USES assignments_core submit_core)
+
+# The routes of assignments, and their work in the background.
+testmesh_room(assignments
+    SOURCES assignment_download.c assignment_json.c assignment_request.c assignment_uploads.c assignments.c
+            class_reader.c classes.c hand_ins.c remarker.c review.c student_page.c worksheet_routes.c
+    USES assignment_stages_core api exports)

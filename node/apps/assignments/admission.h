@@ -1,0 +1,32 @@
+/* admission: merges a roster into the students of an assignment. A person that people_match()
+ * recognises keeps the id, and so the link and the attempts. No student is removed. Pure. */
+#ifndef NODE_APPS_ASSIGNMENTS_ADMISSION_H
+#define NODE_APPS_ASSIGNMENTS_ADMISSION_H
+
+#include "node/apps/assignments/enrolment.h"
+
+/* A student or group afterwards. */
+struct admitted {
+    uint64_t id;
+    const struct assignee *stored; /* NULL: new */
+    const char *group;             /* NULL for one person */
+    struct person *members;
+    size_t member_count, member_capacity;
+    bool is_listed; /* in the roster, and so to be stored */
+};
+
+struct admission {
+    struct admitted *students; /* the stored ones first, in their order */
+    size_t count;
+    struct opt_list summary; /* sentences about the whole roster */
+    struct opt_list notes;   /* sentences about single people */
+    struct opt_list renames; /* a sentence for each changed name */
+};
+
+/* `out` borrows texts from `before` and `roster`. */
+void admission_init(struct admission *out, const struct assignment *before,
+                    const struct enrolment *roster, bool has_groups);
+void admission_fini(struct admission *self);
+#define owned_admission __attribute__((cleanup(admission_fini))) struct admission
+
+#endif

@@ -1,0 +1,168 @@
+#include "node/apps/assignments/class_doc.h"
+
+#include "node/apps/assignments/graft.h"
+#include "node/apps/assignments/standing.h"
+#include "node/doc/arena.h"
+#include "proto/base/mem.h"
+
+#include <assert.h>
+#include <string.h>
+
+static struct doc_project project_of(struct arena *arena, const struct ledger_row *row)
+{
+    const struct ledger_attempt *attempt = row->counted;
+    struct doc_project project = assignee_project(row->student);
+    const char **texts[] = {&project.name, &project.student.platform, &project.student.id,
+                            &project.student.name, &project.student.group};
+    for (size_t i = 0; i < countof(texts); i++)
+        *texts[i] = arena_text(arena, *texts[i], DOC_NAME_MAX);
+    /* The summary withholds marks itself, and needs them to name the cause. */
+    project.standing = standing_of_attempt(attempt, false);
+    project.student.is_late = project.standing.late_days > 0;
+    project.failure = attempt ? NULL : "no attempt counts";
+    return project;
+}
+
+static uint64_t mix(uint64_t signature, uint64_t a, uint64_t b)
+{
+    return hash_u64((const uint64_t[]){signature, a, b}, 3 * sizeof(uint64_t));
+}
+
+void class_draft_init(struct class_draft *out, const struct ledger *ledger,
+                      const struct doc *review, uint64_t check_digest, struct gap_causes causes)
+{
+    const struct assignment *assignment = ledger->assignment;
+    struct arena *arena = arena_new(4096);
+    size_t room = assignment->student_count + DOC_CONTROLS;
+    *out = (struct class_draft){
+        .signature = mix(0, assignment->digest, check_digest),
+        .sources = arena_take_array(arena, room, sizeof *out->sources),
+        .arena = arena,
+        .doc = doc_new(assignment->id),
+        .req = {.created_ms = assignment->created_ms,
+                .name = arena_text(arena, assignment->settings.name, DOC_NAME_MAX),
+                .user.name = arena_text(arena, assignment->owner, DOC_BY_MAX),
+                .hand_in.assignment = assignment->id,
+                .rules = DOC_RULES},
+        .projects = arena_take_array(arena, room, sizeof *out->projects),
+        .has_results = arena_take_array(arena, room, sizeof *out->has_results)};
+    for (size_t i = 0; i < assignment->student_count; i++) {
+        const struct ledger_attempt *attempt = ledger->rows[i].counted;
+        owned_adjustment adjustment = {0};
+        if (!attempt && !review_find(review, assignment->students[i].project,
+                                     assignment->tests.scale, &adjustment))
+            continue;
+        size_t p = out->source_count++;
+        out->projects[p] = project_of(arena, &ledger->rows[i]);
+        out->signature = mix(out->signature, i, p);
+        if (!attempt)
+            continue;
+        if (gaps_is_lost(causes, ledger_evaluation(attempt))) {
+            out->projects[p].failure = "this node has lost the result of the attempt that counts";
+            out->projects[p].is_clusters = true;
+            continue;
+        }
+        out->sources[p] = ledger_evaluation(attempt);
+        out->has_results[p] = attempt->state != MARKING_RUNNING;
+        out->signature = mix(out->signature, out->sources[p], attempt->state);
+        if (attempt->run) /* its result may be replaced */
+            out->signature = mix(out->signature, attempt->run->nota_e5, attempt->run->caveats);
+    }
+    out->sources[out->source_count++] = assignment->tests.id;
+}
+
+void class_draft_fini(struct class_draft *self)
+{
+    doc_free(self->doc);
+    arena_free(self->arena);
+    *self = (struct class_draft){0};
+}
+
+static void apply(struct class_draft *self, struct delta *delta)
+{
+    unsigned changed;
+    delta->id = self->doc->id;
+    int rc = doc_apply(self->doc, delta, &changed, NULL);
+    assert(rc == 0);
+}
+
+static void add_work(struct class_draft *self, const struct doc *from, size_t first, size_t count,
+                     size_t to)
+{
+    owned_delta work = {0};
+    graft_work(from, (uint32_t)first, (uint32_t)count, (uint32_t)to, false, &work);
+    apply(self, &work);
+}
+
+/* The controls of a marked attempt have ended well, even if those of the check have not. */
+static void add_controls(struct class_draft *self, const struct doc *from)
+{
+    if (!self->has_controls)
+        add_work(self, from, doc_student_count(from->req), DOC_CONTROLS, self->source_count - 1);
+    self->has_controls = true;
+}
+
+static void add_attempt(struct class_draft *self, const struct doc *doc, size_t p)
+{
+    struct doc_project *project = &self->projects[p], files;
+    doc_project(doc, 0, &files);
+    *project = graft_files(project, &files);
+    /* Exports read a platform's id from the name of a file, so a student must not choose it. They
+     * read none from a URL. */
+    project->source = doc->req->hand_in.by_staff || strstr(files.source, "://")
+                          ? arena_text(self->arena, files.source, DOC_TEXT_MAX)
+                          : "hand-in";
+    if (!self->has_results[p])
+        return;
+    project->failure = arena_text(self->arena, files.failure, DOC_TEXT_MAX);
+    project->is_clusters = files.is_clusters;
+    apply(self, &(struct delta){.degraded = doc_is_provisional(doc), .conflicts = doc->conflicts});
+    add_work(self, doc, 0, 1, p);
+    if (project->standing.has_nota)
+        add_controls(self, doc);
+}
+
+static void add_check(struct class_draft *self, const struct doc *check)
+{
+    const struct doc_req *tests = check->req;
+    struct doc_req req = self->req;
+    add_controls(self, check);
+    req.body = hash_of(&self->signature, sizeof self->signature); /* standings are in no digest */
+    req.options = tests->options;
+    req.overlay = tests->overlay;
+    req.grading = tests->grading;
+    req.remarks = tests->remarks;
+    req.remark_count = tests->remark_count;
+    req.projects = self->projects;
+    req.project_count = self->source_count - 1;
+    for (size_t i = 0; i < tests->project_count; i++)
+        self->projects[req.project_count++] = tests->projects[i];
+    apply(self, &(struct delta){.req = &req});
+}
+
+bool class_draft_add(struct class_draft *self, const struct doc *doc)
+{
+    assert(self->added < self->source_count);
+    bool is_check = self->added == self->source_count - 1;
+    if (is_check && graft_is_check(doc, self->doc->id))
+        add_check(self, doc);
+    else if (!is_check && doc && doc_student_count(doc->req) == 1)
+        add_attempt(self, doc, self->added);
+    else if (self->sources[self->added])
+        return false;
+    self->added++;
+    return true;
+}
+
+struct doc *class_draft_finish(struct class_draft *self)
+{
+    const struct ballot nobody = {.epoch = 1};
+    assert(self->added == self->source_count);
+    if (doc_is_complete(self->doc)) {
+        owned_delta seal;
+        doc_make_seal(self->doc, nobody, 0, self->req.created_ms, &seal);
+        seal.com = nobody;
+        apply(self, &seal);
+    }
+    return steal_ptr(&self->doc);
+}

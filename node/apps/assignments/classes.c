@@ -1,0 +1,182 @@
+#include "node/apps/assignments/classes.h"
+
+#include "proto/base/byid.h"
+#include "proto/base/mem.h"
+
+#include <string.h>
+
+struct known {
+    uint64_t id;           /* first, for byid.h */
+    uint64_t *evaluations; /* in order; some may have been deleted */
+    size_t count, capacity;
+    struct assignment assignment;
+    struct ledger ledger;
+    bool is_readable; /* `assignment` is */
+    bool is_current;  /* `ledger` is */
+};
+
+struct classes {
+    struct known **all;
+    size_t count, capacity;
+    struct class_cache cache;
+};
+
+/* ---- following the store --------------------------------------------------------------------- */
+
+static struct known *learn(struct classes *self, uint64_t id)
+{
+    struct known *known = byid_find((void *)self->all, self->count, id);
+    if (!known) {
+        known = mem_new(sizeof *known);
+        known->id = id;
+        self->all =
+            (struct known **)byid_add((void *)self->all, &self->count, &self->capacity, known);
+    }
+    known->is_current = false;
+    return known;
+}
+
+static void add_evaluation(struct known *self, uint64_t id)
+{
+    size_t low = 0, high = self->count;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (self->evaluations[middle] == id)
+            return;
+        low = self->evaluations[middle] < id ? middle + 1 : low;
+        high = self->evaluations[middle] < id ? high : middle;
+    }
+    self->evaluations = mem_grow(self->evaluations, &self->capacity, self->count + 1, sizeof id);
+    memmove(&self->evaluations[low + 1], &self->evaluations[low], (self->count - low) * sizeof id);
+    self->evaluations[low] = id;
+    self->count++;
+}
+
+static void on_change(void *arg, const struct doc *doc)
+{
+    if (doc->req && doc->req->hand_in.assignment)
+        add_evaluation(learn(arg, doc->req->hand_in.assignment), doc->id);
+    else if (assignment_is_one(doc))
+        (void)learn(arg, doc->id);
+}
+
+static bool learn_facts(void *arg, const struct doc *doc)
+{
+    on_change(arg, doc);
+    return true;
+}
+
+static bool learn_entry(void *arg, const struct store_entry *entry)
+{
+    if (entry->marking.of.assignment)
+        add_evaluation(learn(arg, entry->marking.of.assignment), entry->id);
+    return true;
+}
+
+void classes_notice(const struct backend *backend, uint64_t evaluation)
+{
+    struct store_entry entry;
+    if (store_entry(backend->config.store, evaluation, &entry))
+        (void)learn_entry(backend->classes, &entry);
+}
+
+void classes_refresh(const struct backend *backend)
+{
+    for (size_t i = 0; i < backend->classes->count; i++)
+        backend->classes->all[i]->is_current = false;
+}
+
+void classes_open(struct backend *backend)
+{
+    const struct backend_config *config = &backend->config;
+    struct classes *self = backend->classes = mem_new(sizeof *self);
+    if (config->is_worker)
+        return;
+    store_each_with_facts(config->store, learn_facts, self);
+    store_each(config->store, UINT64_MAX, UINT64_MAX, learn_entry, self);
+    host_on_change(config->host, on_change, self);
+}
+
+void classes_close(struct backend *backend)
+{
+    struct classes *self = backend->classes;
+    host_on_change(backend->config.host, NULL, NULL);
+    for (size_t i = 0; i < self->count; i++) {
+        ledger_fini(&self->all[i]->ledger);
+        assignment_fini(&self->all[i]->assignment);
+        free(self->all[i]->evaluations);
+        free(self->all[i]);
+    }
+    doc_free(self->cache.doc);
+    free((void *)self->all);
+    free(self);
+}
+
+/* ---- asking ---------------------------------------------------------------------------------- */
+
+uint64_t *classes_list(const struct backend *backend, size_t *count)
+{
+    const struct classes *self = backend->classes;
+    uint64_t *ids = mem_new_array(self->count + 1, sizeof *ids);
+    for (*count = 0; *count < self->count; ++*count)
+        ids[*count] = self->all[*count]->id;
+    return ids;
+}
+
+struct marking *classes_runs(const struct backend *backend, uint64_t id, size_t *count)
+{
+    struct known *known = byid_find((void *)backend->classes->all, backend->classes->count, id);
+    struct marking *runs = mem_new_array((known ? known->count : 0) + 1, sizeof *runs);
+    *count = 0;
+    for (size_t i = 0; known && i < known->count; i++) {
+        struct store_entry entry;
+        if (!store_entry(backend->config.store, known->evaluations[i], &entry))
+            continue;
+        known->evaluations[*count] = entry.id;
+        runs[(*count)++] = entry.marking;
+    }
+    if (known)
+        known->count = *count;
+    return runs;
+}
+
+/* The store tells of a change only after the request that made it, so the digest decides. */
+const struct ledger *classes_find(const struct backend *backend, uint64_t id)
+{
+    struct classes *self = backend->classes;
+    const struct doc *doc = store_find(backend->config.store, id, NULL);
+    if (!assignment_is_one(doc))
+        return NULL;
+    struct known *known = byid_find((void *)self->all, self->count, id);
+    if (!known || known->assignment.digest != doc->digest) {
+        known = learn(self, id);
+        ledger_fini(&known->ledger);
+        assignment_fini(&known->assignment);
+        known->is_readable = assignment_read(&known->assignment, doc);
+    }
+    if (known->is_readable && !known->is_current) {
+        size_t count;
+        owned_mem struct marking *runs = classes_runs(backend, id, &count);
+        ledger_fini(&known->ledger);
+        ledger_init(&known->ledger, &known->assignment, runs, count);
+        known->is_current = true;
+    }
+    return known->is_readable ? &known->ledger : NULL;
+}
+
+struct gaps classes_gaps(const struct backend *backend, const struct doc *doc,
+                         enum audience audience)
+{
+    struct gaps gaps = gaps_of_evaluation(backend_gap_causes(backend), doc);
+    if (doc->req && doc->req->hand_in.student && doc_is_complete(doc)) {
+        const struct ledger *ledger = classes_find(backend, doc->req->hand_in.assignment);
+        if (ledger)
+            gaps.attempt = standing_of_run(ledger, doc, audience);
+    }
+    return gaps;
+}
+
+struct class_cache *classes_cache(const struct backend *backend)
+{
+    return &backend->classes->cache;
+}

@@ -1,0 +1,32 @@
+/* graft: evaluations that are made of parts of others. Pure. */
+#ifndef NODE_APPS_ASSIGNMENTS_GRAFT_H
+#define NODE_APPS_ASSIGNMENTS_GRAFT_H
+
+#include "node/apps/assignments/ledger.h"
+
+/* Fills `out` (delta_fini) with the plans and results of `count` projects of `from`, beginning with
+ * `first`, renumbered to begin with `to`. Borrows their texts. `is_kept` marks them as a rerun's.
+ */
+void graft_work(const struct doc *from, uint32_t first, uint32_t count, uint32_t to, bool is_kept,
+                struct delta *out);
+
+/* Fills `out` (delta_fini) with the draft of a run under the present tests: a request that says
+ * whose attempt it is. `files` is NULL if they are yet to be unpacked or cloned.
+ * `earlier` is the request of an earlier run of the attempt, or NULL. A first run with
+ * `files` is from a download, and so the staff's. */
+void graft_draft(const struct assignment *assignment, const struct assignee *student,
+                 struct ledger_place place, const struct doc_project *files,
+                 const struct doc_req *earlier, struct delta *out);
+
+/* Returns the project of a draft with the files of another. Borrows from both. */
+struct doc_project graft_files(const struct doc_project *student, const struct doc_project *files);
+
+/* Fills `out` (delta_fini) with the submission of one run of an attempt. The tests, the options,
+ * the seed and the controls with their results are those of `check`. `sent` has exactly one
+ * project, and says who sent it and when. The caller gives the delta its id. */
+void graft_attempt(const struct doc *check, const struct doc_req *sent, struct delta *out);
+
+/* Says whether `doc`, which may be NULL, is a check of this assignment's tests. */
+bool graft_is_check(const struct doc *doc, uint64_t assignment);
+
+#endif

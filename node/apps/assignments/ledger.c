@@ -1,0 +1,303 @@
+#include "node/apps/assignments/ledger.h"
+
+#include "proto/base/mem.h"
+
+#include <string.h>
+
+#define DAY_MS       86400000
+#define FIRST_GAP_MS 5000
+#define LAST_GAP_MS  3600000
+
+static int compare(uint64_t a, uint64_t b) { return (a > b) - (a < b); }
+
+static int by_time(const void *a, const void *b)
+{
+    const struct marking *left = a, *right = b;
+    int order = compare(left->of.student, right->of.student);
+    order = order ? order : compare(left->of.at_ms, right->of.at_ms);
+    order = order ? order : compare(left->created_ms, right->created_ms);
+    return order ? order : compare(left->id, right->id);
+}
+
+static uint64_t order_of(const struct marking *run)
+{
+    return run->of.order_ms ? run->of.order_ms : run->of.at_ms;
+}
+
+static int by_order(const void *a, const void *b)
+{
+    const struct marking *left = a, *right = b;
+    int order = compare(left->of.student, right->of.student);
+    order = order ? order : compare(order_of(left), order_of(right));
+    return order ? order : by_time(a, b);
+}
+
+static uint32_t late_days(const struct deadline *deadline, uint64_t at_ms)
+{
+    return deadline->text && at_ms > deadline->ms
+               ? (uint32_t)((at_ms - deadline->ms + DAY_MS - 1) / DAY_MS)
+               : 0;
+}
+
+uint64_t ledger_deduction_e5(const struct settings *settings, uint32_t scale, uint32_t days)
+{
+    return (uint64_t)days * settings->late_e2 * scale * 10;
+}
+
+static uint32_t deduct(const struct settings *settings, const struct marking *run, uint32_t days)
+{
+    uint64_t deduction_e5 = ledger_deduction_e5(settings, run->scale, days);
+    return deduction_e5 < run->nota_e5 ? run->nota_e5 - (uint32_t)deduction_e5 : 0;
+}
+
+/* ---- one attempt ----------------------------------------------------------------------------- */
+
+/* Of equal runs the first one counts, but the last fault says when to run again. */
+static void choose_runs(struct ledger_attempt *self, const struct assignment *assignment,
+                        const struct marking *runs, size_t count)
+{
+    const struct assignment_tests *tests = &assignment->tests;
+    for (const struct marking *run = runs; run < runs + count; run++) {
+        if (!self->files || !doc_hash_is_set(&self->files->tree))
+            self->files = run;
+        if (run->of.tests == tests->previous && run->state == MARKING_MARKED && !self->previous)
+            self->previous = run;
+        if (run->of.tests != tests->id || run->state == MARKING_WITHDRAWN)
+            continue;
+        self->faults += run->state == MARKING_FAULT && run->created_ms >= assignment->retry_ms;
+        if (!self->run || run->state < self->run->state || self->run->state == MARKING_FAULT)
+            self->run = run;
+    }
+    if (self->run && doc_hash_is_set(&self->run->tree))
+        self->files = self->run;
+}
+
+static void judge(struct ledger_attempt *self, const struct assignment *assignment,
+                  struct ledger_row *row)
+{
+    const struct settings *settings = &assignment->settings;
+    bool by_staff = self->files->of.by_staff;
+    self->is_discarded = assignment_discard(assignment, &self->files->of) == DISCARD_IN_FORCE;
+    if (!by_staff)
+        self->late_days =
+            late_days(assignment_deadline(assignment, row->student), self->files->of.at_ms);
+    if (self->files->state == MARKING_NO_FILES || self->files->state == MARKING_NOT_CLONED) {
+        self->state = self->files->state;
+        return;
+    }
+    bool is_within_rules = (settings->accepts_late || self->late_days == 0) &&
+                           (settings->attempts == 0 || row->used < settings->attempts);
+    self->is_permitted = !self->is_discarded && (by_staff || is_within_rules);
+    row->permitted += self->is_permitted;
+    row->used += self->is_permitted && !by_staff;
+    if (self->run)
+        self->state = self->run->state;
+    else
+        self->state = self->is_permitted ? MARKING_RUNNING : MARKING_UNMARKED;
+    if (self->state == MARKING_FAULT && self->faults >= LEDGER_FAULTS_MAX)
+        self->state = MARKING_STALLED;
+    if (self->run && self->state == MARKING_MARKED)
+        self->mark_e5 = deduct(settings, self->run, self->late_days);
+}
+
+/* ---- one student ----------------------------------------------------------------------------- */
+
+static bool is_pending(const struct ledger_attempt *attempt)
+{
+    return attempt->state == MARKING_RUNNING || attempt->state == MARKING_FAULT;
+}
+
+/* An attempt that waits for its mark may turn out to be the best. */
+static int64_t worth_of(const struct ledger_attempt *attempt)
+{
+    if (attempt->state == MARKING_MARKED)
+        return attempt->mark_e5;
+    return is_pending(attempt) || attempt->state == MARKING_STALLED ? INT64_MAX : -1;
+}
+
+static void count_attempt(struct ledger_row *row, const struct settings *settings,
+                          const struct ledger_attempt *attempt)
+{
+    if (!settings->counts_best || !row->counted || worth_of(attempt) >= worth_of(row->counted))
+        row->counted = attempt;
+    if (!attempt->previous)
+        return;
+    uint32_t previous_e5 = deduct(settings, attempt->previous, attempt->late_days);
+    if (!settings->counts_best || previous_e5 > row->previous_e5)
+        row->previous_e5 = previous_e5;
+    row->has_previous = true;
+}
+
+/* Returns the index of the student's first run, or of the place where it would be. */
+static size_t first_run(const struct marking *runs, size_t count, uint64_t student)
+{
+    size_t low = 0, high = count;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (runs[middle].of.student < student)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+static void fill_row(struct ledger *self, struct ledger_row *row, size_t run_count)
+{
+    const struct marking *runs = self->runs;
+    uint64_t student = row->student->id;
+    size_t at = first_run(runs, run_count, student), end = first_run(runs, run_count, student + 1);
+    struct ledger_attempt *attempts = self->attempts + at;
+    row->attempts = attempts;
+    self->strays -= end - at;
+    for (size_t next = at; at < end; at = next) {
+        for (; next < end && runs[next].of.at_ms == runs[at].of.at_ms; next++)
+            row->has_hidden = row->has_hidden || runs[next].has_hidden;
+        struct ledger_attempt *attempt = &attempts[row->attempt_count++];
+        attempt->number = (uint32_t)row->attempt_count;
+        choose_runs(attempt, self->assignment, runs + at, next - at);
+        judge(attempt, self->assignment, row);
+        self->discarded += attempt->is_discarded;
+        if (!attempt->is_permitted)
+            continue;
+        count_attempt(row, &self->assignment->settings, attempt);
+        self->pending += is_pending(attempt);
+        self->stalled += attempt->state == MARKING_STALLED;
+    }
+    self->handed_in += row->counted != NULL;
+}
+
+/* ---- the class ------------------------------------------------------------------------------- */
+
+/* If the solution lacks a package, no run is marked. */
+static const char *why_withheld(const struct ledger *self)
+{
+    size_t count = self->assignment->student_count;
+    owned_mem struct symptoms *all = mem_new_array(count + 1, sizeof *all);
+    for (size_t i = 0; i < count; i++)
+        if (self->rows[i].counted && self->rows[i].counted->run)
+            all[i] = self->rows[i].counted->run->symptoms;
+    struct symptoms_shared shared = symptoms_share(all, count);
+    if (shared.lacking >= SYMPTOMS_CLASS_MIN && !self->assignment->tests.has_solution)
+        return "an import in the tests fails for every student: the tests lack a package, or "
+               "nobody submitted that module";
+    return shared.free_marks >= SYMPTOMS_CLASS_MIN ? SYMPTOMS_FREE_MARKS : NULL;
+}
+
+/* A run that a discard has cancelled still has the attempt's files. Any other cancelled run was
+ * refused by the mesh. */
+bool ledger_takes_run(const struct assignment *assignment, const struct marking *run)
+{
+    return run->of.assignment == assignment->id && run->of.student &&
+           (run->state != MARKING_WITHDRAWN ||
+            (doc_hash_is_set(&run->tree) &&
+             assignment_discard(assignment, &run->of) != DISCARD_NEVER));
+}
+
+void ledger_init(struct ledger *out, const struct assignment *assignment,
+                 const struct marking *runs, size_t count)
+{
+    size_t kept = 0;
+    bool has_hidden = false;
+    *out = (struct ledger){.assignment = assignment,
+                           .rows = mem_new_array(assignment->student_count + 1, sizeof *out->rows),
+                           .runs = mem_new_array(count + 1, sizeof *out->runs),
+                           .attempts = mem_new_array(count + 1, sizeof *out->attempts)};
+    for (const struct marking *run = runs; run < runs + count; run++) {
+        has_hidden = has_hidden || (run->id == assignment->tests.id && run->has_hidden);
+        if (ledger_takes_run(assignment, run))
+            out->runs[kept++] = *run;
+    }
+    out->strays = kept; /* until the rows take theirs */
+    qsort(out->runs, kept, sizeof *out->runs,
+          assignment->settings.has_new_rules ? by_order : by_time);
+    for (size_t i = 0; i < assignment->student_count; i++) {
+        out->rows[i] =
+            (struct ledger_row){.student = &assignment->students[i], .has_hidden = has_hidden};
+        fill_row(out, &out->rows[i], kept);
+    }
+    out->withheld = why_withheld(out);
+}
+
+void ledger_fini(struct ledger *self)
+{
+    free(self->rows);
+    free(self->runs);
+    free(self->attempts);
+    *self = (struct ledger){0};
+}
+
+const struct ledger_row *ledger_find(const struct ledger *self, uint64_t student)
+{
+    const struct assignee *found = assignment_find(self->assignment, student);
+    return found ? &self->rows[found - self->assignment->students] : NULL;
+}
+
+uint64_t ledger_evaluation(const struct ledger_attempt *attempt)
+{
+    return attempt->run ? attempt->run->id : attempt->files->id;
+}
+
+int ledger_admit(const struct ledger *self, const struct ledger_row *row, uint64_t now_ms,
+                 struct err *err)
+{
+    const struct settings *settings = &self->assignment->settings;
+    if (assignment_admit(self->assignment, row->student, now_ms, err))
+        return ERR_CONFLICT;
+    if (settings->attempts > 0 && row->used >= settings->attempts)
+        return err_refuse(err, ERR_CONFLICT, "no-attempts-left",
+                          "the limit on attempts is %u, and all are used", settings->attempts);
+    return 0;
+}
+
+static bool has_attempt_at(const struct ledger_row *row, uint64_t at_ms)
+{
+    for (size_t a = 0; a < row->attempt_count; a++)
+        if (row->attempts[a].files->of.at_ms == at_ms)
+            return true;
+    return false;
+}
+
+/* The time identifies an attempt. An earlier millisecond makes no student late. */
+struct ledger_place ledger_next_place(const struct ledger *self, const struct ledger_row *row,
+                                      uint64_t now_ms, bool has_older_member)
+{
+    struct ledger_place place = {.at_ms = now_ms};
+    while (has_attempt_at(row, place.at_ms))
+        place.at_ms--;
+    if (has_older_member && !self->assignment->settings.has_new_rules)
+        return place;
+    for (size_t a = 0; a < row->attempt_count; a++) {
+        uint64_t known_ms = order_of(row->attempts[a].files);
+        if (known_ms >= place.at_ms && known_ms >= place.order_ms)
+            place.order_ms = known_ms + 1;
+    }
+    return place;
+}
+
+bool ledger_is_misordered(const struct ledger_row *row)
+{
+    for (size_t a = 1; a < row->attempt_count; a++)
+        if (by_order(row->attempts[a - 1].files, row->attempts[a].files) > 0)
+            return true;
+    return false;
+}
+
+/* A clone may finish first, so that the attempt has files if it is restored. */
+bool ledger_must_stop(const struct ledger_attempt *attempt)
+{
+    return attempt->is_discarded && attempt->run && attempt->run->state == MARKING_RUNNING &&
+           doc_hash_is_set(&attempt->run->tree);
+}
+
+bool ledger_is_due(const struct ledger_attempt *attempt, uint64_t now_ms)
+{
+    uint64_t gap_ms = FIRST_GAP_MS;
+    if (!attempt->is_permitted)
+        return false;
+    if (!attempt->run) /* a clone that still runs decides the commit */
+        return doc_hash_is_set(&attempt->files->tree);
+    for (uint32_t i = 1; i < attempt->faults && gap_ms < LAST_GAP_MS; i++)
+        gap_ms = gap_ms * 4 < LAST_GAP_MS ? gap_ms * 4 : LAST_GAP_MS;
+    return attempt->state == MARKING_FAULT && now_ms >= attempt->run->created_ms + gap_ms;
+}

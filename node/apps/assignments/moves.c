@@ -1,0 +1,148 @@
+#include "node/apps/assignments/moves.h"
+
+#include "node/marks/table.h"
+#include "proto/base/mem.h"
+
+#include <assert.h>
+#include <string.h>
+
+const struct assignee **moves_origins(const struct assignment *before,
+                                      const struct assignment *after)
+{
+    owned_table places = {0};
+    const struct assignee **origins = mem_new_array(after->student_count + 1, sizeof(void *));
+    for (uint32_t i = 0; i < before->student_count; i++)
+        *table_at(&places, before->students[i].id) = i;
+    for (size_t i = 0; i < after->student_count; i++) {
+        uint32_t at = *table_at(&places, after->students[i].id);
+        origins[i] = at == TABLE_NONE ? NULL : &before->students[at];
+    }
+    return origins;
+}
+
+/* People, each with the holder of a link before and afterwards. */
+struct seats {
+    const struct person **people; /* NULL: has been paired */
+    struct holder {
+        const struct assignee *before, *after;
+    } * holders;
+    size_t count, people_room, holder_room;
+};
+
+static void seats_fini(struct seats *self)
+{
+    free((void *)self->people);
+    free(self->holders);
+}
+#define owned_seats __attribute__((cleanup(seats_fini))) struct seats
+
+static void add_members(struct seats *self, const struct assignee *of, struct holder holder)
+{
+    size_t total = self->count + of->member_count;
+    self->people = mem_grow((void *)self->people, &self->people_room, total, sizeof(void *));
+    self->holders = mem_grow(self->holders, &self->holder_room, total, sizeof holder);
+    for (size_t m = 0; m < of->member_count; m++) {
+        self->people[self->count] = &of->members[m];
+        self->holders[self->count++] = holder;
+    }
+}
+
+static bool is_same(const struct person *a, const struct person *b)
+{
+    return strcmp(a->name, b->name) == 0 && strcmp(a->email, b->email) == 0 &&
+           strcmp(a->id, b->id) == 0 && strcmp(a->number, b->number) == 0;
+}
+
+/* A personal link never changes hands. */
+static bool keeps_members(struct holder holder)
+{
+    bool keeps = holder.before && holder.before->member_count == holder.after->member_count;
+    for (size_t m = 0; keeps && holder.after->is_group && m < holder.after->member_count; m++)
+        keeps = is_same(&holder.before->members[m], &holder.after->members[m]);
+    return keeps;
+}
+
+/* Adds the people who leave and join one link. */
+static void compare_members(struct holder holder, struct seats *left, struct seats *joined)
+{
+    size_t l = left->count, j = joined->count;
+    add_members(joined, holder.after, holder);
+    if (!holder.before)
+        return;
+    add_members(left, holder.before, holder);
+    owned_mem struct people_match *matches =
+        people_match(left->people + l, left->count - l, joined->people + j, joined->count - j);
+    for (size_t m = 0; j + m < joined->count; m++)
+        if (matches[m].known != PEOPLE_NONE)
+            left->people[l + matches[m].known] = joined->people[j + m] = NULL;
+}
+
+static struct people_match *match(const struct seats *known, const struct seats *sought)
+{
+    return people_match(known->people, known->count, sought->people, sought->count);
+}
+
+/* Takes the people who join another link out of `left`. Returns the number of moves. */
+static size_t put_joined(const struct seats *joined, struct seats *left, const struct seats *former,
+                         struct move *out)
+{
+    owned_mem struct people_match *moved = match(left, joined);
+    owned_mem struct people_match *known = match(former, joined);
+    size_t count = 0;
+    for (size_t i = 0; i < joined->count; i++) {
+        if (!joined->people[i])
+            continue;
+        struct move move = {.name = joined->people[i]->name,
+                            .to = joined->holders[i].after,
+                            .leaves = moved[i].known != PEOPLE_NONE};
+        if (move.leaves) {
+            assert(moved[i].known < left->count);
+            move.from = left->holders[moved[i].known].before;
+            left->people[moved[i].known] = NULL;
+        } else if (known[i].known != PEOPLE_NONE) {
+            assert(known[i].known < former->count);
+            move.from = former->holders[known[i].known].before;
+        }
+        if (!move.leaves && move.from && !move.from->is_group && !move.to->is_group)
+            continue; /* a namesake: no person gets two personal links */
+        if (move.from || joined->holders[i].before)
+            out[count++] = move;
+    }
+    return count;
+}
+
+static size_t put_left(const struct seats *left, const struct seats *present, struct move *out)
+{
+    owned_mem struct people_match *known = match(present, left);
+    size_t count = 0;
+    for (size_t i = 0; i < left->count; i++)
+        if (left->people[i])
+            out[count++] = (struct move){
+                .name = left->people[i]->name,
+                .from = left->holders[i].before,
+                .to = known[i].known == PEOPLE_NONE ? NULL : present->holders[known[i].known].after,
+                .leaves = true};
+    return count;
+}
+
+struct move *moves_find(const struct assignment *before, const struct assignment *after,
+                        size_t *count)
+{
+    owned_mem const struct assignee **origins = moves_origins(before, after);
+    owned_seats former = {0};
+    owned_seats present = {0};
+    owned_seats left = {0};
+    owned_seats joined = {0};
+    for (size_t i = 0; i < after->student_count; i++) {
+        const struct holder holder = {origins[i], &after->students[i]};
+        if (holder.before)
+            add_members(&former, holder.before, holder);
+        add_members(&present, holder.after, holder);
+        if (!keeps_members(holder))
+            compare_members(holder, &left, &joined);
+    }
+    struct move *moves = mem_new_array(joined.count + left.count + 1, sizeof *moves);
+    *count = joined.count > 0 ? put_joined(&joined, &left, &former, moves) : 0;
+    *count += left.count > 0 ? put_left(&left, &present, moves + *count) : 0;
+    return moves;
+}

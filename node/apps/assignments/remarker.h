@@ -1,0 +1,16 @@
+/* remarker: does the work that assignments need without a request. It runs attempts again after a
+ * change of the tests or a fault of the mesh, stops the runs of discarded attempts, and purges the
+ * evaluations of deleted assignments.
+ *
+ * All of that follows from the documents, so any node can continue it. One living node does it for
+ * each assignment; if two do, as in a partition, the ledger counts only one of their runs. */
+#ifndef NODE_APPS_ASSIGNMENTS_REMARKER_H
+#define NODE_APPS_ASSIGNMENTS_REMARKER_H
+
+#include "node/request/backend.h"
+
+/* Creates and frees `backend->remarker`; after and before `classes` and `submit_jobs`. */
+void remarker_open(struct backend *backend);
+void remarker_close(struct backend *backend);
+
+#endif

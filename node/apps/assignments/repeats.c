@@ -1,0 +1,53 @@
+#include "node/apps/assignments/repeats.h"
+
+#include <string.h>
+
+#define HAS_FILES "the student has an attempt with these files"
+
+static bool has_files(const struct ledger_attempt *attempt, const struct hash *tree)
+{
+    return memcmp(&attempt->files->tree, tree, sizeof *tree) == 0;
+}
+
+/* No deadline and no limit applies to a download, so a penalised attempt cannot stand for one. */
+static bool is_penalised(const struct ledger_attempt *attempt)
+{
+    return !attempt->files->of.by_staff && (!attempt->is_permitted || attempt->late_days > 0);
+}
+
+static const struct ledger_attempt *find_newest(const struct ledger_row *row,
+                                                const struct hash *tree, bool penalised)
+{
+    for (size_t a = row->attempt_count; a-- > 0;)
+        if (is_penalised(&row->attempts[a]) == penalised && has_files(&row->attempts[a], tree))
+            return &row->attempts[a];
+    return NULL;
+}
+
+const struct ledger_attempt *repeats_find_penalised(const struct ledger_row *row,
+                                                    const struct hash *tree)
+{
+    return find_newest(row, tree, true);
+}
+
+const char *repeats_why_skipped(const struct ledger *ledger, const struct ledger_row *row,
+                                const struct hash *tree, const struct hash *sent, size_t sent_count)
+{
+    const struct ledger_attempt *same = find_newest(row, tree, false), *last = same;
+    if (!same)
+        return NULL;
+    if (same->is_discarded)
+        return "the attempt with these files was discarded, and can be restored";
+    for (const struct ledger_attempt *at = same; at < row->attempts + row->attempt_count; at++)
+        if (at->is_permitted)
+            last = at;
+    for (size_t i = 0; i < sent_count; i++)
+        if (has_files(last, &sent[i]))
+            return HAS_FILES;
+    if (!last->files->of.by_staff)
+        return HAS_FILES ", and has handed in other files since";
+    return ledger->assignment->settings.has_new_rules ? NULL
+                                                      : HAS_FILES
+               ". Another download has followed it; with attempt rules 2, this one would be added "
+               "again";
+}

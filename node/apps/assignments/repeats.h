@@ -1,0 +1,18 @@
+/* repeats: decides about a submission of a download whose files the student already has. Pure. */
+#ifndef NODE_APPS_ASSIGNMENTS_REPEATS_H
+#define NODE_APPS_ASSIGNMENTS_REPEATS_H
+
+#include "node/apps/assignments/ledger.h"
+
+/* Returns why the submission with the files `tree` is skipped, as static text; NULL if it becomes
+ * an attempt. `sent` has the files of all submissions of this student in the download, `tree` among
+ * them; a group can have several. */
+const char *repeats_why_skipped(const struct ledger *ledger, const struct ledger_row *row,
+                                const struct hash *tree, const struct hash *sent,
+                                size_t sent_count);
+
+/* Returns an attempt with these files that is late, over the limit or discarded; or NULL. */
+const struct ledger_attempt *repeats_find_penalised(const struct ledger_row *row,
+                                                    const struct hash *tree);
+
+#endif

@@ -1,0 +1,250 @@
+#include "node/apps/assignments/revealed.h"
+
+#include "node/marks/sight.h"
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
+
+#include <assert.h>
+#include <string.h>
+
+#define NOTE_BYTES (DOC_TEXT_MAX / 2) /* a longer list goes on in another note */
+
+enum change { SHOWN, NAMED, PUBLISHED, GONE, UNKNOWN, CHANGES };
+
+static const char *const openings[CHANGES] = {
+    [SHOWN] = "these hidden tests become visible to students",
+    [NAMED] = "students now see the names of these hidden tests",
+    [PUBLISHED] = "these hidden tests now become visible when you publish",
+    [GONE] =
+        "these hidden tests are gone; if you have renamed them, check that they are still hidden",
+    [UNKNOWN] = ("these files hide tests as they run, so only the check of the new tests shows "
+                 "which are visible")};
+
+/* A function, or one of its cases. Without a name: all tests of a module that no list has. */
+struct test {
+    const char *module; /* as in `doc_grading.modules` */
+    const char *name;
+    const char *parameters; /* "[1]", or "" */
+};
+
+/* The previous tests, or the new ones. */
+struct side {
+    const struct doc_grading *grading;
+    struct test *tests; /* the first `listed_count` are from the survey */
+    size_t count, capacity, listed_count;
+    json_t *places; /* the index in `tests`, by plain id */
+};
+
+struct comparison {
+    struct side before, now;
+    json_t *arrived; /* indexes of the new tests that are new in their place, by last_name() */
+    json_t *names[CHANGES]; /* as keys */
+};
+
+/* ---- the tests of each side ------------------------------------------------------------------ */
+
+/* Returns owned. */
+static char *id_of(struct test test)
+{
+    return mem_printf("%s%s%s%s", test.module, *test.name ? "::" : "", test.name, test.parameters);
+}
+
+/* Returns borrowed, or NULL. A module and its hidden part are one place. */
+static const struct test *find(const struct side *self, const char *module, const char *name)
+{
+    owned_mem char *id = id_of((struct test){module, name, ""});
+    const json_t *place = json_object_get(self->places, sight_plain_id(id));
+    return place ? &self->tests[json_integer_value(place)] : NULL;
+}
+
+static void add(struct side *self, const char *module, const char *name)
+{
+    const struct test test = {module, name, ""};
+    owned_mem char *id = id_of(test);
+    if (find(self, module, name))
+        return;
+    json_object_set_new(self->places, sight_plain_id(id), json_integer((json_int_t)self->count));
+    array_append(self->tests, self->count, self->capacity, test);
+}
+
+static void side_init(struct side *self, const struct doc_grading *grading, struct doc_words listed)
+{
+    *self = (struct side){.grading = grading, .places = json_object()};
+    for (size_t i = 0; i < listed.count; i++) {
+        const char *end = strstr(listed.items[i], "::");
+        owned_mem char *module =
+            mem_strndup(listed.items[i], end ? (size_t)(end - listed.items[i]) : 0);
+        if (end && doc_is_given(grading, module))
+            add(self, grading->modules[doc_given_index(grading, module)], end + 2);
+    }
+    self->listed_count = self->count;
+}
+
+static void side_fini(struct side *self)
+{
+    free(self->tests);
+    json_decref(self->places);
+}
+
+static enum visibility see(const struct side *self, enum audience audience, struct test test)
+{
+    owned_mem char *id = id_of(test);
+    return sight_of(self->grading, audience, test.module, id, VISIBILITY_ALL);
+}
+
+static void note(struct comparison *self, enum change change, struct test test)
+{
+    owned_mem char *id = id_of(test);
+    json_object_set_new(self->names[change], sight_plain_id(id), json_true());
+}
+
+/* Generated tests are known only from the runs of the controls. */
+static void add_results(struct comparison *self, const struct summary *check)
+{
+    for (size_t m = 0; m < check->control_module_count; m++) {
+        const struct summary_module *module = &check->modules[check->module_count + m];
+        for (size_t f = 0; summary_has_given_result(module) && f < module->rec->function_count;
+             f++) {
+            const struct doc_function *function = &module->rec->functions[f];
+            const struct test test = {module->path, function->name ? function->name : "", ""};
+            add(&self->before, test.module, test.name);
+            if (function->credit.visibility != VISIBILITY_ALL &&
+                see(&self->before, AUDIENCE_STUDENT, test) == VISIBILITY_ALL)
+                note(self, UNKNOWN, (struct test){module->path, "", ""});
+        }
+    }
+}
+
+static void add_unlisted_modules(struct side *self)
+{
+    owned_mem bool *has_tests = mem_new_array(self->grading->module_count + 1, sizeof *has_tests);
+    for (size_t i = 0; i < self->count; i++)
+        has_tests[doc_given_index(self->grading, self->tests[i].module)] = true;
+    for (size_t m = 0; m < self->grading->module_count; m++)
+        if (!has_tests[m])
+            add(self, self->grading->modules[m], "");
+}
+
+/* ---- the comparison -------------------------------------------------------------------------- */
+
+/* Finds a module of the other side, also in another folder. Returns borrowed, or NULL. */
+static const char *find_module(const struct side *self, const struct side *other,
+                               const char *module)
+{
+    const char *slash = strrchr(module, '/'), *base = slash ? slash + 1 : module;
+    if (doc_is_given(self->grading, module))
+        return module;
+    if (doc_is_given(self->grading, sight_plain_id(module)))
+        return sight_plain_id(module);
+    for (size_t i = 0; i < self->grading->module_count; i++) {
+        const char *path = sight_plain_id(self->grading->modules[i]);
+        if (doc_names_module(base, strlen(base), path) && !doc_is_given(other->grading, path))
+            return path;
+    }
+    return NULL;
+}
+
+/* Without the classes. */
+static const char *last_name(const char *name)
+{
+    const char *colon = strrchr(name, ':');
+    return colon ? colon + 1 : name;
+}
+
+static void list_arrived(struct comparison *self)
+{
+    for (size_t i = 0; i < self->now.count; i++) {
+        const struct test *test = &self->now.tests[i];
+        const char *module = find_module(&self->before, &self->now, test->module);
+        const char *name = last_name(test->name);
+        if (module && find(&self->before, module, test->name))
+            continue;
+        if (!json_object_get(self->arrived, name))
+            json_object_set_new(self->arrived, name, json_array());
+        json_array_append_new(json_object_get(self->arrived, name), json_integer((json_int_t)i));
+    }
+}
+
+static void compare(struct comparison *self, struct test before, struct test now)
+{
+    now.parameters = before.parameters;
+    enum visibility seen = see(&self->now, AUDIENCE_STUDENT, now);
+    if (seen < see(&self->before, AUDIENCE_STUDENT, before))
+        note(self, seen == VISIBILITY_ALL ? SHOWN : NAMED, now);
+    else if (see(&self->now, AUDIENCE_PUBLISHED, now) <
+             see(&self->before, AUDIENCE_PUBLISHED, before))
+        note(self, PUBLISHED, now);
+}
+
+/* Looks for a hidden test in its place, else among the arrived tests. A test that the previous
+ * survey did not see either is taken to be still in its module. */
+static void follow(struct comparison *self, struct test test, bool is_listed)
+{
+    const char *module = find_module(&self->now, &self->before, test.module);
+    const struct test *same = module ? find(&self->now, module, test.name) : NULL;
+    const json_t *moved = json_object_get(self->arrived, last_name(test.name));
+    assert(!moved || self->now.tests);
+    if (same)
+        compare(self, test, *same);
+    else if (moved)
+        for (size_t i = 0; i < json_array_size(moved); i++)
+            compare(self, test, self->now.tests[json_integer_value(json_array_get(moved, i))]);
+    else if (module && !is_listed)
+        compare(self, test, (struct test){module, test.name, ""});
+    else
+        note(self, GONE, test);
+}
+
+/* Rows may hide single cases of a function more than the others. */
+static void follow_cases(struct comparison *self, struct test test, bool is_listed)
+{
+    const struct doc_grading *grading = self->before.grading;
+    if (see(&self->before, AUDIENCE_STUDENT, test) != VISIBILITY_ALL)
+        follow(self, test, is_listed);
+    for (size_t i = 0; i < grading->hidden_count; i++) {
+        test.parameters = strchr(grading->hidden[i].what, '[');
+        if (test.parameters &&
+            doc_names_function(grading, grading->hidden[i].what, test.module, test.name))
+            follow(self, test, is_listed);
+    }
+}
+
+static void put_notes(const char *opening, json_t *names, struct opt_list *notes)
+{
+    owned_buf text = BUF_INIT;
+    for (void *at = json_object_iter(names); at;) {
+        buf_printf(&text, "%s%s %s", text.len ? "" : opening, text.len ? "," : ":",
+                   json_object_iter_key(at));
+        at = json_object_iter_next(names, at);
+        if (!at || text.len > NOTE_BYTES) {
+            opt_list_add(notes, buf_str(&text));
+            buf_clear(&text);
+        }
+    }
+}
+
+void revealed_list(const struct doc *previous, const struct doc_grading *now,
+                   struct doc_words listed, struct opt_list *notes)
+{
+    assert(previous->req && previous->req->grading);
+    struct comparison self = {.arrived = json_object()};
+    owned_summary check; /* its grading also hides the files of mistyped lines */
+    summary_init(&check, previous, NULL);
+    for (size_t i = 0; i < CHANGES; i++)
+        self.names[i] = json_object();
+    side_init(&self.before, check.grading,
+              (struct doc_words){check.grading->listed, check.grading->listed_count});
+    side_init(&self.now, now, listed);
+    add_results(&self, &check);
+    add_unlisted_modules(&self.before);
+    list_arrived(&self);
+    for (size_t i = 0; i < self.before.count; i++)
+        follow_cases(&self, self.before.tests[i], i < self.before.listed_count);
+    for (size_t i = 0; i < CHANGES; i++) {
+        put_notes(openings[i], self.names[i], notes);
+        json_decref(self.names[i]);
+    }
+    json_decref(self.arrived);
+    side_fini(&self.before);
+    side_fini(&self.now);
+}

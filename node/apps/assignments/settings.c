@@ -1,0 +1,226 @@
+#include "node/apps/assignments/settings.h"
+
+#include "node/doc/doc_grading.h"
+#include "proto/base/mem.h"
+
+#include <ctype.h>
+#include <string.h>
+#include <strings.h>
+#include <time.h>
+
+#define ATTEMPTS_MAX  1000
+#define HAND_IN_MAX   ((int64_t)1 << 30)
+#define TIME_ZONE_MAX 64
+#define FIRST_YEAR    2000
+#define TIME_WANTED   "null, or a time with its offset, such as 2027-03-01T23:59:00+01:00"
+
+static int bad(struct err *err, const char *key, const char *wanted)
+{
+    return err_refuse(err, ERR_UNPROCESSABLE, "bad-assignment", "%s must be %s", key, wanted);
+}
+
+/* ---- times ----------------------------------------------------------------------------------- */
+
+/* Reads one of the characters `before`, unless that is "", and then exactly `digits` digits. */
+static bool take_number(const char **at, const char *before, int digits, int *out)
+{
+    const char *next = *at + (*before != '\0');
+    int value = 0;
+    if (*before && (!**at || !strchr(before, **at)))
+        return false;
+    for (; digits > 0; digits--, next++) {
+        if (!isdigit((unsigned char)*next))
+            return false;
+        value = value * 10 + (*next - '0');
+    }
+    *at = next;
+    *out = value;
+    return true;
+}
+
+static bool read_offset(const char *at, int *seconds)
+{
+    int sign = *at == '-' ? -1 : 1, hours = 0, minutes = 0;
+    if (strcasecmp(at, "Z") != 0 && (!take_number(&at, "+-", 2, &hours) ||
+                                     !take_number(&at, *at == ':' ? ":" : "", 2, &minutes) || *at))
+        return false;
+    *seconds = sign * (hours * 60 + minutes) * 60;
+    return hours < 24 && minutes < 60;
+}
+
+static bool read_time(const char *at, uint64_t *ms)
+{
+    struct tm said = {0};
+    int offset_s, fraction_ms = 0;
+    if (!take_number(&at, "", 4, &said.tm_year) || !take_number(&at, "-", 2, &said.tm_mon) ||
+        !take_number(&at, "-", 2, &said.tm_mday) || !take_number(&at, "Tt ", 2, &said.tm_hour) ||
+        !take_number(&at, ":", 2, &said.tm_min) || said.tm_year < FIRST_YEAR)
+        return false;
+    if (take_number(&at, ":", 2, &said.tm_sec) && *at == '.')
+        for (int unit = 100; isdigit((unsigned char)*++at); unit /= 10)
+            fraction_ms += (*at - '0') * unit;
+    said.tm_year -= 1900;
+    said.tm_mon -= 1;
+    struct tm normal = said;
+    time_t seconds = timegm(&normal);
+    if (!read_offset(at, &offset_s) || normal.tm_mon != said.tm_mon ||
+        normal.tm_mday != said.tm_mday || normal.tm_min != said.tm_min)
+        return false;
+    *ms = (uint64_t)(seconds - offset_s) * 1000 + (uint64_t)fraction_ms;
+    return true;
+}
+
+int deadline_read(struct deadline *out, const json_t *value, struct err *err)
+{
+    struct deadline read = {.text = json_string_value(value)};
+    if (!json_is_null(value) && (!read.text || !read_time(read.text, &read.ms)))
+        return bad(err, "deadline", TIME_WANTED);
+    *out = read;
+    return 0;
+}
+
+/* ---- settings -------------------------------------------------------------------------------- */
+
+static bool is_word(const json_t *value, const char *word)
+{
+    return json_is_string(value) && strcasecmp(json_string_value(value), word) == 0;
+}
+
+static bool is_within(const json_t *value, int64_t least, int64_t most)
+{
+    return json_is_integer(value) && json_integer_value(value) >= least &&
+           json_integer_value(value) <= most;
+}
+
+static bool is_line(const json_t *value, size_t max_bytes)
+{
+    const char *text = json_string_value(value);
+    for (const char *at = text; at && *at; at++)
+        if (iscntrl((unsigned char)*at))
+            return false;
+    return text && text[strspn(text, " ")] && strlen(text) <= max_bytes;
+}
+
+static bool set_name(struct settings *self, const json_t *value)
+{
+    self->name = json_string_value(value);
+    return is_line(value, SETTINGS_NAME_MAX);
+}
+
+static bool set_deadline(struct settings *self, const json_t *value)
+{
+    return deadline_read(&self->deadline, value, NULL) == 0;
+}
+
+static bool set_closes(struct settings *self, const json_t *value)
+{
+    return deadline_read(&self->closes, value, NULL) == 0;
+}
+
+static bool set_time_zone(struct settings *self, const json_t *value)
+{
+    self->time_zone = json_string_value(value);
+    return json_is_null(value) || is_line(value, TIME_ZONE_MAX);
+}
+
+static bool set_late(struct settings *self, const json_t *value)
+{
+    double percent = json_number_value(value);
+    self->accepts_late = json_is_number(value) && percent >= 0 && percent <= 100;
+    self->late_e2 = self->accepts_late ? (uint32_t)(percent * 100 + 0.5) : 0;
+    return self->accepts_late || is_word(value, "refuse");
+}
+
+static bool set_attempts(struct settings *self, const json_t *value)
+{
+    self->attempts = (uint32_t)json_integer_value(value);
+    return is_within(value, 0, ATTEMPTS_MAX);
+}
+
+static bool set_counts(struct settings *self, const json_t *value)
+{
+    self->counts_best = is_word(value, "best");
+    return self->counts_best || is_word(value, "last");
+}
+
+static bool set_max_bytes(struct settings *self, const json_t *value)
+{
+    self->max_bytes = (uint64_t)json_integer_value(value);
+    return is_within(value, 1, HAND_IN_MAX);
+}
+
+static bool set_scale(struct settings *self, const json_t *value)
+{
+    self->scale = (uint32_t)json_integer_value(value);
+    return json_is_null(value) || is_within(value, 1, DOC_SCALE_MAX);
+}
+
+static bool set_groups(struct settings *self, const json_t *value)
+{
+    self->has_groups = json_is_true(value);
+    return json_is_boolean(value);
+}
+
+static bool set_published(struct settings *self, const json_t *value)
+{
+    self->is_published = json_is_true(value);
+    return json_is_boolean(value);
+}
+
+static bool set_attempt_rules(struct settings *self, const json_t *value)
+{
+    self->has_new_rules = json_integer_value(value) == 2;
+    return is_within(value, 1, 2);
+}
+
+int settings_set(struct settings *self, const char *key, const json_t *value, struct err *err)
+{
+    static const struct {
+        const char *key;
+        bool (*set)(struct settings *self, const json_t *value);
+        const char *wanted;
+    } rows[] = {
+        {"name", set_name, "one line of at most 200 bytes"},
+        {"deadline", set_deadline, TIME_WANTED},
+        {"closes", set_closes, "\"now\", " TIME_WANTED},
+        {"time_zone", set_time_zone, "null, or a name such as Europe/Lisbon"},
+        {"late", set_late, "\"refuse\", or the percentage to deduct for each day, from 0 to 100"},
+        {"attempts", set_attempts, "a whole number from 0 (no limit) to 1000"},
+        {"counts", set_counts, "\"last\" or \"best\""},
+        {"max_bytes", set_max_bytes, "a whole number from 1 to 1073741824"},
+        {"scale", set_scale, "null, or a whole number from 1 to 1000"},
+        {"groups", set_groups, "true or false"},
+        {"published", set_published, "true or false"},
+        {"attempt_rules", set_attempt_rules, "1 or 2"},
+    };
+    struct settings changed = *self;
+    for (size_t i = 0; i < countof(rows); i++) {
+        if (strcmp(key, rows[i].key) != 0)
+            continue;
+        if (!rows[i].set(&changed, value))
+            return bad(err, key, rows[i].wanted);
+        *self = changed;
+        return 0;
+    }
+    return err_refuse(
+        err, ERR_UNPROCESSABLE, "bad-assignment",
+        "unknown setting \"%.40s\"; known are name, deadline, closes, time_zone, "
+        "late, attempts, counts, max_bytes, scale, groups, published and attempt_rules",
+        key);
+}
+
+void settings_put(const struct settings *self, const struct deadline *deadline,
+                  struct json_out *out)
+{
+    json_out_key_str(out, "name", self->name);
+    json_out_key_str(out, "deadline", deadline->text);
+    json_out_key_str(out, "time_zone", self->time_zone);
+    if (self->accepts_late)
+        json_out_key_real(out, "late", self->late_e2 / 100.0, 2);
+    else
+        json_out_key_str(out, "late", "refuse");
+    json_out_key_uint(out, "attempts", self->attempts);
+    json_out_key_str(out, "counts", self->counts_best ? "best" : "last");
+    json_out_key_uint(out, "max_bytes", self->max_bytes);
+    json_out_key_bool(out, "published", self->is_published);
+}

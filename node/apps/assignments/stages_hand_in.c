@@ -1,0 +1,67 @@
+/* The stages that make a run of a student's attempt. The assignment's check has surveyed the tests
+ * and run the controls, so neither happens again. */
+#include "node/submit/stages.h"
+
+#include "node/apps/assignments/graft.h"
+#include "runner/intake/documents.h"
+
+static int refuse(struct submit *self, const struct submit_facts *facts, struct submit_effect *out,
+                  struct err *err)
+{
+    (void)facts;
+    (void)out;
+    return self->input.refusal.code ? (*err = self->input.refusal).code : 0;
+}
+
+const struct submit_stage stage_refuse = {.begin = refuse};
+
+static int ask_check(struct submit *self, const struct submit_facts *facts,
+                     struct submit_effect *out, struct err *err)
+{
+    (void)facts;
+    (void)err;
+    *out = (struct submit_effect){.kind = SUBMIT_ASK, .id = self->input.draft.req->hand_in.tests};
+    return 0;
+}
+
+static int join_tests(struct submit *self, const struct submit_event *event,
+                      const struct submit_facts *facts, struct err *err)
+{
+    const struct submit_input *input = &self->input;
+    struct doc_req req = *input->draft.req;
+    struct doc_project project = req.projects[0];
+    owned_delta sent = {0};
+    if (!graft_is_check(event->doc, req.hand_in.assignment))
+        return err_refuse(err, ERR_UNAVAILABLE, "assignment-on-its-way",
+                          "this node has not received the assignment's tests yet");
+    if (self->unpacked[SUBMIT_PROJECTS].project_count > 0) {
+        if (submit_request_build(self, facts, &sent, err))
+            return err->code;
+        const struct doc_project *files = &sent.req->projects[0];
+        if (files->failure)
+            return files->is_clusters
+                       ? err_refuse(err, ERR_UNAVAILABLE, "unavailable", "%s", files->failure)
+                       : err_refuse(err, ERR_UNPROCESSABLE, "unprocessable", "%s", files->failure);
+        if (req.hand_in.needs_code && self->unpacked[SUBMIT_PROJECTS].projects->has_only_documents)
+            return err_refuse(err, ERR_UNPROCESSABLE, "only-documents",
+                              "you sent " DOCUMENTS_ONLY ", and the tests need your code; nothing "
+                              "was handed in, and no attempt was used");
+        req.hand_in.needs_code &= input->git.url_count > 0;
+        project = graft_files(&project, files);
+        project.student.is_late = false; /* a student's file name says nothing about that */
+        req.kind = input->git.url_count > 0 ? DOC_GIT : DOC_ZIP;
+        req.ignored = sent.req->ignored;
+        req.ignored_count = sent.req->ignored_count;
+        req.remarks = sent.req->remarks;
+        req.remark_count = sent.req->remark_count;
+    }
+    req.projects = &project;
+    req.created_ms = facts->now_ms;
+    req.body = input->digest;
+    req.key = input->key;
+    req.who = input->who;
+    graft_attempt(event->doc, &req, &self->delta);
+    return 0;
+}
+
+const struct submit_stage stage_join_tests = {ask_check, join_tests};

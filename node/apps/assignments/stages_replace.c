@@ -1,0 +1,149 @@
+/* The stages for tests that replace those of an assignment: the new tests inherit settings
+ * (runner/intake/inherit.h), and tests that become visible are named. Tests with a [hidden] of
+ * their own need nothing of the previous ones, so they can also replace tests that are lost. */
+#include "node/submit/stages.h"
+
+#include "node/apps/assignments/graft.h"
+#include "node/apps/assignments/revealed.h"
+#include "proto/base/ini.h"
+#include "proto/base/mem.h"
+
+static const struct given *given_of(const struct submit *self)
+{
+    const struct intake_result *tests = &self->unpacked[SUBMIT_TESTS];
+    return tests->project_count > 0 ? tests->projects[0].given : NULL;
+}
+
+static int refuse_unknown(struct err *err)
+{
+    return err_refuse(err, ERR_UNAVAILABLE, "assignment-on-its-way",
+                      "this node cannot get the previous tests, whose settings the new ones would "
+                      "inherit; try again, or " GIVEN_SEND_HIDDEN);
+}
+
+/* ---- the previous tests ---------------------------------------------------------------------- */
+
+/* Asks for the assignment until its check is known, and then for the check. */
+static int ask(struct submit *self, const struct submit_facts *facts, struct submit_effect *out,
+               struct err *err)
+{
+    (void)facts;
+    (void)err;
+    if (self->input.assignment && self->input.seed && given_of(self))
+        *out = (struct submit_effect){
+            .kind = SUBMIT_ASK, .id = self->replaced ? self->replaced : self->input.assignment};
+    return 0;
+}
+
+static int find_previous(struct submit *self, const struct submit_event *event,
+                         const struct submit_facts *facts, struct err *err)
+{
+    const char *settings = given_of(self)->settings;
+    owned_assignment assignment = {0};
+    (void)facts;
+    if (!self->replaced && event->doc && assignment_read(&assignment, event->doc)) {
+        self->replaced = assignment.tests.id;
+        return self->replaced ? STAGE_AGAIN : refuse_unknown(err);
+    }
+    if (settings && ini_has_section(settings, "hidden"))
+        return 0;
+    if (!event->doc || !graft_is_check(event->doc, self->input.assignment))
+        return refuse_unknown(err);
+    if (event->doc->req->grading->settings_path)
+        self->base = event->doc->req->overlay;
+    return 0;
+}
+
+const struct submit_stage stage_find_previous = {ask, find_previous};
+
+static int fetch(struct submit *self, const struct submit_facts *facts, struct submit_effect *out,
+                 struct err *err)
+{
+    (void)facts;
+    (void)err;
+    if (!doc_hash_is_set(&self->base))
+        return 0;
+    self->bundles = mem_resize(self->bundles, 1, sizeof *self->bundles);
+    self->bundles[0] = (struct submit_bundle){.hash = self->base};
+    *out = (struct submit_effect){
+        .kind = SUBMIT_FETCH, .id = self->replaced, .bundles = self->bundles, .bundle_count = 1};
+    return 0;
+}
+
+static int on_fetched(struct submit *self, const struct submit_event *event,
+                      const struct submit_facts *facts, struct err *err)
+{
+    (void)self;
+    (void)facts;
+    return event->err || event->missing ? refuse_unknown(err) : 0;
+}
+
+const struct submit_stage stage_fetch_previous = {fetch, on_fetched};
+
+/* ---- inheriting ------------------------------------------------------------------------------ */
+
+static int unpack_again(struct submit *self, const struct submit_facts *facts,
+                        struct submit_effect *out, struct err *err)
+{
+    (void)facts;
+    (void)err;
+    if (doc_hash_is_set(&self->base))
+        *out = (struct submit_effect){.kind = SUBMIT_UNPACK,
+                                      .archive = SUBMIT_TESTS,
+                                      .base = &self->base,
+                                      .intake = {.overlay = true}};
+    return 0;
+}
+
+static int on_unpacked(struct submit *self, const struct submit_event *event,
+                       const struct submit_facts *facts, struct err *err)
+{
+    (void)facts;
+    if (event->err)
+        return (*err = *event->err).code;
+    intake_result_fini(&self->unpacked[SUBMIT_TESTS]);
+    self->unpacked[SUBMIT_TESTS] = *event->unpacked;
+    *event->unpacked = (struct intake_result){0};
+    return 0;
+}
+
+const struct submit_stage stage_inherit = {unpack_again, on_unpacked};
+
+/* ---- after the check ------------------------------------------------------------------------- */
+
+/* Only the previous tests show that a line names a module of a format, such as a notebook. */
+static int check_line(const struct submit_grading *now, const struct doc_grading *before,
+                      const char *what, uint32_t line, struct err *err)
+{
+    if (!submit_grading_inherits(now, line) ||
+        doc_module_part(before, what) <= doc_module_part(&now->doc, what))
+        return 0;
+    return err_refuse(err, ERR_UNPROCESSABLE, "bad-settings",
+                      GIVEN_INHERITED ": %.100s names no test module", what);
+}
+
+static int compare(struct submit *self, const struct submit_event *event,
+                   const struct submit_facts *facts, struct err *err)
+{
+    struct submit_grading *now = &self->grading;
+    __attribute__((cleanup(opt_list_fini))) struct opt_list notes = {0};
+    (void)facts;
+    if (!graft_is_check(event->doc, self->input.assignment)) {
+        submit_grading_note(now, "this node cannot get the previous tests, so it cannot name the "
+                                 "tests that become visible");
+        return 0;
+    }
+    const struct doc_grading *before = event->doc->req->grading;
+    for (size_t i = 0; i < now->doc.hidden_count; i++)
+        if (check_line(now, before, now->hidden[i].what, now->hidden[i].line, err))
+            return err->code;
+    for (size_t i = 0; i < now->doc.point_count; i++)
+        if (check_line(now, before, now->points[i].what, now->points[i].line, err))
+            return err->code;
+    revealed_list(event->doc, &now->doc, doc_words_of(&now->listed), &notes);
+    for (size_t i = 0; i < notes.count; i++)
+        submit_grading_note(now, notes.items[i]);
+    return 0;
+}
+
+const struct submit_stage stage_compare_previous = {ask, compare};

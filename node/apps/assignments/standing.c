@@ -1,0 +1,149 @@
+#include "node/apps/assignments/standing.h"
+
+#include "node/marks/mark.h"
+#include "node/marks/result.h"
+#include "node/score/caveats.h"
+#include "proto/base/grade.h"
+
+#include <assert.h>
+
+struct doc_standing standing_of_attempt(const struct ledger_attempt *attempt, bool is_withheld)
+{
+    struct doc_standing self = {.is_set = true,
+                                .is_pending = attempt && attempt->state >= MARKING_RUNNING,
+                                .late_days = attempt ? attempt->late_days : 0};
+    if (attempt && attempt->run)
+        self.is_provisional = attempt->run->caveats & CAVEAT_BIT(CAVEAT_PROVISIONAL);
+    if (attempt && attempt->run && attempt->state == MARKING_MARKED && !is_withheld) {
+        self.has_nota = true;
+        self.nota_e5 = attempt->mark_e5;
+        self.deducted_e5 = attempt->run->nota_e5 - attempt->mark_e5;
+    }
+    return self;
+}
+
+struct gaps_attempt standing_of_run(const struct ledger *ledger, const struct doc *run,
+                                    enum audience audience)
+{
+    assert(run->req && run->req->hand_in.assignment == ledger->assignment->id);
+    const struct doc_hand_in *of = &run->req->hand_in;
+    const struct ledger_row *row = ledger_find(ledger, of->student);
+    const struct ledger_attempt *attempt = NULL;
+    struct gaps_attempt self = {.is_withheld = ledger->withheld != NULL};
+    for (size_t a = 0; row && a < row->attempt_count; a++)
+        if (row->attempts[a].files->of.at_ms == of->at_ms)
+            attempt = &row->attempts[a];
+    if (!attempt)
+        return self;
+    bool is_early = audience == AUDIENCE_EARLY;
+    bool counts = attempt == row->counted && attempt->run && attempt->run->id == run->id;
+    uint64_t deduction_e5 = ledger_deduction_e5(&ledger->assignment->settings,
+                                                doc_scale(run->req->grading), attempt->late_days);
+    self.late_days = attempt->late_days;
+    self.deduction_e5 = deduction_e5 < UINT32_MAX ? (uint32_t)deduction_e5 : UINT32_MAX;
+    self.is_pending = standing_of_attempt(attempt, false).is_pending;
+    /* The choice of the best attempt would reveal hidden results. */
+    self.is_uncounted = !counts && !(is_early && row->has_hidden);
+    self.has_review = counts && !is_early;
+    return self;
+}
+
+/* Returns the best attempt before the counted one if its mark is visibly higher, or else NULL. */
+static const struct ledger_attempt *find_better(const struct ledger_row *row)
+{
+    const struct ledger_attempt *best = row->counted;
+    for (const struct ledger_attempt *at = row->attempts; at < row->counted; at++)
+        if (at->is_permitted && at->state == MARKING_MARKED &&
+            grade_round(at->mark_e5) > grade_round(best->mark_e5))
+            best = at;
+    return best == row->counted ? NULL : best;
+}
+
+void standing_init(struct standing *out, const struct ledger *ledger, const struct ledger_row *row,
+                   const struct doc *review)
+{
+    assert(ledger && row);
+    const struct doc_standing automatic = standing_of_attempt(row->counted, ledger->withheld);
+    *out = (struct standing){.scale = ledger->assignment->tests.scale,
+                             .automatic = automatic,
+                             .tests_e5 = automatic.nota_e5 + automatic.deducted_e5,
+                             .is_pending = automatic.is_pending};
+    out->is_adjusted = review_find(review, row->student->project, out->scale, &out->adjustment);
+    out->has_mark = out->is_adjusted || automatic.has_nota;
+    out->mark_e5 = out->is_adjusted ? out->adjustment.mark_e5 : automatic.nota_e5;
+    if (out->is_adjusted) {
+        out->warns[STANDING_OUTDATED] =
+            !out->is_pending &&
+            adjustment_is_outdated(&out->adjustment, automatic.has_nota, automatic.nota_e5);
+    } else if (out->has_mark) {
+        out->better = find_better(row);
+        out->warns[STANDING_EARLIER_BETTER] = out->better != NULL;
+        out->warns[STANDING_ZERO] = grade_round(out->mark_e5) == 0;
+    }
+}
+
+void standing_fini(struct standing *self) { adjustment_fini(&self->adjustment); }
+
+/* ---- sentences ------------------------------------------------------------------------------- */
+
+/* The standing in the form that the sentences of reports take. Borrows. */
+static struct summary_project as_project(const struct standing *self)
+{
+    return (struct summary_project){
+        .phase = SUMMARY_FINISHED,
+        .has_nota = self->automatic.has_nota,
+        .marks = {.scale = self->scale, .nota_e5 = self->automatic.nota_e5},
+        .standing = self->automatic,
+        .is_provisional = self->automatic.is_provisional,
+        .adjustment = self->is_adjusted ? &self->adjustment : NULL};
+}
+
+static void put_warning(const struct standing *self, enum standing_warning warning, struct buf *to)
+{
+    const struct summary_project project = as_project(self);
+    if (warning == STANDING_ZERO) {
+        buf_puts(to, "The mark is 0.");
+        result_put_changes(&project, self->scale * 100, " ", "", to);
+    } else if (warning == STANDING_EARLIER_BETTER) {
+        buf_printf(to, "Attempt %u had a better mark: ", self->better->number);
+        grade_put(grade_round(self->better->mark_e5), '.', to);
+        buf_putc(to, '.');
+    } else {
+        buf_puts(to, "The adjusted mark still counts, but ");
+        mark_put_change(&project, self->scale * 100, to);
+        buf_putc(to, '.');
+    }
+}
+
+void standing_put_attention(const struct standing *self, struct json_out *out)
+{
+    static const char *const codes[STANDING_WARNINGS] = {
+        [STANDING_ZERO] = "zero",
+        [STANDING_EARLIER_BETTER] = "earlier-better",
+        [STANDING_OUTDATED] = "outdated-adjustment",
+    };
+    json_out_key_array(out, "attention");
+    for (enum standing_warning warning = 0; warning < STANDING_WARNINGS; warning++) {
+        if (!self->warns[warning])
+            continue;
+        owned_buf message = BUF_INIT;
+        put_warning(self, warning, &message);
+        json_out_open_object(out);
+        json_out_key_str(out, "code", codes[warning]);
+        json_out_key_str(out, "message", buf_str(&message));
+        json_out_close_object(out);
+    }
+    json_out_close_array(out);
+}
+
+void standing_put_reasons(const struct standing *self, struct json_out *out)
+{
+    const struct summary_project project = as_project(self);
+    json_out_key_array(out, "mark_reasons");
+    for (enum result_change change = 0; change < RESULT_CHANGES; change++) {
+        owned_buf sentence = BUF_INIT;
+        if (result_put_change(&project, change, self->scale * 100, "", &sentence))
+            json_out_str(out, buf_str(&sentence));
+    }
+    json_out_close_array(out);
+}

@@ -1,0 +1,52 @@
+/* standing: a student's mark and its warnings, from one row of the ledger and the review. Pages,
+ * feedback and exports all start from here. Pure. */
+#ifndef NODE_APPS_ASSIGNMENTS_STANDING_H
+#define NODE_APPS_ASSIGNMENTS_STANDING_H
+
+#include "node/apps/assignments/ledger.h"
+#include "node/marks/gaps.h"
+#include "node/marks/review.h"
+#include "node/marks/sight.h"
+
+/* Reasons for the staff to look at a student. An adjustment settles the first two. */
+enum standing_warning {
+    STANDING_ZERO,
+    STANDING_EARLIER_BETTER,
+    STANDING_OUTDATED,
+    STANDING_WARNINGS
+};
+
+/* Marks are out of `scale`, and 0 where there is none. */
+struct standing {
+    uint32_t scale;
+    bool has_mark;
+    uint32_t mark_e5;              /* final: the adjusted mark, or else the automatic one */
+    struct doc_standing automatic; /* the attempt's mark and its late deduction */
+    uint32_t tests_e5;             /* if `automatic.has_nota`: before the deduction */
+    bool is_pending;               /* the attempt waits for a run */
+    bool is_adjusted;
+    struct adjustment adjustment; /* owned */
+    bool warns[STANDING_WARNINGS];
+    const struct ledger_attempt *better; /* with STANDING_EARLIER_BETTER; borrowed */
+};
+
+/* The standing of the student of `row`. A NULL `review` gives the mark without an adjustment. */
+void standing_init(struct standing *out, const struct ledger *ledger, const struct ledger_row *row,
+                   const struct doc *review);
+void standing_fini(struct standing *self); /* a zeroed one is fine */
+#define owned_standing __attribute__((cleanup(standing_fini))) struct standing
+
+/* The automatic mark of any attempt, counted or not. NULL has no mark. */
+struct doc_standing standing_of_attempt(const struct ledger_attempt *attempt, bool is_withheld);
+
+/* What `audience` may know of the place of an attempt's evaluation in the ledger. The deduction
+ * is right even if the ledger has not seen the result yet. */
+struct gaps_attempt standing_of_run(const struct ledger *ledger, const struct doc *run,
+                                    enum audience audience);
+
+/* Each writes one field of an open object. "attention" has the warnings, for the staff.
+ * "mark_reasons" says why the mark is not that of the tests, in the sentences of the feedback. */
+void standing_put_attention(const struct standing *self, struct json_out *out);
+void standing_put_reasons(const struct standing *self, struct json_out *out);
+
+#endif

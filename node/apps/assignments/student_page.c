@@ -1,0 +1,193 @@
+/* student_page: the two routes of a student's link. */
+#include "node/api/handlers.h"
+#include "node/apps/assignments/assignment_request.h"
+#include "node/apps/assignments/classes.h"
+#include "node/apps/assignments/graft.h"
+#include "proto/base/clock.h"
+#include "proto/base/log.h"
+#include "proto/base/mem.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#define REPOSITORY_JSON_BYTES 32768 /* for a URL and a token in which every byte is escaped */
+
+/* A node has signed the link, so its student exists even if this node does not know that yet. */
+static const struct ledger_row *find_row(const struct request *request,
+                                         const struct ledger **ledger, struct err *err)
+{
+    *ledger = classes_find(request->backend, request->viewer.assignment);
+    const struct ledger_row *row = *ledger ? ledger_find(*ledger, request->viewer.student) : NULL;
+    if (!row)
+        err_refuse(err, ERR_UNAVAILABLE, "assignment-on-its-way", "%s",
+                   gaps_of_node(backend_gap_causes(request->backend)).has[GAP_RECORDS]
+                       ? gap_why(GAP_RECORDS)
+                       : "this node has not received the assignment yet");
+    return row;
+}
+
+void student_page_show(struct http_exchange *x, void *arg)
+{
+    struct request request = request_of(arg, x);
+    struct err err = ERR_INIT;
+    const struct ledger *ledger;
+    const struct ledger_row *row = find_row(&request, &ledger, &err);
+    if (!row) {
+        http_reply_problem(x, &err);
+        return;
+    }
+    const struct assignment_shown shown = assignment_shown_of(arg, ledger);
+    owned_buf text = BUF_INIT;
+    struct json_out out;
+    json_out_init(&out, &text);
+    json_out_open_object(&out);
+    assignment_json_page(&shown, row, clock_wall_ms(), &out);
+    json_out_close_object(&out);
+    buf_putc(&text, '\n');
+    http_set_header(x, "Cache-Control", "no-store");
+    http_reply_json(x, 200, &text);
+}
+
+/* ---- the receipt ----------------------------------------------------------------------------- */
+
+/* The node that decided about the key may have the document before this one does. */
+static bool find_run(const struct backend *backend, const struct ledger *ledger,
+                     const struct submit *submit, struct marking *out)
+{
+    const struct doc_req *req = submit->delta.req;
+    struct store_entry entry;
+    if (store_entry(backend->config.store, submit->outcome.id, &entry) && entry.marking.of.student)
+        *out = entry.marking;
+    else if (req)
+        *out = (struct marking){.id = submit->outcome.id,
+                                .created_ms = req->created_ms,
+                                .of = req->hand_in,
+                                .state = MARKING_RUNNING,
+                                .tree = req->projects[0].tree};
+    return out->id != 0 && ledger_takes_run(ledger->assignment, out);
+}
+
+static void put_receipt(const struct backend *backend, const struct ledger *class,
+                        const struct marking *run, struct buf *text)
+{
+    const struct assignment *assignment = class->assignment;
+    size_t count, kept = 0;
+    owned_mem struct marking *runs = classes_runs(backend, assignment->id, &count);
+    owned_ledger ledger;
+    struct json_out out;
+    for (size_t i = 0; i < count; i++)
+        if (runs[i].id == assignment->tests.id ||
+            (runs[i].of.student == run->of.student && runs[i].id != run->id))
+            runs[kept++] = runs[i];
+    runs[kept++] = *run; /* the array has one more item */
+    ledger_init(&ledger, assignment, runs, kept);
+    ledger.withheld = class->withheld;
+    const struct ledger_row *row = ledger_find(&ledger, run->of.student);
+    json_out_init(&out, text);
+    json_out_open_object(&out);
+    for (size_t a = 0; a < row->attempt_count; a++)
+        if (row->attempts[a].files->of.at_ms == run->of.at_ms)
+            assignment_json_receipt(&ledger, row, &row->attempts[a], &out);
+    json_out_close_object(&out);
+}
+
+static void on_accepted(void *arg, const struct submit *submit)
+{
+    struct assignment_request *self = arg;
+    const struct request *request = &self->pending.request;
+    struct err err = ERR_INIT;
+    struct marking run = {0};
+    const struct ledger *ledger;
+    owned_buf text = BUF_INIT;
+    if (find_row(request, &ledger, &err) &&
+        (!find_run(request->backend, ledger, submit, &run) || run.of.student != self->student))
+        err_refuse(&err, ERR_UNAVAILABLE, "unavailable",
+                   "the hand-in was not stored; send it again with another Idempotency-Key");
+    if (err.code) {
+        assignment_request_refuse(self, &err);
+        return;
+    }
+    log_info("handed_in", "assignment=%" PRIu64 " student=%" PRIu64 " id=%" PRIu64, self->id,
+             self->student, run.id);
+    put_receipt(request->backend, ledger, &run, &text);
+    if (request->x)
+        http_set_headerf(request->x, "Location", "/evaluation/%" PRIu64, run.id);
+    assignment_request_respond(self, 202, &text);
+}
+
+/* ---- handing in ------------------------------------------------------------------------------ */
+
+static void *open_attempt(struct http_exchange *x, void *arg, struct err *err)
+{
+    struct request request = request_of(arg, x);
+    const struct ledger *ledger;
+    if (!find_row(&request, &ledger, err))
+        return NULL;
+    struct assignment_request *self = assignment_request_open(
+        &request, request.viewer.assignment, SUBMIT_ARCHIVE, " file url token ", err);
+    if (!self)
+        return NULL;
+    self->student = request.viewer.student;
+    self->max_bytes = ledger->assignment->settings.max_bytes;
+    self->receiver.takes_document = ledger->assignment->settings.has_new_rules;
+    self->outlives_client = true;
+    return self;
+}
+
+const struct http_form student_page_form = ASSIGNMENT_FORM(open_attempt);
+
+/* Gives the receiver the JSON that POST /evaluation takes for one repository. */
+static int add_repository(struct assignment_request *self, struct err *err)
+{
+    owned_buf text = BUF_INIT;
+    struct json_out out;
+    buf_reserve(&text, REPOSITORY_JSON_BYTES);
+    json_out_init(&out, &text);
+    json_out_open_object(&out);
+    json_out_key_str(&out, "auth_token", buf_str(&self->texts[TEXT_TOKEN]));
+    json_out_key_array(&out, "projects");
+    json_out_str(&out, buf_str(&self->texts[TEXT_URL]));
+    json_out_close_array(&out);
+    json_out_close_object(&out);
+    bool has_failed = receiver_begin(&self->receiver, FORM_JSON_FIELD, NULL, err) ||
+                      receiver_data(&self->receiver, text.data, text.len, err) ||
+                      receiver_end(&self->receiver, err);
+    explicit_bzero(text.data, text.capacity);
+    return has_failed ? err->code : 0;
+}
+
+static int read_files(struct assignment_request *self, struct err *err)
+{
+    bool has_file = submit_job_input(self->job)->has_archive[SUBMIT_PROJECTS];
+    bool has_url = self->texts[TEXT_URL].len > 0;
+    if (has_file == has_url)
+        return err_refuse(err, ERR_INVALID, has_file ? "field-mixed" : "field-missing",
+                          "a hand-in has either the field \"file\" or the field \"url\"");
+    if (has_url && add_repository(self, err))
+        return err->code;
+    return assignment_request_read(self, err);
+}
+
+/* Called when the last byte has arrived. The link may have been revoked since the first. */
+void student_page_hand_in(struct http_exchange *x, void *arg)
+{
+    struct assignment_request *self = http_state(x);
+    struct submit_input *input = submit_job_input(self->job);
+    uint64_t now_ms = clock_wall_ms() - http_gated_ms(x); /* our delay makes no student late */
+    struct err err = ERR_INIT;
+    const struct ledger *ledger = NULL;
+    const struct ledger_row *row =
+        request_authorize(x, arg, &err) ? NULL : find_row(&self->pending.request, &ledger, &err);
+    if (!row || read_files(self, &err)) {
+        assignment_request_refuse(self, &err);
+        return;
+    }
+    input->kind = SUBMIT_HAND_IN;
+    input->options.layout = INTAKE_LAYOUT_ONE;
+    input->rerun_of = ledger->assignment->tests.id;
+    (void)!ledger_admit(ledger, row, now_ms, &input->refusal);
+    graft_draft(ledger->assignment, row->student,
+                ledger_next_place(ledger, row, now_ms, self->edits.older != NULL), NULL, NULL,
+                &input->draft);
+    assignment_request_submit(self, on_accepted);
+}

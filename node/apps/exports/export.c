@@ -1,0 +1,138 @@
+/* export: results in the forms that other programs read: spreadsheets, gradebooks, build servers.
+ */
+#include "node/apps/exports/gradebook.h"
+#include "node/apps/exports/gradescope.h"
+#include "node/apps/exports/junit.h"
+#include "node/report/matrix_reader.h"
+#include "node/report/report.h"
+#include "node/report/writer.h"
+
+#include "proto/base/mem.h"
+
+/* ---- tables ---------------------------------------------------------------------------------- */
+
+typedef void table_fn(const struct gradebook *self, struct buf *to);
+
+static void answer_table(struct http_exchange *x, struct view *view, const struct matrix *matrix,
+                         table_fn *write)
+{
+    struct err err = ERR_INIT;
+    int64_t has_bom;
+    owned_buf text = BUF_INIT;
+    struct gradebook gradebook = {.summary = &view->summary,
+                                  .matrix = matrix,
+                                  .scores = view_scores(view),
+                                  .column = http_query(x, "column")};
+    if (writer_out_of(x, &view->summary, &gradebook.out_of, &err) ||
+        http_query_int(x, "bom", 0, 0, 1, &has_bom, &err)) {
+        http_reply_problem(x, &err);
+        return;
+    }
+    buf_puts(&text, has_bom ? "\xef\xbb\xbf" : "");
+    write(&gradebook, &text);
+    http_reply_take(x, 200, "text/csv; charset=utf-8", &text);
+}
+
+static void answer_results_with_tests(struct http_exchange *x, struct view *view,
+                                      const struct matrix *matrix, const void *arg)
+{
+    (void)arg;
+    answer_table(x, view, matrix, gradebook_results);
+}
+
+static void answer_moodle(struct http_exchange *x, struct view *view, const struct matrix *matrix,
+                          const void *arg)
+{
+    (void)arg;
+    answer_table(x, view, matrix, gradebook_moodle);
+}
+
+static void answer_results(struct reader *reader, struct http_exchange *x)
+{
+    answer_table(x, &reader->view, NULL, gradebook_results);
+}
+
+static void answer_canvas(struct reader *reader, struct http_exchange *x)
+{
+    answer_table(x, &reader->view, NULL, gradebook_canvas);
+}
+
+void export_results(const struct request *request, const struct doc *doc)
+{
+    static const struct reader_kind kind = {.size = sizeof(struct reader),
+                                            .respond = answer_results};
+    struct err err = ERR_INIT;
+    int64_t has_tests;
+    if (http_query_int(request->x, "tests", 0, 0, 1, &has_tests, &err))
+        http_reply_problem(request->x, &err);
+    else if (has_tests)
+        matrix_read(request, doc, AUDIENCE_STAFF, answer_results_with_tests, NULL);
+    else
+        reader_start(reader_new(request, doc, &kind));
+}
+
+void export_moodle(const struct request *request, const struct doc *doc)
+{
+    matrix_read(request, doc, AUDIENCE_PUBLISHED, answer_moodle, NULL);
+}
+
+void export_canvas(const struct request *request, const struct doc *doc)
+{
+    static const struct reader_kind kind = {.size = sizeof(struct reader),
+                                            .respond = answer_canvas};
+    reader_start(reader_new(request, doc, &kind));
+}
+
+/* ---- reports of tests ------------------------------------------------------------------------ */
+
+static void *open_junit(struct writer *self)
+{
+    struct view *view = &self->reader.view;
+    struct junit *junit = mem_new(sizeof *junit);
+    *junit =
+        (struct junit){.summary = &view->summary,
+                       .scores = view_scores(view),
+                       .project = self->project,
+                       .to = &self->text,
+                       .is_strict = view->doc->req && view->doc->req->options.has_strict_verdicts};
+    junit_begin(junit);
+    return junit;
+}
+
+static void answer_junit(struct writer *self, struct http_exchange *x)
+{
+    junit_end(self->state);
+    http_reply_take(x, 200, "application/xml", &self->text);
+}
+
+void export_junit(const struct request *request, const struct doc *doc)
+{
+    static const struct writer_kind kind = {
+        .teller = &junit_teller, .open = open_junit, .respond = answer_junit, .free_state = free};
+    writer_start(request, doc, &kind, AUDIENCE_STAFF);
+}
+
+static void *open_gradescope(struct writer *self)
+{
+    struct gradescope *gradescope = mem_new(sizeof *gradescope);
+    *gradescope =
+        (struct gradescope){.scores = view_scores(&self->reader.view), .out_of = self->out_of};
+    gradescope_begin(gradescope, self->project, &self->text);
+    return gradescope;
+}
+
+static void answer_gradescope(struct writer *self, struct http_exchange *x)
+{
+    gradescope_end(self->state);
+    http_reply_json(x, 200, &self->text);
+}
+
+void export_gradescope(const struct request *request, const struct doc *doc)
+{
+    static const struct writer_kind kind = {.teller = &gradescope_teller,
+                                            .needs_project = true,
+                                            .open = open_gradescope,
+                                            .respond = answer_gradescope,
+                                            .free_state = free};
+    writer_start(request, doc, &kind, AUDIENCE_PUBLISHED);
+}

@@ -1,0 +1,406 @@
+#include "node/apps/exports/feedback.h"
+
+#include "node/marks/cells.h"
+#include "node/marks/explain.h"
+#include "node/marks/mark.h"
+#include "node/marks/plain.h"
+#include "node/marks/result.h"
+#include "node/marks/said.h"
+#include "node/marks/student.h"
+#include "node/marks/told.h"
+#include "proto/base/grade.h"
+#include "proto/base/json.h"
+#include "proto/base/mem.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#define LINES_MAX 6 /* of an error outside of the tests */
+#define WORDS_MAX 300
+
+/* Appends at most WORDS_MAX bytes, cut at a character. */
+static void put_words(struct buf *to, const char *at, size_t len)
+{
+    size_t kept = len < WORDS_MAX ? len : WORDS_MAX;
+    while (kept > 0 && kept < len && ((unsigned char)at[kept] & 0xc0) == 0x80)
+        kept--;
+    buf_append(to, at, kept);
+    if (kept < len)
+        buf_puts(to, "…");
+}
+
+static bool is_masked(const struct feedback *self)
+{
+    return self->audience == AUDIENCE_EARLY && self->hides_any;
+}
+
+/* `lost` is negative for extra points. */
+static void put_cost(const struct feedback *self, int64_t lost, struct buf *to)
+{
+    const struct summary *summary = self->scores->summary;
+    uint64_t size = (uint64_t)imaxabs(lost);
+    uint64_t cost = grade_convert(size < UINT32_MAX ? (uint32_t)size : UINT32_MAX, summary->scale,
+                                  self->out_of);
+    if (cost == 0 || summary->withheld || is_masked(self))
+        return;
+    buf_puts(to, lost > 0 ? "   (-" : "   (+");
+    grade_put(cost, '.', to);
+    buf_putc(to, ')');
+}
+
+static bool ran_with_hidden(const struct summary *summary, const struct summary_project *project)
+{
+    for (size_t m = 0; m < project->module_count; m++)
+        if (summary->modules[project->first_module + m].saw_hidden)
+            return true;
+    return false;
+}
+
+static void put_head(const struct feedback *self, const struct summary_project *project,
+                     struct buf *to)
+{
+    struct student student;
+    student_read(project, &student);
+    buf_printf(to, "%s\n", student.name);
+    if (is_masked(self)) {
+        buf_puts(to, "The mark and the hidden tests appear when the marks are published.\n");
+    } else if (mark_is_known(project)) {
+        buf_puts(to, "Mark: ");
+        mark_put(project, self->out_of, '.', to);
+        buf_puts(to, " of ");
+        mark_put_whole(self->out_of, '.', to);
+        if (result_is_over(project)) {
+            buf_puts(to, " with extra credit; ");
+            result_put_cap(self->out_of, to);
+        }
+        buf_putc(to, '\n');
+    } else if (self->scores->summary->withheld) {
+        buf_puts(to, "No mark yet: " RESULT_WITHHELD ".\n");
+    } else {
+        buf_puts(to, "No mark yet.\n");
+    }
+    if (!is_masked(self)) {
+        if (project->standing.is_uncounted)
+            buf_puts(to, "This result does not count for the assignment.\n");
+        result_put_changes(project, self->out_of, "", "\n", to);
+        result_put_count(project, "", ".\n", to);
+    }
+    if (self->audience != AUDIENCE_PUBLISHED && ran_with_hidden(self->scores->summary, project))
+        buf_puts(to, "The mark comes from a run of all tests. Visible tests are shown as they ran "
+                     "without the hidden ones.\n");
+    const char *message = sight_message(self->scores->summary->grading, self->audience, project);
+    if (message)
+        buf_printf(to, "\n%s\n", message);
+}
+
+void feedback_init(struct feedback *out, const struct scores *scores, uint32_t out_of,
+                   enum audience audience)
+{
+    size_t count = scores->summary->project_count;
+    *out = (struct feedback){.scores = scores,
+                             .out_of = out_of,
+                             .audience = audience,
+                             .hides_any = sight_hides_any(scores->summary, audience)};
+    out->texts = mem_new_array(count + 1, sizeof *out->texts);
+    for (size_t p = 0; p < count; p++)
+        put_head(out, &scores->summary->projects[p], &out->texts[p].text);
+}
+
+void feedback_fini(struct feedback *self)
+{
+    for (size_t p = 0; self->texts && p < self->scores->summary->project_count; p++) {
+        buf_fini(&self->texts[p].text);
+        buf_fini(&self->texts[p].passed);
+        free(self->texts[p].own);
+        free(self->texts[p].said);
+    }
+    free(self->texts);
+    *self = (struct feedback){0};
+}
+
+/* ---- a failure ------------------------------------------------------------------------------- */
+
+static void put_line(struct buf *to, const char *title, struct words words)
+{
+    if (!words.at)
+        return;
+    buf_printf(to, "    %s", title);
+    put_words(to, words.at, words.len);
+    buf_putc(to, '\n');
+}
+
+static void put_message(struct buf *to, const char *message)
+{
+    for (size_t i = 0; i < LINES_MAX && *message; i++) {
+        size_t len = strcspn(message, "\n");
+        if (strspn(message, " \r\t") < len) {
+            buf_puts(to, "    ");
+            put_words(to, message, len);
+            buf_putc(to, '\n');
+        }
+        message += len + (message[len] == '\n');
+    }
+}
+
+/* Indents every line, so that a test's text cannot pass for a line of ours. */
+static void put_indented(struct buf *to, const char *indent, const char *text)
+{
+    while (*text) {
+        size_t len = strcspn(text, "\n");
+        buf_printf(to, "%s%.*s\n", len > 0 ? indent : "", (int)len, text);
+        text += len + (text[len] == '\n');
+    }
+}
+
+static void put_output(struct buf *to, const char *output)
+{
+    buf_puts(to, *output ? "    output:\n" : "");
+    put_indented(to, "        ", output);
+}
+
+static void put_words_of(const struct feedback *self, const struct summary_module *module,
+                         const json_t *test, const char *message, struct buf *to)
+{
+    owned_mem char *details = plain_text(json_in_str(test, "longrepr", ""));
+    struct explained words;
+    explain(*message ? message : NULL, *details ? details : NULL, module->path,
+            self->scores->summary->grading, &words);
+    put_line(to, "", words.check);
+    /* The text of a format may begin with a comparison, and go on with a hint. */
+    if (words.expected.at && said_message(test, module->path) == json_in_str(test, "message", "")) {
+        put_line(to, "expected: ", words.expected);
+        put_line(to, "got:      ", words.got);
+    } else {
+        put_indented(to, "    ", message);
+    }
+    if (!words.place.at)
+        return;
+    buf_puts(to, "    ");
+    put_words(to, words.place.at, words.place.len);
+    if (words.line.at) {
+        buf_puts(to, ": ");
+        put_words(to, words.line.at, words.line.len);
+    }
+    buf_putc(to, '\n');
+}
+
+static void put_skip(const char *reason, struct buf *to)
+{
+    owned_mem char *plain = plain_text(reason);
+    buf_puts(to, *plain ? "    " RESULT_SKIPPED ": " : "    " RESULT_SKIPPED);
+    put_words(to, plain, strcspn(plain, "\n"));
+    buf_putc(to, '\n');
+}
+
+static void put_title(const struct feedback *self, const json_t *test, struct score score,
+                      struct buf *to)
+{
+    const char *id = sight_plain_id(json_in_str(test, "test", ""));
+    owned_mem char *title = told_title(test, id);
+    put_words(to, title ? title : id, strlen(title ? title : id));
+    if (score.is_partial && !self->scores->summary->withheld) {
+        buf_puts(to, "   ");
+        score_put(score, to);
+    }
+}
+
+/* `test` has only the fields that students may see. */
+static void put_named(const struct feedback *self, const struct summary_module *module,
+                      const json_t *test, struct score score, bool is_skip)
+{
+    struct feedback_page *of = &self->texts[module->p];
+    size_t max = of->text.len > FEEDBACK_WHOLE_MAX ? WORDS_MAX : SAID_MAX;
+    owned_mem char *message = said_cut(said_message(test, module->path), max);
+    owned_mem char *output = said_output(test, max);
+    owned_mem char *said = mem_printf("%s%s", message, output);
+    bool is_said = !is_skip && *said && of->said && strcmp(of->said, said) == 0;
+    buf_puts(&of->text, is_said ? "" : "\n");
+    put_title(self, test, score, &of->text);
+    put_cost(self, scores_to_mark(self->scores, module, score.points - score.earned), &of->text);
+    buf_puts(&of->text, is_said ? "   the same\n" : "\n");
+    if (is_said)
+        return;
+    free(of->said);
+    of->said = is_skip ? NULL : steal_ptr(&said);
+    if (is_skip)
+        put_skip(json_in_str(test, "message", ""), &of->text);
+    else
+        put_words_of(self, module, test, message, &of->text);
+    put_output(&of->text, output);
+    if (!is_skip && !module->is_given && !of->own)
+        of->own = mem_strdup(json_in_str(test, "test", module->path));
+}
+
+/* Other graders show the output of a passed test, too, so their tests print remarks there. */
+static void put_passed(const struct feedback *self, const struct summary_module *module,
+                       const json_t *test)
+{
+    struct buf *to = &self->texts[module->p].passed;
+    owned_mem char *output = said_output(test, SAID_MAX);
+    if (!*output || to->len > FEEDBACK_WHOLE_MAX)
+        return;
+    buf_putc(to, '\n');
+    put_title(self, test, (struct score){0}, to);
+    buf_puts(to, "   passed\n");
+    put_output(to, output);
+    if (to->len > FEEDBACK_WHOLE_MAX)
+        buf_puts(to, "\nThe output of further passed tests is left out.\n");
+}
+
+/* Whether `id` stands for a whole module in which a hidden test may be the cause. */
+static bool is_of_hidden_module(const struct feedback *self, const struct summary_module *module,
+                                const char *id)
+{
+    return strcmp(id, module->path) == 0 &&
+           sight_hides_in(self->scores->summary->grading, self->audience, module);
+}
+
+static void put_test(void *state, const struct summary_module *module, const json_t *test)
+{
+    const struct feedback *self = state;
+    struct feedback_page *of = &self->texts[module->p];
+    const char *id = json_in_str(test, "test", module->path);
+    char letter = cell_letter(json_in_str(test, "outcome", "error"));
+    const struct credit told = told_credit(test);
+    bool is_skip = result_is_lost_skip(self->scores, module, id, &told, letter);
+    bool has_failed = cell_is_bad(letter) || is_skip;
+    bool is_listed = has_failed || told.earned > told.points;
+    if (!is_listed && (cell_is_skip(letter) || !module->is_given ||
+                       !doc_has_format(self->scores->summary->grading)))
+        return;
+    struct score score = scores_of(self->scores, module, id, &told, letter);
+    enum visibility visibility =
+        sight_of(self->scores->summary->grading, self->audience, module->path, id, told.visibility);
+    if (is_masked(self) && (visibility != VISIBILITY_ALL || is_of_hidden_module(self, module, id)))
+        return;
+    if (!is_listed) {
+        if (visibility == VISIBILITY_ALL)
+            put_passed(self, module, test);
+    } else if (visibility == VISIBILITY_COUNT) {
+        of->hidden += has_failed;
+        if (has_failed)
+            of->hidden_cost += scores_to_mark(self->scores, module, score.points - score.earned);
+    } else if (of->text.len > FEEDBACK_TEXT_MAX) {
+        of->left_out += has_failed;
+    } else {
+        owned_json *shown = sight_record(test, visibility);
+        put_named(self, module, shown, score, is_skip);
+    }
+}
+
+/* Several modules may make the same note. */
+static void put_note(void *state, const struct summary_module *module, const char *text)
+{
+    const struct feedback *self = state;
+    struct feedback_page *of = &self->texts[module->p];
+    owned_buf line = BUF_INIT;
+    if (!module->is_given || of->text.len > FEEDBACK_TEXT_MAX ||
+        sight_hides_in(self->scores->summary->grading, self->audience, module))
+        return;
+    buf_puts(&line, "\nNote: ");
+    put_words(&line, text, strlen(text));
+    buf_putc(&line, '\n');
+    if (strstr(buf_str(&of->text), buf_str(&line)))
+        return;
+    buf_puts(&of->text, buf_str(&line));
+    free(steal_ptr(&of->said));
+}
+
+static void begin(void *state, const struct summary_module *module)
+{
+    (void)state;
+    (void)module;
+}
+
+static void end(void *state, const struct summary_module *module, bool is_whole)
+{
+    const struct feedback *self = state;
+    struct feedback_page *of = &self->texts[module->p];
+    uint64_t bad = summary_bad(&module->tally);
+    if (is_whole || bad == 0 ||
+        (is_masked(self) && is_of_hidden_module(self, module, module->path)))
+        return;
+    if (sight_of(self->scores->summary->grading, self->audience, module->path, module->path,
+                 VISIBILITY_ALL) == VISIBILITY_COUNT)
+        of->hidden += bad;
+    else
+        buf_printf(&of->text, "\n%s\n    %" PRIu64 " failed; the details are not available now\n",
+                   module->path, bad);
+}
+
+const struct teller feedback_teller = {
+    .begin = begin, .test = put_test, .note = put_note, .end = end};
+
+static void put_faults(const struct summary_project *project, struct buf *to)
+{
+    for (size_t i = 0; i < project->fault_count; i++) {
+        owned_mem char *text = plain_text(project->faults[i]->text);
+        buf_puts(to, "\nError outside of the tests:\n");
+        put_message(to, text);
+    }
+}
+
+/* A node id as one word for a POSIX shell, and not as an option of pytest. */
+static void put_argument(const char *id, struct buf *to)
+{
+    buf_puts(to, *id == '-' || *id == '@' ? "'./" : "'");
+    for (; *id; id++) {
+        if (*id == '\'')
+            buf_puts(to, "'\\''");
+        else
+            buf_putc(to, *id);
+    }
+    buf_putc(to, '\'');
+}
+
+void feedback_end(struct feedback *self)
+{
+    for (size_t p = 0; p < self->scores->summary->project_count; p++) {
+        struct feedback_page *of = &self->texts[p];
+        if (of->left_out > 0)
+            buf_printf(&of->text, "\n%zu more failed.\n", of->left_out);
+        if (of->hidden > 0) {
+            buf_printf(&of->text, "\n%zu hidden test%s failed", of->hidden,
+                       of->hidden == 1 ? "" : "s");
+            put_cost(self, of->hidden_cost, &of->text);
+            buf_putc(&of->text, '\n');
+        }
+        buf_puts(&of->text, buf_str(&of->passed));
+        if (!self->hides_any) /* an error outside of the tests may quote a hidden one */
+            put_faults(&self->scores->summary->projects[p], &of->text);
+        if (of->own) {
+            owned_mem char *id = plain_text(of->own); /* a sequence could swallow a quote later */
+            buf_puts(&of->text, "\nTo run one again: python -m pytest ");
+            put_argument(id, &of->text);
+            buf_putc(&of->text, '\n');
+        }
+        owned_mem char *plain = plain_text(buf_str(&of->text));
+        buf_clear(&of->text);
+        buf_puts(&of->text, plain);
+    }
+}
+
+/* ---- names ----------------------------------------------------------------------------------- */
+
+/* Moodle takes a name apart at its underscores. */
+static void put_plain_name(const char *name, struct buf *to)
+{
+    owned_mem char *plain = plain_text(name);
+    for (const char *at = plain; *at; at++)
+        buf_putc(to, strchr("_/\\\n\t", *at) ? ' ' : *at);
+}
+
+void feedback_put_path(const struct summary_project *project, struct buf *to)
+{
+    struct student student;
+    student_read(project, &student);
+    if (student.platform == PLATFORM_MOODLE && student.id[0]) {
+        put_plain_name(student.name, to);
+        buf_printf(to, "_%s_assignfeedback_file_/feedback.txt", student.id);
+    } else if (student.platform == PLATFORM_CANVAS && student.id[0] && student.file[0]) {
+        put_plain_name(student.name, to);
+        buf_printf(to, "_%s_%s_feedback.txt", student.id, student.file);
+    } else {
+        buf_printf(to, "%s/feedback.txt", project->name);
+    }
+}

@@ -1,0 +1,21 @@
+/* gradescope: one project's results as Gradescope's autograders write them (results.json). Pure. */
+#ifndef NODE_APPS_EXPORTS_GRADESCOPE_H
+#define NODE_APPS_EXPORTS_GRADESCOPE_H
+
+#include "node/marks/scores.h"
+#include "node/marks/teller.h"
+#include "proto/base/json.h"
+
+struct gradescope {
+    const struct scores *scores;
+    uint32_t out_of; /* hundredths */
+    struct json_out out;
+    bool lacks_details;
+};
+
+void gradescope_begin(struct gradescope *self, const struct summary_project *project,
+                      struct buf *to);
+void gradescope_end(struct gradescope *self);
+extern const struct teller gradescope_teller; /* its self is a struct gradescope */
+
+#endif

@@ -1,0 +1,23 @@
+/* groups: the members of each group, from Canvas's export of a group set. Pure. */
+#ifndef NODE_APPS_EXPORTS_GROUPS_H
+#define NODE_APPS_EXPORTS_GROUPS_H
+
+#include "node/apps/exports/sheet.h"
+#include "node/marks/table.h"
+
+struct groups {
+    struct sheet sheet;
+    size_t name;       /* the column of the groups' names */
+    struct table rows; /* by columns_id_key() of a Canvas user id */
+};
+
+/* Borrows `bytes`. Errors: ERR_UNPROCESSABLE "worksheet-groups". On failure there is nothing to
+ * free. */
+int groups_read(struct groups *out, const void *bytes, size_t len, struct err *err) ERR_CHECKED;
+void groups_fini(struct groups *self);
+#define owned_groups __attribute__((cleanup(groups_fini))) struct groups
+
+/* Returns the name of the group of a Canvas user, "" for none. Borrowed. */
+const char *groups_find(struct groups *self, const char *id);
+
+#endif

@@ -1,0 +1,53 @@
+/* worksheet: fills marks and comments into a course's own grading worksheet, and reports every
+ * student who needs the instructor's attention. Pure. */
+#ifndef NODE_APPS_EXPORTS_WORKSHEET_H
+#define NODE_APPS_EXPORTS_WORKSHEET_H
+
+#include "node/apps/exports/columns.h"
+#include "node/apps/exports/gradebook.h"
+#include "node/apps/exports/roster.h"
+#include "node/marks/gaps.h"
+
+struct worksheet_spec {
+    struct gradebook gradebook; /* `out_of` 0: the worksheet's maximum, else the evaluation's */
+    struct groups *groups;      /* only with Canvas's gradebook; or NULL */
+    const struct roster_class *people; /* of an assignment; else NULL */
+    struct gaps gaps;
+    bool keeps_marks; /* fills only empty cells */
+};
+
+enum worksheet_kind {
+    WORKSHEET_CHANGED,    /* `cell` was replaced by `mark` */
+    WORKSHEET_KEPT,       /* `cell` differs from `mark` and stays, because of `keeps_marks` */
+    WORKSHEET_EXCUSED,    /* `cell` stays */
+    WORKSHEET_LOCKED,     /* `cell` stays */
+    WORKSHEET_CAPPED,     /* `cell` is the maximum, written in place of `mark` */
+    WORKSHEET_NO_ROW,     /* no row fits the student, or several do */
+    WORKSHEET_NO_MARK,    /* the project has no mark; its rows stay */
+    WORKSHEET_NO_PROJECT, /* a student of the worksheet */
+    WORKSHEET_WARNING,    /* `text` is a sentence */
+};
+
+struct worksheet_note {
+    enum worksheet_kind kind;
+    char *text; /* the student's name */
+    char *cell; /* "" where the kind has none, as is the next */
+    char *mark;
+};
+
+struct worksheet_report {
+    size_t filled;        /* rows that have the evaluation's mark now */
+    size_t kept_comments; /* that somebody else wrote */
+    uint32_t out_of;      /* the maximum that was used, in hundredths */
+    struct worksheet_note *notes;
+    size_t note_count;
+    size_t note_capacity;
+};
+
+/* Notes marks and comments for sheet_write(). An existing comment stays unless testmesh wrote it.
+ * The caller frees `out` with worksheet_report_fini(). */
+void worksheet_fill(struct sheet *sheet, const struct columns *columns,
+                    const struct worksheet_spec *spec, struct worksheet_report *out);
+void worksheet_report_fini(struct worksheet_report *self);
+
+#endif

@@ -1,0 +1,365 @@
+#include "node/apps/scripts/call_inner.h"
+
+#include "proto/base/array.h"
+#include "proto/base/clock.h"
+#include "proto/base/log.h"
+#include "proto/base/mem.h"
+
+#include <event2/event.h>
+#include <string.h>
+
+/* Beside time and memory, which have options. */
+#define KEPT_BYTES   1048576 /* of each stream */
+#define OUTPUT_BYTES (UINT64_C(16) << 20)
+#define DISK_BYTES   (UINT64_C(64) << 20)
+#define PROCESSES    64
+#define DESCRIPTORS  256
+
+/* ---- calls ----------------------------------------------------------------------------------- */
+
+static size_t bytes_of(const struct call *self)
+{
+    return self->source.len + self->input.len + self->args.len;
+}
+
+static void list_args(struct call *self)
+{
+    const char *end = buf_str(&self->args) + self->args.len;
+    size_t capacity = 0;
+    for (const char *at = buf_str(&self->args); at < end; at += strlen(at) + 1) {
+        array_append(self->arg_list, self->arg_count, capacity, at);
+    }
+}
+
+struct call *call_new(struct call_host *host, struct call_spec *spec)
+{
+    struct call *self = mem_new(sizeof *self);
+    *self = (struct call){.host = host,
+                          .next = host->list,
+                          .id = ++host->last_id,
+                          .source = buf_take(&spec->source),
+                          .input = buf_take(&spec->input),
+                          .args = buf_take(&spec->args),
+                          .limit_ms = spec->limit_ms,
+                          .is_apart = spec->is_apart};
+    list_args(self);
+    host->bytes += bytes_of(self);
+    host->list = self;
+    return self;
+}
+
+struct call *call_find(const struct call_host *host, uint64_t id)
+{
+    struct call *call = host->list;
+    while (call && call->id != id)
+        call = call->next;
+    return call;
+}
+
+static void release(struct call *self)
+{
+    buf_fini(&self->source);
+    buf_fini(&self->input);
+    buf_fini(&self->args);
+    free(self->arg_list);
+    free(self);
+}
+
+void call_free(struct call *self)
+{
+    struct call **at = &self->host->list;
+    while (*at != self)
+        at = &(*at)->next;
+    *at = self->next;
+    self->host->bytes -= bytes_of(self);
+    release(self);
+}
+
+void call_tell(struct call *self, const struct err *err, struct call_result *result)
+{
+    call_done_fn *done = self->is_over ? NULL : self->done;
+    void *arg = self->arg;
+    call_free(self);
+    if (done)
+        done(arg, err, result);
+}
+
+/* ---- their jobs ------------------------------------------------------------------------------ */
+
+static bool has_failed(const struct call *self, const struct job_result *result)
+{
+    return !self->is_over && (result->verdict.outcome == OUTCOME_LOST ||
+                              result->verdict.outcome == OUTCOME_SETUP_FAILED ||
+                              result->verdict.outcome == OUTCOME_CANCELLED);
+}
+
+static void count(struct call_stats *stats, const struct job_result *result)
+{
+    stats->outcomes[result->verdict.outcome]++;
+    histogram_add(&stats->took, result->wall_ms * 1000);
+}
+
+static void take_result(const struct call *self, struct job_result *from, struct call_result *out)
+{
+    *out = (struct call_result){.outcome = from->verdict.outcome,
+                                .exit_code = from->verdict.exit_code,
+                                .took_ms = (uint32_t)from->wall_ms,
+                                .is_unsandboxed = self->host->config.is_unsandboxed,
+                                .output = buf_take(&from->output.kept),
+                                .errors = buf_take(&from->errors.kept)};
+    files_read(&out->files, self->is_apart ? from->folder : -1, CALL_SCRIPT);
+    mem_close_at(&from->folder); /* what is in it counts as memory of the next in this slot */
+}
+
+static void on_done(void *arg, struct job *job, struct job_result *from)
+{
+    (void)job;
+    struct call *self = arg;
+    struct call_host *host = self->host;
+    uint64_t id = self->id;
+    bool failed = has_failed(self, from);
+    struct call_result result = {0};
+    self->job = NULL;
+    count(&host->stats, from);
+    if (failed)
+        log_warn("call_failed", "%s", from->verdict.message);
+    else
+        take_result(self, from, &result);
+    if (self->peer && !self->is_over)
+        call_return(self, failed ? WIRE_RETURN_FAILED : WIRE_RETURN_DONE, &result);
+    if (self->peer || self->is_over)
+        call_free(self);
+    call_step(host, (struct calls_event){
+                        .kind = CALLS_ENDED, .id = id, .how = failed ? CALLS_FAILED : CALLS_DONE});
+    if (!failed && (self = call_find(host, id)))
+        call_tell(self, NULL, &result);
+    buf_fini(&result.output);
+    buf_fini(&result.errors);
+    files_fini(&result.files);
+}
+
+static int start_job(struct call *self, unsigned slot, struct err *err)
+{
+    const struct call_config *config = &self->host->config;
+    self->script = (struct job_script){.name = CALL_SCRIPT,
+                                       .source = buf_str(&self->source),
+                                       .source_len = self->source.len,
+                                       .input = buf_str(&self->input),
+                                       .input_len = self->input.len,
+                                       .args = self->arg_list,
+                                       .arg_count = self->arg_count,
+                                       .kept_bytes = KEPT_BYTES,
+                                       .is_stderr_apart = self->is_apart};
+    struct job_spec spec = {.kind = JOB_SCRIPT,
+                            .environment = *config->environment,
+                            .project = "code",
+                            .limits = {.wall_ms = self->limit_ms,
+                                       .cpu_ms = (uint64_t)self->limit_ms * PROCESSES,
+                                       .memory_bytes = config->memory_bytes,
+                                       .processes = PROCESSES,
+                                       .file_bytes = DISK_BYTES,
+                                       .tmp_bytes = DISK_BYTES,
+                                       .descriptors = DESCRIPTORS,
+                                       .output_bytes = OUTPUT_BYTES},
+                            .script = &self->script,
+                            .slot = config->slot_first + slot};
+    static const struct job_callbacks callbacks = {.done = on_done};
+    self->job = engine_start(config->engine, &spec, &callbacks, self, err);
+    return self->job ? 0 : (int)err->code;
+}
+
+/* ---- what the machine wants ------------------------------------------------------------------ */
+
+/* Whoever could not have it is told from the loop, as though it had been refused there. */
+static void note(struct call *self, enum calls_event_kind due)
+{
+    self->due = due;
+    event_active(self->host->soon, 0, 0);
+}
+
+static void run(struct call *self, unsigned slot)
+{
+    struct err err = ERR_INIT;
+    if (start_job(self, slot, &err) == 0)
+        return;
+    log_error("call_not_started", "%s", err.text);
+    note(self, CALLS_ENDED);
+}
+
+/* A client of ours is told by call_start(). */
+static void refuse(struct call *self)
+{
+    if (self->peer)
+        call_return(self, WIRE_RETURN_BUSY, NULL);
+    call_free(self);
+}
+
+static void fail(struct call *self)
+{
+    struct err err = ERR_INIT;
+    err_refuse(&err, ERR_INTERNAL, "call-lost",
+               "the script was aborted twice by a fault of its node");
+    call_tell(self, &err, NULL);
+}
+
+static void act(struct call_host *host, const struct calls_effect *effect)
+{
+    struct call *call = call_find(host, effect->id);
+    if (effect->kind == CALLS_STOP && effect->peer)
+        call_send_over(host, effect->id, effect->peer);
+    if (!call)
+        return;
+    call->at = effect->kind == CALLS_SEND ? effect->peer : 0;
+    switch (effect->kind) {
+    case CALLS_RUN:
+        run(call, effect->slot);
+        break;
+    case CALLS_SEND:
+        if (!call_send(call, effect->peer))
+            note(call, CALLS_RETURNED);
+        break;
+    case CALLS_STOP:
+        if (!effect->peer && call->job) {
+            call->is_over = true;
+            job_cancel(call->job);
+        }
+        break;
+    case CALLS_REFUSE:
+        refuse(call);
+        break;
+    case CALLS_FAIL:
+        fail(call);
+        break;
+    }
+}
+
+static void set_timer(struct call_host *self, uint64_t now_ms)
+{
+    uint64_t deadline = calls_deadline(&self->calls);
+    uint64_t ms = deadline > now_ms ? deadline - now_ms : 0;
+    if (deadline == UINT64_MAX)
+        event_del(self->timer);
+    else
+        event_add(self->timer, &(struct timeval){.tv_sec = (time_t)(ms / 1000),
+                                                 .tv_usec = (suseconds_t)(ms % 1000) * 1000});
+}
+
+void call_step(struct call_host *self, struct calls_event event)
+{
+    struct calls_out out = {0};
+    bool is_full = calls_running(&self->calls) >= self->config.slots;
+    owned_mem struct calls_peer *peers = is_full ? call_list_peers(self, &event.peer_count) : NULL;
+    event.peers = peers;
+    event.now_ms = clock_mono_ms();
+    calls_step(&self->calls, &event, &out);
+    set_timer(self, event.now_ms);
+    for (size_t i = 0; i < out.count; i++)
+        act(self, &out.effects[i]);
+    calls_out_fini(&out);
+}
+
+static void on_timer(evutil_socket_t fd, short what, void *arg)
+{
+    (void)fd;
+    (void)what;
+    call_step(arg, (struct calls_event){.kind = CALLS_TICK});
+}
+
+static struct call *next_due(const struct call_host *self)
+{
+    struct call *call = self->list;
+    while (call && !call->due)
+        call = call->next;
+    return call;
+}
+
+static void on_soon(evutil_socket_t fd, short what, void *arg)
+{
+    (void)fd;
+    (void)what;
+    struct call_host *self = arg;
+    for (struct call *call; (call = next_due(self));) {
+        struct calls_event event = {.kind = call->due, .id = call->id};
+        event.how = event.kind == CALLS_RETURNED ? CALLS_BUSY : CALLS_FAILED;
+        call->due = CALLS_NEW;
+        if (call->peer) {
+            call_return(call, WIRE_RETURN_FAILED, NULL);
+            call_free(call);
+        }
+        call_step(self, event);
+    }
+}
+
+/* ---- clients --------------------------------------------------------------------------------- */
+
+struct call *call_start(struct call_host *self, struct call_spec *spec, call_done_fn *done,
+                        void *arg, struct err *err)
+{
+    struct call *call = call_new(self, spec);
+    struct calls_event event = {.kind = CALLS_NEW, .id = call->id, .limit_ms = call->limit_ms};
+    call->done = done;
+    call->arg = arg;
+    if (self->bytes <= CALL_BYTES_MAX)
+        call_step(self, event);
+    else
+        call_free(call);
+    call = call_find(self, event.id);
+    if (!call)
+        err_refuse(err, ERR_BUSY, "busy-calls", "too many scripts are waiting on this node");
+    return call;
+}
+
+void call_drop(struct call *self)
+{
+    struct call_host *host = self->host;
+    uint64_t id = self->id;
+    bool has_job = self->job != NULL;
+    self->is_over = true;
+    if (!has_job)
+        call_free(self);
+    call_step(host, (struct calls_event){.kind = CALLS_GONE, .id = id});
+    if (!has_job) /* it may hold a slot, and could not be started */
+        call_step(host, (struct calls_event){.kind = CALLS_ENDED, .id = id});
+}
+
+/* ---- life ------------------------------------------------------------------------------------ */
+
+struct call_host *call_host_new(const struct call_config *config)
+{
+    struct call_host *self = mem_new(sizeof *self);
+    uint64_t seed;
+    rand_system(&seed, sizeof seed);
+    self->config = *config;
+    self->stats.took = HISTOGRAM_LONG;
+    calls_init(&self->calls, config->slots, CALL_WAITING, seed);
+    self->timer = evtimer_new(config->base, on_timer, self);
+    self->soon = event_new(config->base, -1, 0, on_soon, self);
+    host_on_talk(config->host, HOST_CALLS, &call_talk, self);
+    return self;
+}
+
+void call_host_free(struct call_host *self)
+{
+    if (!self)
+        return;
+    host_on_talk(self->config.host, HOST_CALLS, NULL, NULL);
+    for (struct call *call = self->list, *next; call; call = next) {
+        next = call->next;
+        release(call);
+    }
+    event_free(self->timer);
+    event_free(self->soon);
+    calls_fini(&self->calls);
+    free(self);
+}
+
+void call_host_close(struct call_host *self) { self->is_closed = true; }
+
+struct call_stats call_host_stats(const struct call_host *self)
+{
+    struct call_stats stats = self->stats;
+    stats.slots = self->config.slots;
+    stats.running = calls_running(&self->calls);
+    stats.waiting = calls_waiting(&self->calls);
+    return stats;
+}

@@ -1,0 +1,82 @@
+/* call: a script that somebody waits for: it runs here or at a peer, and leaves nothing behind.
+ *
+ * Where it runs is decided in loadbalance/calls.h. Calls have slots of their own, beside those of
+ * modules, so that a script never waits for a test suite. All of it is for the loop's thread. */
+#ifndef NODE_APPS_SCRIPTS_CALL_H
+#define NODE_APPS_SCRIPTS_CALL_H
+
+#include "node/apps/scripts/files.h"
+#include "node/host/host.h"
+#include "proto/base/histogram.h"
+#include "runner/job/engine.h"
+
+#define CALL_SCRIPT "script.py" /* the file's name, whatever the client calls it */
+
+#define CALL_SOURCE_MAX WIRE_SOURCE_MAX
+#define CALL_INPUT_MAX  WIRE_INPUT_MAX
+#define CALL_WAITING    1024
+#define CALL_BYTES_MAX  ((size_t)256 << 20) /* of all that run or wait */
+
+struct call;
+struct call_host;
+
+struct call_config {
+    struct event_base *base; /* borrowed, as is all below */
+    struct engine *engine;
+    struct host *host;
+    const struct job_environment *environment; /* without packages */
+    unsigned slots;                            /* scripts at a time */
+    unsigned slot_first;                       /* the engine's slots from here on are for calls */
+    uint64_t memory_bytes;                     /* of one */
+    bool is_unsandboxed;
+};
+
+/* Returns owned; copies `config`. */
+struct call_host *call_host_new(const struct call_config *config);
+
+/* The engine must be gone, and nobody may wait any more. NULL is fine. */
+void call_host_free(struct call_host *self);
+
+/* From now on takes nothing from peers. */
+void call_host_close(struct call_host *self);
+
+struct call_spec {
+    struct buf source; /* at most CALL_SOURCE_MAX */
+    struct buf input;  /* for stdin; at most CALL_INPUT_MAX */
+    struct buf args;   /* each ends with a zero byte; at most WIRE_ARGS_MAX */
+    uint32_t limit_ms;
+    bool is_apart; /* stderr is wanted by itself, and the files too */
+};
+
+/* Lent to the callback; what it takes out of the buffers is the caller's. */
+struct call_result {
+    enum outcome outcome;
+    int exit_code; /* as a shell has it: 128 + the signal */
+    uint32_t took_ms;
+    struct buf output;
+    struct buf errors;
+    struct files files;
+    bool is_unsandboxed; /* the node that ran it has no sandbox */
+};
+
+/* Called once, from the loop. `result` is NULL where it did not run by a fault of ours: then `err`
+ * says why. `call` is freed when it returns. */
+typedef void call_done_fn(void *arg, const struct err *err, struct call_result *result);
+
+/* Runs a script, perhaps later. Takes the buffers out of `spec`. Returns borrowed, valid until
+ * `done`; NULL on error.
+ * Errors: ERR_BUSY "busy-calls". */
+struct call *call_start(struct call_host *self, struct call_spec *spec, call_done_fn *done,
+                        void *arg, struct err *err);
+
+/* Nobody waits for it any more: ends it. `done` is not called, and `call` no longer valid. */
+void call_drop(struct call *call);
+
+struct call_stats {
+    uint64_t outcomes[OUTCOME_COUNT]; /* of those that ran here, for whomever */
+    struct histogram took;
+    unsigned slots, running, waiting;
+};
+struct call_stats call_host_stats(const struct call_host *self);
+
+#endif

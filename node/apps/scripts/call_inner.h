@@ -1,0 +1,75 @@
+/* call_inner: what call.c (calls, and their jobs) and call_peers.c (those of peers) share. */
+#ifndef NODE_APPS_SCRIPTS_CALL_INNER_H
+#define NODE_APPS_SCRIPTS_CALL_INNER_H
+
+#include "loadbalance/calls.h"
+#include "node/apps/scripts/call.h"
+
+struct event;
+
+struct call {
+    struct call_host *host;
+    struct call *next;
+    uint64_t id;
+    uint64_t peer; /* who asked for it, under `rid`; 0: a client of ours */
+    uint32_t rid;
+    uint64_t at; /* the peer that it was sent to, and that has not answered */
+    struct buf source;
+    struct buf input;
+    struct buf args;
+    const char **arg_list; /* into `args` */
+    size_t arg_count;
+    uint32_t limit_ms;
+    bool is_apart;
+    bool is_over; /* nobody waits for it any more; its job still ends */
+    /* CALLS_RETURNED, CALLS_ENDED: to be told from the loop, since it could not be handed over to
+     * its peer, or to the engine. */
+    enum calls_event_kind due;
+    struct job_script script;
+    struct job *job;
+    call_done_fn *done;
+    void *arg;
+};
+
+struct call_host {
+    struct call_config config;
+    struct calls calls; /* who runs where */
+    struct call *list;
+    uint64_t last_id;
+    size_t bytes; /* of all scripts and their input */
+    struct event *timer;
+    struct event *soon; /* for calls with something due */
+    bool is_closed;
+    struct call_stats stats;
+};
+
+/* ---- call.c ---------------------------------------------------------------------------------- */
+
+struct call *call_new(struct call_host *host, struct call_spec *spec);
+struct call *call_find(const struct call_host *host, uint64_t id);
+void call_free(struct call *self);
+
+/* Tells the machine what happened, and does what it wants. */
+void call_step(struct call_host *host, struct calls_event event);
+
+/* Tells who waits for it. Frees the call. */
+void call_tell(struct call *self, const struct err *err, struct call_result *result);
+
+/* ---- call_peers.c ---------------------------------------------------------------------------- */
+
+extern const struct host_talk call_talk;
+
+/* Members that take calls, for the machine. Returns an owned array. */
+struct calls_peer *call_list_peers(const struct call_host *host, size_t *count);
+
+/* Sends a script to a peer. Returns false when it cannot be sent now. */
+bool call_send(struct call *self, uint64_t peer);
+
+/* Tells a peer that nobody waits for it any more. */
+void call_send_over(const struct call_host *host, uint64_t id, uint64_t peer);
+
+/* Answers a peer; `result` is for WIRE_RETURN_DONE. */
+void call_return(const struct call *self, enum wire_how_returned how,
+                 const struct call_result *result);
+
+#endif

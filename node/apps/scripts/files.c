@@ -1,0 +1,137 @@
+#include "node/apps/scripts/files.h"
+
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#define DEPTH_MAX   15
+#define ENTRIES_MAX 10000 /* names that are looked at: a script may make many */
+#define BYTE_CODE   "__pycache__"
+
+struct walk {
+    struct files *files;
+    size_t bytes;
+    size_t entries;
+};
+
+static int by_name(const void *a, const void *b)
+{
+    return strcmp(*(char *const *)a, *(char *const *)b);
+}
+
+/* Returns the names in a folder, in order; owned, as each of them is. */
+static char **list_names(struct walk *walk, int folder, size_t *count)
+{
+    char **names = NULL;
+    size_t capacity = 0;
+    int fd = openat(folder, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
+    *count = 0;
+    for (const struct dirent *entry; dir && (entry = readdir(dir));) {
+        if (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0)
+            continue;
+        if (++walk->entries > ENTRIES_MAX) {
+            walk->files->left_out++;
+            break;
+        }
+        array_append(names, *count, capacity, mem_strdup(entry->d_name));
+    }
+    if (dir)
+        closedir(dir);
+    else
+        mem_close_at(&fd);
+    if (*count > 0)
+        qsort(names, *count, sizeof *names, by_name);
+    return names;
+}
+
+static bool read_all(int fd, size_t size, struct buf *out)
+{
+    char *room = buf_reserve(out, size);
+    size_t len = 0;
+    while (len < size) {
+        ssize_t got = read(fd, room + len, size - len);
+        if (got < 0 && errno == EINTR)
+            continue;
+        if (got <= 0)
+            break;
+        len += (size_t)got;
+    }
+    buf_added(out, len);
+    return len == size;
+}
+
+static void take_file(struct walk *walk, int fd, const struct stat *st, const char *path)
+{
+    struct files *files = walk->files;
+    struct file file = {0};
+    size_t size = (size_t)st->st_size;
+    if (files->count == FILES_MAX || size > FILES_BYTES_MAX - walk->bytes ||
+        !read_all(fd, size, &file.content)) {
+        buf_fini(&file.content);
+        files->left_out++;
+        return;
+    }
+    walk->bytes += size;
+    file.name = mem_strdup(path);
+    files->list = mem_resize(files->list, files->count + 1, sizeof *files->list);
+    files->list[files->count++] = file;
+}
+
+static void walk_folder(struct walk *walk, int folder, const char *above, const char *but,
+                        unsigned depth);
+
+static void look_at(struct walk *walk, int folder, const char *name, const char *path,
+                    unsigned depth)
+{
+    struct stat st;
+    if (fstatat(folder, name, &st, AT_SYMLINK_NOFOLLOW) != 0 ||
+        (!S_ISREG(st.st_mode) && !S_ISDIR(st.st_mode)))
+        return;
+    /* The folder is nobody else's any more: what was seen is what is opened. */
+    owned_fd int fd = openat(folder, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    if (fd < 0 || (S_ISDIR(st.st_mode) && depth == DEPTH_MAX))
+        walk->files->left_out++;
+    else if (S_ISDIR(st.st_mode))
+        walk_folder(walk, fd, path, NULL, depth + 1);
+    else
+        take_file(walk, fd, &st, path);
+}
+
+static void walk_folder(struct walk *walk, int folder, const char *above, const char *but,
+                        unsigned depth)
+{
+    size_t count;
+    owned_mem char **names = list_names(walk, folder, &count);
+    for (size_t i = 0; i < count; i++) {
+        owned_mem char *name = names[i];
+        owned_mem char *path = above ? mem_printf("%s/%s", above, name) : mem_strdup(name);
+        if (strcmp(name, BYTE_CODE) != 0 && (!but || strcmp(name, but) != 0))
+            look_at(walk, folder, name, path, depth);
+    }
+}
+
+void files_read(struct files *self, int folder, const char *but)
+{
+    struct walk walk = {.files = self};
+    *self = (struct files){0};
+    if (folder < 0)
+        return;
+    (void)fchmod(folder, 0700); /* whatever the script did to it */
+    walk_folder(&walk, folder, NULL, but, 0);
+}
+
+void files_fini(struct files *self)
+{
+    for (size_t i = 0; i < self->count; i++) {
+        free(self->list[i].name);
+        buf_fini(&self->list[i].content);
+    }
+    free(self->list);
+    *self = (struct files){0};
+}

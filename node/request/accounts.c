@@ -1,0 +1,228 @@
+#include "node/request/accounts.h"
+
+#include "proto/base/byid.h"
+#include "proto/base/hash.h"
+#include "proto/base/mem.h"
+
+#include <assert.h>
+#include <string.h>
+
+/* Names and emails are found by their hash; of equal ones the earliest account stands first. */
+struct place {
+    uint64_t hash;
+    uint64_t created_ms;
+    const struct accounts_row *row;
+};
+
+struct places {
+    struct place *list; /* in order; owned */
+    size_t count, room;
+};
+
+struct accounts {
+    struct accounts_row **rows; /* by id */
+    size_t count, room;
+    size_t known;
+    struct places names, emails;
+};
+
+/* ---- finding by text ------------------------------------------------------------------------- */
+
+static uint64_t hash_of_name(const char *name) { return hash_u64(name, strlen(name)); }
+
+static uint64_t hash_of_email(const char *email)
+{
+    char folded[ACCOUNT_EMAIL_MAX + 1];
+    size_t len = strnlen(email, sizeof folded);
+    for (size_t i = 0; i < len; i++)
+        folded[i] = (char)(email[i] >= 'A' && email[i] <= 'Z' ? email[i] - 'A' + 'a' : email[i]);
+    return hash_u64(folded, len);
+}
+
+static bool is_before(const struct place *a, const struct place *b)
+{
+    if (a->hash != b->hash)
+        return a->hash < b->hash;
+    if (a->created_ms != b->created_ms)
+        return a->created_ms < b->created_ms;
+    return a->row && b->row && a->row->id < b->row->id;
+}
+
+/* Returns the index of the first that is not before `what`. */
+static size_t index_of(const struct places *self, const struct place *what)
+{
+    size_t low = 0, high = self->count;
+    while (low < high) {
+        size_t mid = low + (high - low) / 2;
+        if (is_before(&self->list[mid], what))
+            low = mid + 1;
+        else
+            high = mid;
+    }
+    return low;
+}
+
+static void add_place(struct places *self, const struct place *what)
+{
+    size_t at = index_of(self, what);
+    self->list = mem_grow(self->list, &self->room, self->count + 1, sizeof *self->list);
+    memmove(&self->list[at + 1], &self->list[at], (self->count - at) * sizeof *self->list);
+    self->list[at] = *what;
+    self->count++;
+}
+
+static void remove_place(struct places *self, const struct place *what)
+{
+    size_t at = index_of(self, what);
+    assert(at < self->count && self->list[at].row == what->row);
+    self->count--;
+    memmove(&self->list[at], &self->list[at + 1], (self->count - at) * sizeof *self->list);
+}
+
+static const struct accounts_row *first_of(const struct places *self, uint64_t hash)
+{
+    size_t at = index_of(self, &(struct place){.hash = hash});
+    return at < self->count && self->list[at].hash == hash ? self->list[at].row : NULL;
+}
+
+static struct place name_place(const struct accounts_row *row)
+{
+    return (struct place){hash_of_name(row->is.name), row->is.created_ms, row};
+}
+
+static struct place email_place(const struct accounts_row *row)
+{
+    return (struct place){hash_of_email(row->is.email), row->is.created_ms, row};
+}
+
+/* ---- learning -------------------------------------------------------------------------------- */
+
+struct accounts *accounts_new(void) { return mem_new(sizeof(struct accounts)); }
+
+void accounts_free(struct accounts *self)
+{
+    if (!self)
+        return;
+    for (size_t i = 0; i < self->count; i++) {
+        account_fini(&self->rows[i]->is);
+        free(self->rows[i]);
+    }
+    free(self->rows);
+    free(self->names.list);
+    free(self->emails.list);
+    free(self);
+}
+
+static struct accounts_row *row_of(struct accounts *self, uint64_t id)
+{
+    struct accounts_row *row = byid_find(self->rows, self->count, id);
+    if (row)
+        return row;
+    row = mem_new(sizeof *row);
+    row->id = id;
+    row->is =
+        (struct account){.calls = ACCOUNT_CALLS, .searches = ACCOUNT_SEARCHES, .scopes = SCOPE_RUN};
+    self->rows = byid_add(self->rows, &self->count, &self->room, row);
+    return row;
+}
+
+void accounts_learn(struct accounts *self, const struct doc *doc)
+{
+    const struct doc_fact *fact = doc_fact(doc, ACCOUNT_FACT);
+    struct account is;
+    struct err err = ERR_INIT;
+    if (!fact || account_read(&is, fact->value, &err)) {
+        if (fact)
+            account_fini(&is);
+        return;
+    }
+    struct accounts_row *row = row_of(self, doc->id);
+    struct place name = {0}, email = {0};
+    if (row->is_known) {
+        name = name_place(row);
+        email = email_place(row);
+        remove_place(&self->names, &name);
+        remove_place(&self->emails, &email);
+    }
+    self->known += !row->is_known;
+    account_fini(&row->is);
+    row->is = is;
+    row->is_known = true;
+    row->epoch = account_epoch(doc);
+    name = name_place(row);
+    email = email_place(row);
+    add_place(&self->names, &name);
+    add_place(&self->emails, &email);
+}
+
+/* ---- asking ---------------------------------------------------------------------------------- */
+
+static bool counts(const struct accounts *self, const struct accounts_row *row)
+{
+    return !row->is.is_deleted && first_of(&self->names, hash_of_name(row->is.name)) == row &&
+           first_of(&self->emails, hash_of_email(row->is.email)) == row;
+}
+
+const struct accounts_row *accounts_by_name(const struct accounts *self, const char *name)
+{
+    const struct accounts_row *row = first_of(&self->names, hash_of_name(name));
+    return row && counts(self, row) ? row : NULL;
+}
+
+const struct accounts_row *accounts_by_email(const struct accounts *self, const char *email)
+{
+    const struct accounts_row *row = first_of(&self->emails, hash_of_email(email));
+    return row && counts(self, row) ? row : NULL;
+}
+
+const struct accounts_row *accounts_by_id(const struct accounts *self, uint64_t id)
+{
+    const struct accounts_row *row = byid_find(self->rows, self->count, id);
+    return row && row->is_known && counts(self, row) ? row : NULL;
+}
+
+void accounts_each(const struct accounts *self, accounts_fn *fn, void *arg)
+{
+    for (size_t i = 0; i < self->count; i++)
+        if (self->rows[i]->is_known && counts(self, self->rows[i]))
+            fn(arg, self->rows[i]);
+}
+
+size_t accounts_count(const struct accounts *self) { return self->known; }
+
+/* Of an account that is not here yet the ticket itself is all that is known. */
+enum accounts_verdict accounts_judge(struct accounts *self, const struct keys *keys,
+                                     const char *text, uint64_t now_s,
+                                     const struct accounts_row **out)
+{
+    struct ticket ticket;
+    if (!ticket_read(&ticket, keys, text))
+        return ACCOUNTS_FORGED;
+    if (ticket.expires_s && ticket.expires_s <= now_s)
+        return ACCOUNTS_EXPIRED;
+    const struct accounts_row *row = row_of(self, ticket.account);
+    if (row->is_known && !counts(self, row))
+        return ACCOUNTS_GONE;
+    if (ticket.epoch < row->epoch)
+        return ACCOUNTS_REVOKED;
+    if (row->is.is_disabled)
+        return ACCOUNTS_DISABLED;
+    *out = row;
+    return ACCOUNTS_GOOD;
+}
+
+bool accounts_begin_call(struct accounts *self, uint64_t id)
+{
+    struct accounts_row *row = row_of(self, id);
+    if (row->calls >= row->is.calls)
+        return false;
+    row->calls++;
+    return true;
+}
+
+void accounts_end_call(struct accounts *self, uint64_t id)
+{
+    struct accounts_row *row = row_of(self, id);
+    assert(row->calls > 0);
+    row->calls--;
+}
