@@ -2,6 +2,7 @@
 
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
+#include "proto/base/str.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -41,8 +42,7 @@ static void set_zone(const char *zone)
 static struct tm clock_in(const char *zone, time_t moment)
 {
     struct tm tm = {0};
-    const char *own = getenv("TZ");
-    owned_mem char *before = own != NULL ? mem_strdup(own) : NULL;
+    owned_mem char *before = str_dup_or_null(getenv("TZ"));
     set_zone(is_named(zone) ? zone : before);
     (void)localtime_r(&moment, &tm);
     set_zone(before);

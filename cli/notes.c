@@ -2,7 +2,9 @@
 
 #include "cli/text.h"
 #include "cli/warnings.h"
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/base/str.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -32,9 +34,7 @@ struct group {
 
 static void add(struct list *self, const char *text, const char *who)
 {
-    self->items = mem_grow(self->items, &self->capacity, self->count + 1, sizeof(*self->items));
-    self->items[self->count] = (struct note){text, who, self->count};
-    self->count++;
+    array_append(self->items, self->count, self->capacity, (struct note){text, who, self->count});
 }
 
 static int compare_notes(const void *a, const void *b)
@@ -128,9 +128,9 @@ static void put_ignored(struct list *list, bool all, struct buf *out)
     buf_puts(out, count > 0 ? "\n" : "");
 }
 
-static bool is_no_tests(const char *note) { return strncmp(note, NO_TESTS, strlen(NO_TESTS)) == 0; }
+static bool is_no_tests(const char *note) { return str_starts_with(note, NO_TESTS); }
 
-static bool is_date(const char *note) { return strncmp(note, AS_OF, strlen(AS_OF)) == 0; }
+static bool is_date(const char *note) { return str_starts_with(note, AS_OF); }
 
 static const char *find_note(const struct result_project *project, bool (*matches)(const char *))
 {

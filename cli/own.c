@@ -2,11 +2,11 @@
 
 #include "cli/cli.h"
 #include "cli/follow.h"
+#include "proto/base/dir.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
 #include "proto/base/shell.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -29,14 +29,10 @@ static bool is_used(const char *folder)
 {
     if (folder == NULL)
         return false;
-    DIR *dir = opendir(folder);
+    owned_dir DIR *dir = opendir(folder);
     if (dir == NULL)
         return errno != ENOENT;
-    size_t entries = 0;
-    for (const struct dirent *entry; entries == 0 && (entry = readdir(dir)) != NULL;)
-        entries += strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0;
-    closedir(dir);
-    return entries > 0;
+    return dir_next_name(dir) != NULL;
 }
 
 /* While the user's own node is down, an export must not write the marks of another evaluation. */

@@ -5,6 +5,7 @@
 #include "cli/warnings.h"
 #include "proto/base/json.h"
 #include "proto/base/mem.h"
+#include "proto/base/str.h"
 
 #include <string.h>
 
@@ -225,11 +226,6 @@ static int read_project(struct result_project *out, const char *name, const json
     return 0;
 }
 
-static int compare_keys(const void *a, const void *b)
-{
-    return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 /* Returns an object's keys in byte order; the array is owned, the keys belong to the object. */
 static const char **sorted_keys(json_t *object)
 {
@@ -237,7 +233,7 @@ static const char **sorted_keys(json_t *object)
     size_t count = 0;
     for (void *it = json_object_iter(object); it != NULL; it = json_object_iter_next(object, it))
         keys[count++] = json_object_iter_key(it);
-    qsort(keys, count, sizeof(*keys), compare_keys);
+    qsort(keys, count, sizeof(*keys), str_compare_items);
     return keys;
 }
 

@@ -4,6 +4,7 @@
 #include "cli/solution_key.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
+#include "proto/base/path.h"
 
 #include <dirent.h>
 #include <string.h>
@@ -102,13 +103,11 @@ static char *locate(const char *path)
         return NULL;
     if (pack_is_folder(path))
         return realpath(path, NULL);
-    const char *slash = strrchr(path, '/');
     owned_mem char *parent = parent_of(path);
     owned_mem char *real = realpath(parent, NULL);
     if (real == NULL)
         return NULL;
-    return mem_printf("%s/%s", strcmp(real, "/") == 0 ? "" : real,
-                      slash != NULL ? slash + 1 : path);
+    return mem_printf("%s/%s", strcmp(real, "/") == 0 ? "" : real, path_base_name(path));
 }
 
 static int add_paths(struct solution *self, const struct opt_list *paths, const char *tests,

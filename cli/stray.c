@@ -1,10 +1,12 @@
 #include "cli/stray.h"
 
+#include "proto/base/dir.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
+#include "proto/base/path.h"
 #include "proto/base/shell.h"
+#include "proto/base/str.h"
 
-#include <dirent.h>
 #include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,20 +17,17 @@ static const char *find_tests(const char *path)
     const char *found = NULL;
     for (const char *at = path; *at != '\0'; at++)
         if ((at == path || at[-1] == '/') &&
-            (strncmp(at, "tests/", 6) == 0 || strncmp(at, "test/", 5) == 0))
+            (str_starts_with(at, "tests/") || str_starts_with(at, "test/")))
             found = at;
     return found;
 }
 
 static bool has_neighbours(const char *folder)
 {
-    DIR *dir = opendir(folder);
+    owned_dir DIR *dir = opendir(folder);
     size_t count = 0;
-    if (dir == NULL)
-        return false;
-    for (const struct dirent *entry; (entry = readdir(dir)) != NULL;)
-        count += fnmatch("*.py", entry->d_name, 0) == 0;
-    closedir(dir);
+    for (const char *name; (name = dir_next_name(dir)) != NULL;)
+        count += fnmatch("*.py", name, 0) == 0;
     return count > 1;
 }
 
@@ -49,7 +48,7 @@ int stray_check(const char *argument, struct err *err)
     const char *test = strstr(argument, "::");
     owned_mem char *path =
         mem_strndup(argument, test != NULL ? (size_t)(test - argument) : strlen(argument));
-    const char *slash = strrchr(path, '/'), *name = slash != NULL ? slash + 1 : path;
+    const char *name = path_base_name(path);
     if ((fnmatch("test_*.py", name, 0) != 0 && fnmatch("*_test.py", name, 0) != 0) ||
         !file_exists(path))
         return 0;

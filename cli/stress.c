@@ -4,6 +4,7 @@
 #include "cli/verb.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
+#include "proto/base/path.h"
 #include "proto/base/saved.h"
 
 #include <inttypes.h>
@@ -90,7 +91,7 @@ static int put_program(struct json_out *json, const char *name, const char *path
 {
     owned_buf bytes = BUF_INIT;
     owned_buf text = BUF_INIT;
-    const char *base = strrchr(path, '/') ? strrchr(path, '/') + 1 : path;
+    const char *base = path_base_name(path);
     const char *ending = strrchr(base, '.');
     if (!ending || !ending[1])
         return err_set(err, ERR_INVALID,

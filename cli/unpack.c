@@ -5,6 +5,7 @@
 #include "proto/base/file.h"
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
+#include "proto/base/path.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -39,8 +40,7 @@ static json_t *ask(const char *const *argv, struct err *err)
 /* A project at the top of a zip is called after it. */
 static char *name_of(const char *path)
 {
-    const char *slash = strrchr(path, '/');
-    const char *base = slash != NULL ? slash + 1 : path;
+    const char *base = path_base_name(path);
     size_t len = strlen(base);
     bool is_zip = len > 4 && strcasecmp(base + len - 4, ".zip") == 0;
     return mem_strndup(base, is_zip ? len - 4 : len);

@@ -6,6 +6,7 @@
 #include "cli/text.h"
 #include "proto/base/id.h"
 #include "proto/base/mem.h"
+#include "proto/base/str.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -107,7 +108,7 @@ static char *pick_from(struct http_client *http, const char *path, const char *t
     for (size_t i = 0; is_id && i < json_array_size(items); i++)
         json_object_del(json_array_get(items, i), "name");
     const char *id = list != NULL ? which_pick(items, text, err) : NULL;
-    return id != NULL ? mem_strdup(id) : NULL;
+    return str_dup_or_null(id);
 }
 
 /* Without `all`, a node lists only the evaluations of the staff and of the caller. */
@@ -166,7 +167,7 @@ char *which_assignment(struct http_client *http, const char *text, struct err *e
         err_set(err, ERR_NOT_FOUND,
                 "%.60s: no assignment has such an id or name (`testmesh assignment ls` lists them)",
                 text);
-    return id != NULL ? mem_strdup(id) : NULL;
+    return str_dup_or_null(id);
 }
 
 char *which_project(struct http_client *http, const char *id, const char *text, struct err *err)

@@ -2,6 +2,7 @@
 
 #include "node/score/summary.h"
 #include "proto/base/mem.h"
+#include "proto/base/u64.h"
 
 #include <stdlib.h>
 
@@ -17,7 +18,6 @@ struct shape {
     size_t width;           /* the most bars that ran at once for a tenth of the time */
 };
 
-static uint64_t larger(uint64_t a, uint64_t b) { return a > b ? a : b; }
 static uint64_t length_ms(const struct timeline_bar *bar) { return bar->to_ms - bar->from_ms; }
 
 static bool is_serial(const struct doc *doc, uint32_t p)
@@ -40,7 +40,7 @@ static void measure_bars(const struct timeline *timeline, struct shape *shape)
         if (bar->to_ms > shape->last->to_ms)
             shape->last = bar;
         if (!is_serial(timeline->doc, p)) {
-            shape->last_start_ms = larger(shape->last_start_ms, bar->from_ms);
+            shape->last_start_ms = u64_max(shape->last_start_ms, bar->from_ms);
             continue;
         }
         if (serial[p].sum_ms == 0 || bar->from_ms < serial[p].from_ms)
@@ -48,15 +48,9 @@ static void measure_bars(const struct timeline *timeline, struct shape *shape)
         serial[p].sum_ms += length_ms(bar);
     }
     for (size_t p = 0; p < project_count; p++) {
-        shape->last_start_ms = larger(shape->last_start_ms, serial[p].from_ms);
-        shape->serial_ms = larger(shape->serial_ms, serial[p].sum_ms);
+        shape->last_start_ms = u64_max(shape->last_start_ms, serial[p].from_ms);
+        shape->serial_ms = u64_max(shape->serial_ms, serial[p].sum_ms);
     }
-}
-
-static int compare_edges(const void *left, const void *right)
-{
-    uint64_t a = *(const uint64_t *)left, b = *(const uint64_t *)right;
-    return (a > b) - (a < b);
 }
 
 /* An edge is twice its time, plus 1 for an end, so that no bar ends before its start. */
@@ -69,7 +63,7 @@ static void measure_overlap(const struct timeline *timeline, struct shape *shape
         edges[2 * i] = 2 * timeline->bars[i].from_ms;
         edges[2 * i + 1] = 2 * timeline->bars[i].to_ms + 1;
     }
-    qsort(edges, 2 * count, sizeof *edges, compare_edges);
+    qsort(edges, 2 * count, sizeof *edges, u64_compare_items);
     uint64_t now_ms = 0;
     for (size_t i = 0; i < 2 * count; i++) {
         uint64_t step_ms = edges[i] / 2 - now_ms;
@@ -135,8 +129,7 @@ static struct bottleneck judge(const struct timeline *timeline, struct buf *text
         return name_module(timeline, shape.longest, text);
     if (3 * shape.serial_ms >= 2 * total_ms) {
         put_share(timeline, "A suite that runs in one process took",
-                  shape.serial_ms < total_ms ? shape.serial_ms : total_ms,
-                  "; more nodes would not shorten that.", text);
+                  u64_min(shape.serial_ms, total_ms), "; more nodes would not shorten that.", text);
     } else if (timeline->is_skewed || timeline->untimed > 0) {
         buf_printf(text, "The results do not show what limited the run, because %s.",
                    timeline->is_skewed ? "the nodes' clocks differ" : "some have no start time");

@@ -3,6 +3,7 @@
 #include "node/score/caveats.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/base/str.h"
 
 #include <string.h>
 
@@ -260,11 +261,6 @@ static void add_function(const struct weights *weights, const struct weights_fun
     } while (*line);
 }
 
-static int by_text(const void *a, const void *b)
-{
-    return strcmp(*(char *const *)a, *(char *const *)b);
-}
-
 static void name_tests(struct doubts *self, const char *kind, pick_fn *pick, const char *lead)
 {
     const struct weights *weights = self->weights;
@@ -275,7 +271,7 @@ static void name_tests(struct doubts *self, const char *kind, pick_fn *pick, con
             add_function(weights, &weights->functions[i], pick == is_excused, &names);
     if (names.count == 0)
         return;
-    qsort(names.items, names.count, sizeof *names.items, by_text);
+    qsort(names.items, names.count, sizeof *names.items, str_compare_items);
     for (size_t i = 0; i < names.count; i++) {
         if (i < NAMES_MAX)
             buf_printf(&text, "%s%s", i > 0 ? ", " : "", names.items[i]);

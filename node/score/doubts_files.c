@@ -2,6 +2,7 @@
  * tests never see the students' code in that file. */
 #include "node/score/doubts.h"
 
+#include "proto/base/array.h"
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
 
@@ -107,9 +108,9 @@ static struct clash *list_clashes(const struct doubts *self, size_t *count, size
         const struct doc_plan *plan = doc_plan(self->doc, p);
         *unplanned += !plan && summary->projects[p].phase != SUMMARY_FINISHED;
         for (size_t i = 0; plan && i < plan->replacing.count; i++) {
-            all = mem_grow(all, &capacity, *count + 1, sizeof *all);
             const char *version = i < plan->replaced.count ? plan->replaced.items[i] : "";
-            all[(*count)++] = (struct clash){plan->replacing.items[i], version, p};
+            array_append(all, *count, capacity,
+                         (struct clash){plan->replacing.items[i], version, p});
         }
     }
     if (all)

@@ -2,6 +2,7 @@
 
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/base/u64.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -43,10 +44,8 @@ static int compare_bars(const void *left, const void *right)
         return a->start_ms < b->start_ms ? -1 : 1;
     if (a->p != b->p)
         return a->p < b->p ? -1 : 1;
-    return (a->m > b->m) - (a->m < b->m);
+    return u64_compare(a->m, b->m);
 }
-
-static uint64_t smaller(uint64_t a, uint64_t b) { return a < b ? a : b; }
 
 /* Sets the times of one node's bars, so that they lie between 0 and `end_ms`. */
 static void place(struct timeline *self, struct timeline_bar *bars, size_t count, uint64_t end_ms)
@@ -56,11 +55,11 @@ static void place(struct timeline *self, struct timeline_bar *bars, size_t count
     uint64_t zero_ms = created_ms; /* the submission, by this node's clock */
     if (last->start_ms > created_ms && last->start_ms - created_ms > end_ms)
         zero_ms = last->start_ms + last->ms - end_ms;
-    zero_ms = smaller(zero_ms, bars[0].rec->start_ms);
+    zero_ms = u64_min(zero_ms, bars[0].rec->start_ms);
     self->is_skewed |= zero_ms > created_ms + SKEW_MS || zero_ms + SKEW_MS < created_ms;
     for (struct timeline_bar *bar = bars; bar < bars + count; bar++) {
-        bar->from_ms = smaller(bar->rec->start_ms - zero_ms, end_ms);
-        bar->to_ms = smaller(bar->from_ms + bar->rec->ms, end_ms);
+        bar->from_ms = u64_min(bar->rec->start_ms - zero_ms, end_ms);
+        bar->to_ms = u64_min(bar->from_ms + bar->rec->ms, end_ms);
         if (bar->to_ms > self->total_ms)
             self->total_ms = bar->to_ms;
     }
@@ -77,7 +76,7 @@ static void pack(struct timeline_bar *bars, size_t count)
                 bar->lane = lane;
         if (free_ms[bar->lane] > bar->from_ms + OVERLAP_MS)
             bar->lane = lanes++;
-        free_ms[bar->lane] = bar->to_ms - smaller(bar->to_ms - bar->from_ms, OVERLAP_OF_MS) / 4;
+        free_ms[bar->lane] = bar->to_ms - u64_min(bar->to_ms - bar->from_ms, OVERLAP_OF_MS) / 4;
     }
 }
 

@@ -2,6 +2,8 @@
 
 #include "node/doc/doc_runs.h"
 #include "proto/base/mem.h"
+#include "proto/base/str.h"
+#include "proto/base/u64.h"
 
 #include <assert.h>
 #include <string.h>
@@ -21,7 +23,7 @@ static uint64_t ran_of(const struct weights_row *row)
 static uint64_t size_of(const struct weights_row *row)
 {
     size_t letters = row->of->cases ? strlen(row->of->cases) : 0;
-    return letters > ran_of(row) ? letters : ran_of(row);
+    return u64_max(letters, ran_of(row));
 }
 
 /* ---- rows and functions ---------------------------------------------------------------------- */
@@ -33,7 +35,7 @@ static int by_function(const void *a, const void *b)
         return left->module < right->module ? -1 : 1;
     if (left->of->id != right->of->id)
         return left->of->id < right->of->id ? -1 : 1;
-    return (left->p > right->p) - (left->p < right->p);
+    return u64_compare(left->p, right->p);
 }
 
 /* Returns how many. */
@@ -83,12 +85,6 @@ static void collect(struct weights *self)
 
 /* ---- how many tests a function has ----------------------------------------------------------- */
 
-static int by_size(const void *a, const void *b)
-{
-    uint64_t left = *(const uint64_t *)a, right = *(const uint64_t *)b;
-    return (left > right) - (left < right);
-}
-
 /* Of the rows in which a test ran; the lower of two in the middle, so that some project has that
  * many. 0 if there is no such row. */
 static uint32_t median_size(const struct weights_row *rows, size_t row_count)
@@ -100,7 +96,7 @@ static uint32_t median_size(const struct weights_row *rows, size_t row_count)
             sizes[count++] = size_of(&rows[i]);
     if (count == 0)
         return 0;
-    qsort(sizes, count, sizeof *sizes, by_size);
+    qsort(sizes, count, sizeof *sizes, u64_compare_items);
     return sizes[(count - 1) / 2] < UINT32_MAX ? (uint32_t)sizes[(count - 1) / 2] : UINT32_MAX;
 }
 
@@ -109,7 +105,7 @@ static int by_weight(const void *a, const void *b)
     const struct doc_weight *left = a, *right = b;
     if (left->module != right->module)
         return left->module < right->module ? -1 : 1;
-    return (left->id > right->id) - (left->id < right->id);
+    return u64_compare(left->id, right->id);
 }
 
 static uint32_t kept_size(const struct doc_grading *grading,
@@ -348,7 +344,7 @@ static uint64_t left_of(const struct weights *self, const struct group *group)
                 &self->functions[group->modules[m]->first + i];
             if (is_fixed(function, group->points) &&
                 (group->points->is_extra || !function->is_extra))
-                left -= function->worth < left ? function->worth : left;
+                left -= u64_min(function->worth, left);
         }
     }
     return left;
@@ -431,7 +427,7 @@ static void apply_settings(struct weights *self, uint32_t index)
     struct group group = {{&self->modules[index]}, 1, module_points(grading, index, false)};
     if (!group.points)
         return;
-    bool is_twin = strncmp(path, DOC_TWIN, strlen(DOC_TWIN)) == 0;
+    bool is_twin = str_starts_with(path, DOC_TWIN);
     owned_mem char *other =
         is_twin ? mem_strdup(path + strlen(DOC_TWIN)) : mem_printf(DOC_TWIN "%s", path);
     if (doc_has_format(grading) && doc_is_given(grading, other) &&
@@ -551,7 +547,7 @@ struct weights_share weights_share(const struct weights *self,
         return share_without_excused(function, row->of);
     /* Its parameters depend on the project, so only the number of skips can be compared. */
     uint64_t excused = function->collected - function->tests;
-    excused = excused < share.skipped ? excused : share.skipped;
+    excused = u64_min(excused, share.skipped);
     return (struct weights_share){share.good, share.tests - excused, share.skipped - excused};
 }
 
@@ -595,8 +591,7 @@ int64_t weights_earned(const struct weights *self, const struct weights_function
 
 static int by_id(const void *key, const void *function)
 {
-    uint64_t left = *(const uint64_t *)key, right = ((const struct weights_function *)function)->id;
-    return (left > right) - (left < right);
+    return u64_compare(*(const uint64_t *)key, ((const struct weights_function *)function)->id);
 }
 
 const struct weights_function *weights_find(const struct weights *self, uint32_t module,
@@ -610,8 +605,7 @@ const struct weights_function *weights_find(const struct weights *self, uint32_t
 
 static int by_project(const void *key, const void *row)
 {
-    uint32_t left = *(const uint32_t *)key, right = ((const struct weights_row *)row)->p;
-    return (left > right) - (left < right);
+    return u64_compare(*(const uint32_t *)key, ((const struct weights_row *)row)->p);
 }
 
 const struct weights_row *weights_row_of(const struct weights_function *function, uint32_t p)

@@ -1,14 +1,10 @@
 #include "proto/base/json_slip.h"
 
 #include "proto/base/mem.h"
+#include "proto/base/str.h"
 
 #include <stdbool.h>
 #include <string.h>
-
-static bool begins(const char *text, const char *with)
-{
-    return strncmp(text, with, strlen(with)) == 0;
-}
 
 /* What the library says that it expected, and what it met: "" for any. */
 static const struct {
@@ -82,7 +78,7 @@ const char *json_slip(const char *text, size_t len, const json_error_t *where)
     if (at <= len && is_behind_comma(text, at))
         return "remove the comma before the closing bracket";
     for (size_t i = 0; i < countof(slips); i++)
-        if (begins(where->text, slips[i].expected) && begins(met, slips[i].met))
+        if (str_starts_with(where->text, slips[i].expected) && str_starts_with(met, slips[i].met))
             return slips[i].words;
     return "this is not JSON";
 }

@@ -3,6 +3,7 @@
 #include "proto/base/array.h"
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
+#include "proto/base/u64.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -182,7 +183,7 @@ static void index_add(struct index *self, struct key key, size_t person)
 static int by_key(const void *a, const void *b)
 {
     const struct entry *left = a, *right = b;
-    return (left->key.plain > right->key.plain) - (left->key.plain < right->key.plain);
+    return u64_compare(left->key.plain, right->key.plain);
 }
 
 static void index_sort(struct index *self)
@@ -194,15 +195,8 @@ static void index_sort(struct index *self)
 /* Returns the position of the first entry whose key is not smaller. */
 static size_t index_find(const struct index *self, uint64_t key)
 {
-    size_t low = 0, high = self->count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (self->entries[middle].key.plain < key)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    const struct entry wanted = {.key = plain_key(key)};
+    return array_lower_bound(&wanted, self->entries, self->count, sizeof wanted, by_key);
 }
 
 static bool index_has(const struct index *self, size_t at, uint64_t key)

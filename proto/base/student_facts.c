@@ -1,8 +1,7 @@
 #include "proto/base/student_facts.h"
 
 #include "proto/base/mem.h"
-
-static const char *copy(const char *text) { return text ? mem_strdup(text) : NULL; }
+#include "proto/base/str.h"
 
 static void release(const char *text_owned)
 {
@@ -15,10 +14,10 @@ static void release(const char *text_owned)
 
 struct student_facts student_facts_copy(const struct student_facts *from)
 {
-    return (struct student_facts){.platform = copy(from->platform),
-                                  .id = copy(from->id),
-                                  .name = copy(from->name),
-                                  .group = copy(from->group),
+    return (struct student_facts){.platform = str_dup_or_null(from->platform),
+                                  .id = str_dup_or_null(from->id),
+                                  .name = str_dup_or_null(from->name),
+                                  .group = str_dup_or_null(from->group),
                                   .is_late = from->is_late};
 }
 
