@@ -9,10 +9,10 @@ testmesh_room(cli_core
         grid.c
         grid_text.c
         labels.c
-        left.c
         link.c
         link_list.c
         merge.c
+        time_left.c
         notes.c recipes.c
         report.c
         result.c
@@ -33,8 +33,10 @@ testmesh_room(cli
         backup.c
         cancel.c
         check.c
+        child_nodes.c
         cli.c
         client.c
+        datetime.c
         dev.c
         diff.c
         doctor.c
@@ -50,25 +52,24 @@ testmesh_room(cli
         instructor.c
         local.c
         logs.c
+        lone_module.c
         ls.c
         matrix.c
         mesh.c
-        moment.c
-        nodes.c
         operator.c
-        own.c
         pack.c
         repositories.c
         repro.c
         rerun.c
+        resolve.c
         rm.c
         run.c
         secrets.c
         show.c
         solution.c
         sources.c
-        stray.c
         stress.c
+        temporary_node.c
         terminal.c
         tests.c
         texts.c
@@ -76,6 +77,5 @@ testmesh_room(cli
         unpack.c
         version.c
         watch.c
-        which.c
         worksheet.c
     USES cli_core PkgConfig::CURL PkgConfig::ZIP)

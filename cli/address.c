@@ -7,7 +7,7 @@
 #define DIGITS "0123456789"
 
 /* Cuts "/run/ID…" from a link. A path before it stays: a reverse proxy may have a prefix. */
-static void cut_page(char *url, struct buf *id)
+static void strip_page_path(char *url, struct buf *id)
 {
     static const char *const pages[] = {"/run/", "/evaluation/", "/assignment/", "/assignments/"};
     char *scheme = strstr(url, "://");
@@ -27,16 +27,16 @@ static void cut_page(char *url, struct buf *id)
     }
 }
 
-static int check(const char *word, struct err *err)
+static int reject_worker_count(const char *address, struct err *err)
 {
-    bool is_number = *word != '\0' && word[strspn(word, DIGITS)] == '\0';
-    if (!is_number && strcmp(word, "auto") != 0 && strcmp(word, "logical") != 0)
+    bool is_number = *address != '\0' && address[strspn(address, DIGITS)] == '\0';
+    if (!is_number && strcmp(address, "auto") != 0 && strcmp(address, "logical") != 0)
         return 0;
     return err_set(err, ERR_INVALID,
                    "%.20s is not the address of a node\n"
                    "  -n, --node and TESTMESH_NODE take a URL such as http://127.0.0.1:5001.\n"
                    "  Unlike pytest-xdist, testmesh needs no number: it uses all free slots.",
-                   word);
+                   address);
 }
 
 int address_read(const char *text, struct buf *nodes, struct buf *id, struct err *err)
@@ -45,9 +45,9 @@ int address_read(const char *text, struct buf *nodes, struct buf *id, struct err
         text += strspn(text, " ");
         size_t len = strcspn(text, ",");
         owned_mem char *url = mem_strndup(text, strcspn(text, ", "));
-        if (check(url, err) != 0)
+        if (reject_worker_count(url, err) != 0)
             return err->code;
-        cut_page(url, id);
+        strip_page_path(url, id);
         buf_puts(nodes, url);
         if (text[len] == '\0')
             return 0;

@@ -1,8 +1,8 @@
 /* adjust: sets a project's mark by hand. */
 #include "cli/edit.h"
+#include "cli/resolve.h"
 #include "cli/text.h"
 #include "cli/verb.h"
-#include "cli/which.h"
 #include "proto/base/mem.h"
 
 #include <stdlib.h>
@@ -64,8 +64,8 @@ static int put_body(const char *mark, const char *comment, struct buf *out, stru
     return 0;
 }
 
-static int read_wish(const struct adjust_options *self, const char *mark, struct buf *body,
-                     struct err *err)
+static int build_request_body(const struct adjust_options *self, const char *mark, struct buf *body,
+                              struct err *err)
 {
     if (self->undo && (mark != NULL || self->comment != NULL))
         return err_set(err, ERR_INVALID, "--undo takes neither a mark nor a comment");
@@ -109,15 +109,15 @@ static int run(const void *options, const struct opt_list *operands, const struc
     struct err err = ERR_INIT;
     owned_buf body = BUF_INIT;
     owned_buf path = BUF_INIT;
-    if (read_wish(self, opt_list_at(operands, 2), &body, &err) != 0)
+    if (build_request_body(self, opt_list_at(operands, 2), &body, &err) != 0)
         return verb_fail(&err);
     owned_http *http = verb_connect(&self->shared, &err);
     owned_mem char *id = self->is_dry_run && http != NULL
-                             ? which_assignment(http, operands->items[0], &err)
-                             : which_evaluation(http, &self->shared, operands->items[0], &err);
+                             ? resolve_assignment(http, operands->items[0], &err)
+                             : resolve_evaluation(http, &self->shared, operands->items[0], &err);
     if (id == NULL && self->is_dry_run && err.code == ERR_NOT_FOUND)
         err_wrap(&err, "--dry-run needs an assignment");
-    owned_mem char *project = which_project(http, id, operands->items[1], &err);
+    owned_mem char *project = resolve_project(http, id, operands->items[1], &err);
     if (project == NULL)
         return verb_fail(&err);
     if (!self->is_dry_run)
@@ -143,5 +143,5 @@ const struct cli_verb adjust_verb = {.name = "adjust",
                                      .target_size = sizeof(struct adjust_options),
                                      .operands_min = 2,
                                      .operands_max = 3,
-                                     .without_node = OWN_READS,
+                                     .without_node = TEMPORARY_NODE_READS,
                                      .run = run};

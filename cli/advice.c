@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#define WORDS_MAX 300 /* bytes of a detail or a hint; an error has room for both */
+#define TEXT_BYTES_MAX 300 /* bytes of a detail or a hint; an error has room for both */
 
 #define GIT_TOKEN "--git-token-file or GITHUB_TOKEN"
 
@@ -13,7 +13,7 @@
 static const struct {
     const char *code;
     const char *hint;
-} advices[] = {
+} cli_hints[] = {
     {"evaluation-not-found", "`testmesh ls` lists the evaluations"},
     {"project-not-found", "`testmesh show` lists the projects"},
     {"module-not-found", "`testmesh show --modules` lists the modules"},
@@ -38,13 +38,13 @@ static const struct {
 /* Any other hint is passed on, unless only a user of the API can follow it. */
 static const char *filter_hint(const char *hint)
 {
-    static const char *const marks[] = {"GET /",  "POST /",   "PUT /",    "curl ",
-                                        "Send {", "header",   "Content-", "Idempotency",
-                                        "field",  "Percent-", "HTTP"};
+    static const char *const api_terms[] = {"GET /",  "POST /",   "PUT /",    "curl ",
+                                            "Send {", "header",   "Content-", "Idempotency",
+                                            "field",  "Percent-", "HTTP"};
     if (hint != NULL && strstr(hint, "Retry-After") != NULL)
         return "try again later";
-    for (size_t i = 0; hint != NULL && i < countof(marks); i++)
-        if (strstr(hint, marks[i]) != NULL)
+    for (size_t i = 0; hint != NULL && i < countof(api_terms); i++)
+        if (strstr(hint, api_terms[i]) != NULL)
             return NULL;
     return hint;
 }
@@ -53,19 +53,19 @@ static const char *filter_hint(const char *hint)
 static void put_detail(const char *code, const char *detail, struct buf *out)
 {
     static const char field[] = "auth_token";
-    owned_buf words = BUF_INIT;
-    size_t name = strspn(detail, "abcdefghijklmnopqrstuvwxyz_");
-    if (strcmp(code, "bad-query") == 0 && name > 0 && detail[name] == ':')
-        for (buf_puts(&words, "--"); *detail != ':'; detail++)
-            buf_putc(&words, *detail == '_' ? '-' : *detail);
+    owned_buf text = BUF_INIT;
+    size_t name_len = strspn(detail, "abcdefghijklmnopqrstuvwxyz_");
+    if (strcmp(code, "bad-query") == 0 && name_len > 0 && detail[name_len] == ':')
+        for (buf_puts(&text, "--"); *detail != ':'; detail++)
+            buf_putc(&text, *detail == '_' ? '-' : *detail);
     for (const char *at; (at = strstr(detail, field)) != NULL; detail = at + strlen(field))
-        buf_printf(&words, "%.*s" GIT_TOKEN, (int)(at - detail), detail);
-    buf_puts(&words, detail);
-    text_safe(buf_str(&words), WORDS_MAX, out);
+        buf_printf(&text, "%.*s" GIT_TOKEN, (int)(at - detail), detail);
+    buf_puts(&text, detail);
+    text_safe(buf_str(&text), TEXT_BYTES_MAX, out);
 }
 
 /* A reverse proxy may refuse a token too, so the status counts, not the code. */
-static bool put_token(const struct advice_refusal *refusal, const char *code, struct buf *out)
+static bool put_token_error(const struct advice_refusal *refusal, const char *code, struct buf *out)
 {
     bool is_forbidden = refusal->status == 403 && strcmp(code, "forbidden") == 0;
     if (refusal->token == ADVICE_OPERATOR_TOKEN && (refusal->status == 401 || is_forbidden))
@@ -94,11 +94,11 @@ void advice_put(const struct advice_refusal *refusal, struct buf *out)
     const char *code = json_in_str(problem, "code", "");
     const char *detail = json_in_str(problem, "detail", json_in_str(problem, "error", NULL));
     const char *hint = filter_hint(json_in_str(problem, "hint", NULL));
-    if (put_token(refusal, code, out))
+    if (put_token_error(refusal, code, out))
         return;
-    for (size_t i = 0; i < countof(advices); i++)
-        if (strcmp(advices[i].code, code) == 0)
-            hint = advices[i].hint;
+    for (size_t i = 0; i < countof(cli_hints); i++)
+        if (strcmp(cli_hints[i].code, code) == 0)
+            hint = cli_hints[i].hint;
     if (strcmp(code, "forbidden") == 0 && refusal->token == ADVICE_USER_TOKEN)
         hint = "the token is that of TESTMESH_TOKEN";
     if (strcmp(code, "not-found") == 0 && detail != NULL && detail[0] == '/') /* no such route */
@@ -112,6 +112,6 @@ void advice_put(const struct advice_refusal *refusal, struct buf *out)
     }
     if (hint != NULL) {
         buf_puts(out, "\n  hint: ");
-        text_safe(hint, WORDS_MAX, out);
+        text_safe(hint, TEXT_BYTES_MAX, out);
     }
 }

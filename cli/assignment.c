@@ -2,15 +2,15 @@
 #include "cli/assignment_text.h"
 #include "cli/check.h"
 #include "cli/client.h"
+#include "cli/datetime.h"
 #include "cli/edit.h"
 #include "cli/follow.h"
 #include "cli/help.h"
 #include "cli/instructor.h"
-#include "cli/moment.h"
+#include "cli/resolve.h"
 #include "cli/run.h"
 #include "cli/student.h"
 #include "cli/text.h"
-#include "cli/which.h"
 #include "cli/worksheet.h"
 #include "proto/base/clock.h"
 #include "proto/base/file.h"
@@ -151,27 +151,27 @@ static const struct opt_table table = {
 };
 
 /* One run of a command. */
-struct call {
+struct invocation {
     const struct assignment_options *options;
     struct http_client *http;
     char *const *operands; /* behind the command and the assignment */
     json_t *assignment;    /* owned: as the node has last sent it; NULL for `ls` and before `new` */
-    int code;              /* the exit code, if there is no error */
+    int exit_code;         /* the exit code, if there is no error */
 };
 
 /* ---- requests -------------------------------------------------------------------------------- */
 
 /* Returns owned. */
-static char *path_of(const struct call *self, const char *rest)
+static char *assignment_path(const struct invocation *self, const char *rest)
 {
     const char *id = json_in_str(self->assignment, "id", NULL);
     return id != NULL ? mem_printf("/assignments/%s%s", id, rest) : mem_strdup("/assignments");
 }
 
 /* Sends a request whose path begins below the assignment, and whose response is the assignment. */
-static int update(struct call *self, struct http_request request, struct err *err)
+static int request_assignment(struct invocation *self, struct http_request request, struct err *err)
 {
-    owned_mem char *path = path_of(self, request.path);
+    owned_mem char *path = assignment_path(self, request.path);
     request.path = path;
     json_t *assignment = client_ask_json(self->http, &request, err);
     if (assignment == NULL)
@@ -181,7 +181,7 @@ static int update(struct call *self, struct http_request request, struct err *er
     return 0;
 }
 
-static int preview(const struct call *self, struct http_request request, struct err *err)
+static int preview_edit(const struct invocation *self, struct http_request request, struct err *err)
 {
     return edit_preview(self->http, json_in_str(self->assignment, "id", ""), request, err);
 }
@@ -194,13 +194,13 @@ static void print_changes(const json_t *response)
                     stderr);
 }
 
-static int update_and_print(struct call *self, struct http_request request, struct err *err)
+static int send_edit(struct invocation *self, struct http_request request, struct err *err)
 {
     owned_buf out = BUF_INIT;
     void (*print)(const json_t *) = self->assignment != NULL ? print_changes : edit_print_notes;
     if (self->options->is_dry_run)
-        return preview(self, request, err);
-    if (update(self, request, err) != 0)
+        return preview_edit(self, request, err);
+    if (request_assignment(self, request, err) != 0)
         return err->code;
     assignment_put_head(self->assignment, &out);
     verb_say(&out);
@@ -208,25 +208,25 @@ static int update_and_print(struct call *self, struct http_request request, stru
     return 0;
 }
 
-static int post(struct call *self, const char *path, const struct http_part *parts, struct err *err)
+static int post_form(struct invocation *self, const char *path, const struct http_part *parts,
+                     struct err *err)
 {
-    return update_and_print(
+    return send_edit(
         self,
         (struct http_request){
             .method = "POST", .path = path, .parts = parts, .timeout_ms = CLIENT_UPLOAD_STALL_MS},
         err);
 }
 
-static int put(struct call *self, const json_t *settings, struct err *err)
+static int put_settings(struct invocation *self, const json_t *settings, struct err *err)
 {
     owned_mem char *body = json_dumps(settings, 0);
-    return update_and_print(self, (struct http_request){.method = "PUT", .path = "", .json = body},
-                            err);
+    return send_edit(self, (struct http_request){.method = "PUT", .path = "", .json = body}, err);
 }
 
 /* ---- settings -------------------------------------------------------------------------------- */
 
-static const char *zone_of(const struct call *self)
+static const char *effective_zone(const struct invocation *self)
 {
     return self->options->time_zone != NULL ? self->options->time_zone
                                             : json_in_str(self->assignment, "time_zone", NULL);
@@ -240,20 +240,22 @@ static int set_text(json_t *object, const char *key, const char *text, struct er
     return err_set(err, ERR_INVALID, "the %s is not UTF-8", key);
 }
 
-static int set_time(const struct call *self, json_t *object, const char *key, const char *text,
-                    struct err *err)
+static int set_time(const struct invocation *self, json_t *object, const char *key,
+                    const char *text, struct err *err)
 {
-    owned_buf moment = BUF_INIT;
+    owned_buf timestamp = BUF_INIT;
     if (text == NULL)
         return 0;
-    if (strcmp(text, "none") != 0 && moment_read(text, zone_of(self), &moment, err) != 0)
+    if (strcmp(text, "none") != 0 &&
+        datetime_read(text, effective_zone(self), &timestamp, err) != 0)
         return err->code;
-    json_object_set_new(object, key, moment.len > 0 ? json_string(buf_str(&moment)) : json_null());
+    json_object_set_new(object, key,
+                        timestamp.len > 0 ? json_string(buf_str(&timestamp)) : json_null());
     return 0;
 }
 
 /* A node without "attempt_rules" would blame the request. */
-static int check_node(const struct call *self, const char *feature, struct err *err)
+static int require_node_feature(const struct invocation *self, const char *feature, struct err *err)
 {
     if (self->assignment == NULL || json_object_get(self->assignment, "attempt_rules") != NULL)
         return 0;
@@ -262,11 +264,12 @@ static int check_node(const struct call *self, const char *feature, struct err *
 }
 
 /* The node's clock says when "now" is. */
-static int set_closes(const struct call *self, json_t *settings, const char *text, struct err *err)
+static int set_closes(const struct invocation *self, json_t *settings, const char *text,
+                      struct err *err)
 {
     if (text == NULL)
         return 0;
-    if (check_node(self, "closing hand-ins", err) != 0)
+    if (require_node_feature(self, "closing hand-ins", err) != 0)
         return err->code;
     return strcmp(text, "now") == 0 ? set_text(settings, "closes", text, err)
                                     : set_time(self, settings, "closes", text, err);
@@ -281,17 +284,18 @@ static int set_number(json_t *object, const char *key, const char *text, struct 
                                   : set_text(object, key, text, err);
 }
 
-static int set_rules(const struct call *self, json_t *settings, struct err *err)
+static int set_rules(const struct invocation *self, json_t *settings, struct err *err)
 {
     static const char *const counts[] = {[COUNTS_LAST] = "last", [COUNTS_BEST] = "best"};
     const struct assignment_options *options = self->options;
     if (options->max_bytes > 0)
         json_object_set_new(settings, "max_bytes", json_integer((json_int_t)options->max_bytes));
-    if (moment_check_zone(options->time_zone, err) != 0 ||
+    if (datetime_check_zone(options->time_zone, err) != 0 ||
         set_text(settings, "time_zone", options->time_zone, err) != 0 ||
         set_time(self, settings, "deadline", options->deadline, err) != 0 ||
         set_closes(self, settings, options->closes, err) != 0 ||
-        (options->attempt_rules != NULL && check_node(self, "--attempt-rules", err) != 0) ||
+        (options->attempt_rules != NULL &&
+         require_node_feature(self, "--attempt-rules", err) != 0) ||
         set_number(settings, "attempt_rules", options->attempt_rules, err) != 0 ||
         set_number(settings, "late", options->late, err) != 0 ||
         set_number(settings, "attempts", options->attempts, err) != 0)
@@ -307,8 +311,8 @@ static int check_readable(const char *path, struct err *err)
 }
 
 /* Sends tests with `settings` and the roster of the options, and reports on the control runs. */
-static int send_tests(struct call *self, const char *path, const char *tests, json_t *settings,
-                      struct err *err)
+static int send_tests(struct invocation *self, const char *path, const char *tests,
+                      json_t *settings, struct err *err)
 {
     const struct assignment_options *options = self->options;
     struct client_upload upload = {.is_check = true};
@@ -317,7 +321,7 @@ static int send_tests(struct call *self, const char *path, const char *tests, js
     if (instructor_pack(&instructor, tests, &options->solution, &(struct opt_list){0}, &upload,
                         err) != 0)
         return err->code;
-    instructor_tell(&instructor);
+    instructor_announce_solution(&instructor);
     if (options->scale > 0)
         json_object_set_new(settings, "scale", json_integer(options->scale));
     check_put_options(options->test_timeout_ms, 0, options->python, options->trusts_tests,
@@ -331,7 +335,7 @@ static int send_tests(struct call *self, const char *path, const char *tests, js
         parts[count++] = (struct http_part){"solution", upload.solution, .file_name = "model.zip"};
     if (options->roster != NULL)
         parts[count] = (struct http_part){"roster", options->roster, .file_name = "roster.csv"};
-    if (post(self, path, parts, err) != 0)
+    if (post_form(self, path, parts, err) != 0)
         return err->code;
     if (options->is_dry_run)
         return 0;
@@ -339,21 +343,21 @@ static int send_tests(struct call *self, const char *path, const char *tests, js
     /* The notes on replaced tests include the remarks of their check. */
     bool has_shown_remarks =
         *path != '\0' && json_array_size(json_object_get(self->assignment, "notes")) > 0;
-    self->code = check_follow(
+    self->exit_code = check_follow(
         self->http, json_in_str(json_object_get(self->assignment, "tests"), "evaluation", ""),
         &options->shared, has_shown_remarks);
     return 0;
 }
 
 /* Sets the exit code if the time limit or a signal ends the wait. */
-static int await_marks(struct call *self, struct err *err)
+static int await_marks(struct invocation *self, struct err *err)
 {
     uint64_t limit_ms = self->options->shared.timeout_ms, start_ms = clock_mono_ms();
-    while (update(self, (struct http_request){.path = ""}, err) == 0) {
+    while (request_assignment(self, (struct http_request){.path = ""}, err) == 0) {
         if (json_in_int(self->assignment, "pending", 0) == 0)
             return 0;
         if (follow_interrupted() || (limit_ms > 0 && clock_mono_ms() > start_ms + limit_ms)) {
-            self->code = follow_interrupted() ? CLI_INTERRUPTED : CLI_TIME;
+            self->exit_code = follow_interrupted() ? CLI_INTERRUPTED : CLI_TIME;
             (void)fputs("testmesh: the mesh goes on marking; `testmesh assignment show` has the "
                         "marks\n",
                         stderr);
@@ -364,14 +368,14 @@ static int await_marks(struct call *self, struct err *err)
     return err->code;
 }
 
-static bool has_stopped_waiting(const struct call *self)
+static bool has_stopped_waiting(const struct invocation *self)
 {
-    return self->code == CLI_INTERRUPTED || self->code == CLI_TIME;
+    return self->exit_code == CLI_INTERRUPTED || self->exit_code == CLI_TIME;
 }
 
 /* ---- commands -------------------------------------------------------------------------------- */
 
-static int create(struct call *self, struct err *err)
+static int create_assignment(struct invocation *self, struct err *err)
 {
     const struct assignment_options *options = self->options;
     owned_json *settings = json_object();
@@ -387,19 +391,19 @@ static int create(struct call *self, struct err *err)
     owned_buf id = BUF_INIT;
     text_safe(json_in_str(self->assignment, "id", ""), NAME_SHOWN, &id);
     printf(
-        self->code == CLI_PASSED
+        self->exit_code == CLI_PASSED
             ? "\nThe students' links: testmesh assignment links %s -o links.csv\n"
             : "\nThe assignment exists. To replace its tests: testmesh assignment tests %s PATH\n",
         buf_str(&id));
     return 0;
 }
 
-static bool has_solution(const struct call *self)
+static bool has_solution(const struct invocation *self)
 {
     return json_in_bool(json_object_get(self->assignment, "tests"), "solution", false);
 }
 
-static int change_tests(struct call *self, struct err *err)
+static int change_tests(struct invocation *self, struct err *err)
 {
     owned_json *settings = json_object();
     owned_buf out = BUF_INIT;
@@ -423,7 +427,7 @@ static int change_tests(struct call *self, struct err *err)
     return 0;
 }
 
-static int list(struct call *self, struct err *err)
+static int list_assignments(struct invocation *self, struct err *err)
 {
     owned_json *all = client_get_json(self->http, "/assignments", err);
     owned_buf out = BUF_INIT;
@@ -438,7 +442,7 @@ static int list(struct call *self, struct err *err)
     return 0;
 }
 
-static int show(struct call *self, struct err *err)
+static int show_assignment(struct invocation *self, struct err *err)
 {
     owned_buf out = BUF_INIT;
     (void)err;
@@ -452,7 +456,7 @@ static int show(struct call *self, struct err *err)
     return 0;
 }
 
-static int set(struct call *self, struct err *err)
+static int change_settings(struct invocation *self, struct err *err)
 {
     owned_json *settings = json_object();
     if (set_text(settings, "name", self->options->name, err) != 0 ||
@@ -460,42 +464,49 @@ static int set(struct call *self, struct err *err)
         return err->code;
     if (json_object_size(settings) == 0)
         return err_set(err, ERR_INVALID, "set needs an option such as --deadline");
-    return put(self, settings, err);
+    return put_settings(self, settings, err);
 }
 
-static int set_published(struct call *self, bool is_published, struct err *err)
+static int set_published(struct invocation *self, bool is_published, struct err *err)
 {
     owned_json *settings = json_pack("{s:b}", "published", is_published);
-    owned_buf offer = BUF_INIT;
+    owned_buf hint = BUF_INIT;
     if (set_closes(self, settings, self->options->closes_now ? "now" : NULL, err) != 0 ||
-        put(self, settings, err) != 0)
+        put_settings(self, settings, err) != 0)
         return err->code;
     if (!is_published || self->options->is_dry_run ||
         !json_in_bool(self->assignment, "is_open", false))
         return 0;
-    buf_puts(&offer, "To close hand-ins: testmesh assignment set ");
-    text_safe(json_in_str(self->assignment, "id", ""), NAME_SHOWN, &offer);
-    buf_puts(&offer, " --closes now\n");
-    verb_print(&offer);
+    buf_puts(&hint, "To close hand-ins: testmesh assignment set ");
+    text_safe(json_in_str(self->assignment, "id", ""), NAME_SHOWN, &hint);
+    buf_puts(&hint, " --closes now\n");
+    verb_print(&hint);
     return 0;
 }
 
-static int publish(struct call *self, struct err *err) { return set_published(self, true, err); }
-static int unpublish(struct call *self, struct err *err) { return set_published(self, false, err); }
-
-static int retry(struct call *self, struct err *err)
+static int publish_marks(struct invocation *self, struct err *err)
 {
-    return update_and_print(self, (struct http_request){.method = "POST", .path = "/retry"}, err);
+    return set_published(self, true, err);
+}
+static int unpublish_marks(struct invocation *self, struct err *err)
+{
+    return set_published(self, false, err);
 }
 
-static int add_roster(struct call *self, struct err *err)
+static int retry_attempts(struct invocation *self, struct err *err)
+{
+    return send_edit(self, (struct http_request){.method = "POST", .path = "/retry"}, err);
+}
+
+static int add_roster(struct invocation *self, struct err *err)
 {
     const struct http_part parts[] = {{"roster", self->operands[0], .file_name = "roster.csv"},
                                       {0}};
-    return check_readable(self->operands[0], err) ? err->code : post(self, "/roster", parts, err);
+    return check_readable(self->operands[0], err) ? err->code
+                                                  : post_form(self, "/roster", parts, err);
 }
 
-static int add_download(struct call *self, struct err *err)
+static int add_download(struct invocation *self, struct err *err)
 {
     struct client_upload upload = {0};
     owned_pack pack = {0};
@@ -503,10 +514,10 @@ static int add_download(struct call *self, struct err *err)
     if (run_pack(&(struct opt_list){&path, 1}, &pack, &upload, err) != 0)
         return err->code;
     const struct http_part parts[] = {{"file", upload.zip, .file_name = upload.zip_name}, {0}};
-    return post(self, "/download", parts, err);
+    return post_form(self, "/download", parts, err);
 }
 
-static const char *base_of(const struct call *self)
+static const char *link_base_url(const struct invocation *self)
 {
     if (self->options->base == NULL && http_is_loopback(self->http))
         (void)fputs("note: links to this address work only on this machine; --base URL names the "
@@ -516,13 +527,13 @@ static const char *base_of(const struct call *self)
 }
 
 /* The file is as good as the students' passwords. */
-static int links(struct call *self, struct err *err)
+static int write_links(struct invocation *self, struct err *err)
 {
-    owned_mem char *route = path_of(self, "/links.csv");
+    owned_mem char *route = assignment_path(self, "/links.csv");
     owned_buf path = BUF_INIT;
     owned_answer answer = {0};
     buf_puts(&path, route);
-    worksheet_add_query(&path, "base", base_of(self));
+    worksheet_add_query(&path, "base", link_base_url(self));
     if (http_expect(self->http, &(struct http_request){.path = buf_str(&path)}, &answer, err) != 0)
         return err->code;
     const char *file = self->options->output;
@@ -532,9 +543,9 @@ static int links(struct call *self, struct err *err)
 }
 
 /* Appends what an edit has done to `student`, which is the node's response. */
-typedef void outcome_fn(const struct call *self, const json_t *student, struct buf *line);
+typedef void outcome_fn(const struct invocation *self, const json_t *student, struct buf *line);
 
-static int change_student(struct call *self, const json_t *change, outcome_fn *put_outcome,
+static int change_student(struct invocation *self, const json_t *change, outcome_fn *put_outcome,
                           struct err *err)
 {
     const json_t *student = assignment_find_student(self->assignment, self->operands[0], err);
@@ -547,8 +558,8 @@ static int change_student(struct call *self, const json_t *change, outcome_fn *p
     http_escape(json_in_str(student, "id", ""), "", &rest);
     struct http_request request = {.method = "PUT", .path = buf_str(&rest), .json = body};
     if (self->options->is_dry_run)
-        return preview(self, request, err);
-    owned_mem char *path = path_of(self, request.path);
+        return preview_edit(self, request, err);
+    owned_mem char *path = assignment_path(self, request.path);
     request.path = path;
     owned_json *response = client_ask_json(self->http, &request, err);
     if (response == NULL)
@@ -564,15 +575,15 @@ static int change_student(struct call *self, const json_t *change, outcome_fn *p
     return 0;
 }
 
-static void put_extension(const struct call *self, const json_t *student, struct buf *line)
+static void put_extension(const struct invocation *self, const json_t *student, struct buf *line)
 {
     const char *deadline = json_in_str(student, "deadline", NULL);
     buf_puts(line, deadline != NULL ? ": extended to " : ": no extension");
     if (deadline != NULL)
-        moment_put(deadline, zone_of(self), line);
+        datetime_put(deadline, effective_zone(self), line);
 }
 
-static int extend(struct call *self, struct err *err)
+static int extend_deadline(struct invocation *self, struct err *err)
 {
     owned_json *change = json_object();
     if (set_time(self, change, "deadline", self->operands[1], err) != 0)
@@ -580,7 +591,7 @@ static int extend(struct call *self, struct err *err)
     return change_student(self, change, put_extension, err);
 }
 
-static int list_attempts(struct call *self, struct err *err)
+static int list_attempts(struct invocation *self, struct err *err)
 {
     const json_t *student = assignment_find_student(self->assignment, self->operands[0], err);
     owned_buf query = BUF_INIT;
@@ -589,7 +600,7 @@ static int list_attempts(struct call *self, struct err *err)
         return err->code;
     buf_puts(&query, "?student=");
     http_escape(json_in_str(student, "id", ""), "", &query);
-    if (update(self, (struct http_request){.path = buf_str(&query)}, err) != 0)
+    if (request_assignment(self, (struct http_request){.path = buf_str(&query)}, err) != 0)
         return err->code;
     assignment_put_attempts(self->assignment, verb_width(), &out);
     if (self->options->shared.json)
@@ -599,55 +610,55 @@ static int list_attempts(struct call *self, struct err *err)
     return 0;
 }
 
-static int change_attempt(struct call *self, const char *action, outcome_fn *put_outcome,
+static int change_attempt(struct invocation *self, const char *action, outcome_fn *put_outcome,
                           struct err *err)
 {
     owned_json *change = json_object();
-    if (check_node(self, action, err) != 0 ||
+    if (require_node_feature(self, action, err) != 0 ||
         set_number(change, action, self->operands[1], err) != 0)
         return err->code;
     return change_student(self, change, put_outcome, err);
 }
 
-static void put_discarded(const struct call *self, const json_t *student, struct buf *line)
+static void put_discarded(const struct invocation *self, const json_t *student, struct buf *line)
 {
     (void)student;
     buf_printf(line, ": attempt %s is discarded", self->operands[1]);
 }
 
-static void put_restored(const struct call *self, const json_t *student, struct buf *line)
+static void put_restored(const struct invocation *self, const json_t *student, struct buf *line)
 {
     (void)student;
     buf_printf(line, ": attempt %s is restored", self->operands[1]);
 }
 
-static int discard(struct call *self, struct err *err)
+static int discard_attempt(struct invocation *self, struct err *err)
 {
     return change_attempt(self, "discard", put_discarded, err);
 }
 
-static int restore(struct call *self, struct err *err)
+static int restore_attempt(struct invocation *self, struct err *err)
 {
     return change_attempt(self, "restore", put_restored, err);
 }
 
-static void put_new_link(const struct call *self, const json_t *student, struct buf *line)
+static void put_new_link(const struct invocation *self, const json_t *student, struct buf *line)
 {
-    const char *base = base_of(self);
+    const char *base = link_base_url(self);
     int len = (int)strlen(base);
     buf_printf(line, ": the old link is void. The new one:\n%.*s/hand-in#",
                len - (len > 0 && base[len - 1] == '/'), base);
     text_safe(json_in_str(student, "link", ""), NAME_SHOWN, line);
 }
 
-static int revoke_link(struct call *self, struct err *err)
+static int revoke_link(struct invocation *self, struct err *err)
 {
     owned_json *change = json_pack("{s:b}", "revoke", true);
     return change_student(self, change, put_new_link, err);
 }
 
 /* Names are not taken, as with `testmesh rm`. */
-static int delete_all(struct call *self, struct err *err)
+static int delete_assignment(struct invocation *self, struct err *err)
 {
     const char *id = self->operands[0];
     uint64_t number;
@@ -674,25 +685,25 @@ static const struct command {
     const char *usage; /* "A" at its start: the first operand names an assignment */
     size_t operands;
     const char *flags; /* that it takes besides --node, each between spaces */
-    int (*run)(struct call *self, struct err *err);
+    int (*run)(struct invocation *self, struct err *err);
 } commands[] = {
-    {"new", "NAME", 1, " tests roster groups" TESTS_FLAGS RULES_FLAGS, create},
-    {"ls", "", 0, " json ", list},
-    {"show", "ASSIGNMENT", 1, " json ", show},
-    {"links", "ASSIGNMENT", 1, " base output ", links},
-    {"set", "ASSIGNMENT", 1, " dry-run name attempt-rules" RULES_FLAGS, set},
-    {"extend", "ASSIGNMENT STUDENT TIME|none", 3, " dry-run time-zone ", extend},
+    {"new", "NAME", 1, " tests roster groups" TESTS_FLAGS RULES_FLAGS, create_assignment},
+    {"ls", "", 0, " json ", list_assignments},
+    {"show", "ASSIGNMENT", 1, " json ", show_assignment},
+    {"links", "ASSIGNMENT", 1, " base output ", write_links},
+    {"set", "ASSIGNMENT", 1, " dry-run name attempt-rules" RULES_FLAGS, change_settings},
+    {"extend", "ASSIGNMENT STUDENT TIME|none", 3, " dry-run time-zone ", extend_deadline},
     {"attempts", "ASSIGNMENT STUDENT", 2, " json ", list_attempts},
-    {"discard", "ASSIGNMENT STUDENT NUMBER", 3, " dry-run ", discard},
-    {"restore", "ASSIGNMENT STUDENT NUMBER", 3, " dry-run ", restore},
+    {"discard", "ASSIGNMENT STUDENT NUMBER", 3, " dry-run ", discard_attempt},
+    {"restore", "ASSIGNMENT STUDENT NUMBER", 3, " dry-run ", restore_attempt},
     {"revoke", "ASSIGNMENT STUDENT", 2, " base ", revoke_link},
     {"roster", "ASSIGNMENT FILE", 2, " dry-run ", add_roster},
     {"add", "ASSIGNMENT DOWNLOAD", 2, " dry-run ", add_download},
     {"tests", "ASSIGNMENT PATH", 2, " dry-run" TESTS_FLAGS, change_tests},
-    {"retry", "ASSIGNMENT", 1, " dry-run ", retry},
-    {"publish", "ASSIGNMENT", 1, " dry-run close ", publish},
-    {"unpublish", "ASSIGNMENT", 1, " dry-run ", unpublish},
-    {"rm", "ID", 1, "", delete_all},
+    {"retry", "ASSIGNMENT", 1, " dry-run ", retry_attempts},
+    {"publish", "ASSIGNMENT", 1, " dry-run close ", publish_marks},
+    {"unpublish", "ASSIGNMENT", 1, " dry-run ", unpublish_marks},
+    {"rm", "ID", 1, "", delete_assignment},
 };
 
 static bool is_given(const struct assignment_options *options, const struct opt_row *row)
@@ -724,16 +735,16 @@ static int check_usage(const struct command *command, const struct assignment_op
     return 0;
 }
 
-static int find_assignment(struct call *self, const char *text, struct err *err)
+static int find_assignment(struct invocation *self, const char *text, struct err *err)
 {
-    owned_mem char *id = which_assignment(self->http, text, err);
+    owned_mem char *id = resolve_assignment(self->http, text, err);
     if (id == NULL)
         return err->code;
     self->assignment = json_pack("{s:s}", "id", id);
-    return update(self, (struct http_request){.path = ""}, err);
+    return request_assignment(self, (struct http_request){.path = ""}, err);
 }
 
-static int run_command(struct call *self, const struct opt_list *operands, struct err *err)
+static int run_command(struct invocation *self, const struct opt_list *operands, struct err *err)
 {
     const struct command *command = commands;
     while (command < commands + countof(commands) && strcmp(command->name, operands->items[0]) != 0)
@@ -742,11 +753,11 @@ static int run_command(struct call *self, const struct opt_list *operands, struc
         return err_set(err, ERR_INVALID,
                        "%.40s: no such subcommand; `testmesh help assignment` lists them",
                        operands->items[0]);
-    bool names_one = command->usage[0] == 'A';
+    bool takes_assignment = command->usage[0] == 'A';
     if (check_usage(command, self->options, operands->count - 1, err) != 0 ||
-        (names_one && find_assignment(self, operands->items[1], err) != 0))
+        (takes_assignment && find_assignment(self, operands->items[1], err) != 0))
         return err->code;
-    self->operands = operands->items + 1 + names_one;
+    self->operands = operands->items + 1 + takes_assignment;
     return command->run(self, err);
 }
 
@@ -754,11 +765,11 @@ static int run(const void *options, const struct opt_list *operands, const struc
 {
     (void)parts;
     struct err err = ERR_INIT;
-    struct call call = {.options = options, .code = CLI_PASSED};
-    owned_http *http = call.http = http_open(call.options->shared.node, &err);
-    int rc = http != NULL ? run_command(&call, operands, &err) : err.code;
-    json_decref(call.assignment);
-    return rc != 0 ? verb_fail(&err) : call.code;
+    struct invocation invocation = {.options = options, .exit_code = CLI_PASSED};
+    owned_http *http = invocation.http = http_open(invocation.options->shared.node, &err);
+    int rc = http != NULL ? run_command(&invocation, operands, &err) : err.code;
+    json_decref(invocation.assignment);
+    return rc != 0 ? verb_fail(&err) : invocation.exit_code;
 }
 
 const struct cli_verb assignment_verb = {.name = "assignment",

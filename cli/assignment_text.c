@@ -1,6 +1,6 @@
 #include "cli/assignment_text.h"
 
-#include "cli/moment.h"
+#include "cli/datetime.h"
 #include "cli/student.h"
 #include "cli/tabular.h"
 #include "cli/text.h"
@@ -10,13 +10,13 @@
 #include <string.h>
 #include <strings.h>
 
-#define WORDS_SHOWN 500  /* bytes */
+#define FIELD_SHOWN 500  /* bytes */
 #define LINE_SHOWN  4000 /* likewise */
 #define NAME_WIDTH  32   /* columns */
 
 static void put_field(const json_t *object, const char *key, struct buf *out)
 {
-    text_safe(json_in_str(object, key, ""), WORDS_SHOWN, out);
+    text_safe(json_in_str(object, key, ""), FIELD_SHOWN, out);
 }
 
 static void put_cell(const json_t *object, const char *key, size_t width, struct buf *out)
@@ -30,9 +30,9 @@ static void put_cell(const json_t *object, const char *key, size_t width, struct
 static void put_time(const json_t *assignment, const json_t *object, const char *key,
                      struct buf *out)
 {
-    const char *moment = json_in_str(object, key, NULL);
-    if (moment != NULL)
-        moment_put(moment, json_in_str(assignment, "time_zone", NULL), out);
+    const char *timestamp = json_in_str(object, key, NULL);
+    if (timestamp != NULL)
+        datetime_put(timestamp, json_in_str(assignment, "time_zone", NULL), out);
     else
         buf_puts(out, "none");
 }
@@ -46,7 +46,7 @@ static void put_mark(const json_t *object, const char *key, struct buf *out)
         buf_putc(out, '-');
 }
 
-static const char *state_of(const json_t *assignment)
+static const char *publication_state(const json_t *assignment)
 {
     return json_in_bool(assignment, "published", false) ? "published" : "not published";
 }
@@ -54,10 +54,10 @@ static const char *state_of(const json_t *assignment)
 void assignment_put_list(const json_t *items, size_t width, struct buf *out)
 {
     static const struct tabular_column columns[] = {
-        {.title = "id", .least = 16},
-        {.title = "deadline", .least = 25},
+        {.title = "id", .min_width = 16},
+        {.title = "deadline", .min_width = 25},
         {.title = "handed in", .kind = TABULAR_NUMBER},
-        {.title = "marks", .least = 13},
+        {.title = "marks", .min_width = 13},
         {.title = "name", .kind = TABULAR_NOTE},
     };
     owned_tabular table = {.columns = columns, .column_count = countof(columns)};
@@ -69,14 +69,14 @@ void assignment_put_list(const json_t *items, size_t width, struct buf *out)
         tabular_add(&table, TEXT_PLAIN, "%s", buf_str(&deadline));
         tabular_add(&table, TEXT_PLAIN, "%" PRId64 "/%-4" PRId64, json_in_int(item, "handed_in", 0),
                     json_in_int(item, "student_count", 0));
-        tabular_add(&table, TEXT_PLAIN, "%s", state_of(item));
+        tabular_add(&table, TEXT_PLAIN, "%s", publication_state(item));
         tabular_add(&table, TEXT_PLAIN, "%s", json_in_str(item, "name", ""));
     }
     tabular_put(&table, width, false, out);
 }
 
 /* An older node does not say whether hand-ins are open. */
-static void put_opening(const json_t *assignment, struct buf *out)
+static void put_hand_in_state(const json_t *assignment, struct buf *out)
 {
     const json_t *is_open = json_object_get(assignment, "is_open");
     int64_t extensions = json_in_int(assignment, "open_extensions", 0);
@@ -101,7 +101,7 @@ static void put_rules(const json_t *assignment, struct buf *out)
         buf_printf(out, "; each day after it costs %g %% of the scale", json_number_value(late));
     else if (json_in_str(assignment, "deadline", NULL) != NULL)
         buf_puts(out, "; later hand-ins are refused");
-    put_opening(assignment, out);
+    put_hand_in_state(assignment, out);
     if (attempts > 0)
         buf_printf(out, "\n  attempts   %" PRId64 "; the ", attempts);
     else
@@ -111,11 +111,11 @@ static void put_rules(const json_t *assignment, struct buf *out)
                json_in_int(assignment, "attempt_rules", 0) == 1 ? "; attempt rules 1" : "");
 }
 
-static void put_lines(const json_t *texts, const char *lead, struct buf *out)
+static void put_lines(const json_t *texts, const char *prefix, struct buf *out)
 {
     for (size_t i = 0; i < json_array_size(texts); i++) {
         const char *text = json_string_value(json_array_get(texts, i));
-        buf_puts(out, lead);
+        buf_puts(out, prefix);
         text_safe(text != NULL ? text : "", LINE_SHOWN, out);
         buf_putc(out, '\n');
     }
@@ -131,7 +131,7 @@ void assignment_put_head(const json_t *assignment, struct buf *out)
     buf_putc(out, '\n');
     put_rules(assignment, out);
     buf_printf(out, "  marks      out of %g; %s\n  handed in  %" PRId64 " of %" PRId64 " %s",
-               json_in_real(assignment, "scale", 0), state_of(assignment),
+               json_in_real(assignment, "scale", 0), publication_state(assignment),
                json_in_int(assignment, "handed_in", 0), json_in_int(assignment, "student_count", 0),
                json_in_bool(assignment, "groups", false) ? "groups" : "students");
     if (pending > 0)
@@ -177,9 +177,9 @@ static void put_remarks(const json_t *assignment, const json_t *student, struct 
 void assignment_put_students(const json_t *assignment, size_t width, struct buf *out)
 {
     static const struct tabular_column columns[] = {
-        {.title = "student", .kind = TABULAR_NAME, .least = NAME_WIDTH},
+        {.title = "student", .kind = TABULAR_NAME, .min_width = NAME_WIDTH},
         {.title = "attempts", .kind = TABULAR_NUMBER},
-        {.title = "mark", .kind = TABULAR_NUMBER, .least = 7},
+        {.title = "mark", .kind = TABULAR_NUMBER, .min_width = 7},
         {.title = "", .kind = TABULAR_NOTE},
     };
     const json_t *students = json_object_get(assignment, "students");
@@ -198,7 +198,7 @@ void assignment_put_students(const json_t *assignment, size_t width, struct buf 
     tabular_put(&table, width, false, out);
 }
 
-static const char *effect_of(const json_t *attempt)
+static const char *describe_counting(const json_t *attempt)
 {
     if (json_in_bool(attempt, "discarded", false))
         return "discarded";
@@ -232,7 +232,7 @@ void assignment_put_attempts(const json_t *assignment, size_t width, struct buf 
         tabular_add(&table, TEXT_PLAIN, "%s", buf_str(&received));
         tabular_add(&table, TEXT_PLAIN, "%s", json_in_str(attempt, "evaluation", ""));
         tabular_add(&table, TEXT_PLAIN, "%s", buf_str(&mark));
-        tabular_add(&table, TEXT_PLAIN, "%s%s%s", effect_of(attempt),
+        tabular_add(&table, TEXT_PLAIN, "%s%s%s", describe_counting(attempt),
                     json_in_int(attempt, "late_days", 0) > 0 ? "; late" : "",
                     json_in_bool(attempt, "by_staff", false) ? "; from a download" : "");
     }

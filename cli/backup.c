@@ -64,47 +64,47 @@ static void show_progress(size_t done, size_t total)
     terminal_status(&screen, line);
 }
 
-static int conclude(bool is_ok, const struct buf *said, const struct err *err)
+static int print_report(bool is_ok, const struct buf *report, const struct err *err)
 {
     terminal_clear(&screen);
-    fputs(buf_str(said), stdout);
+    fputs(buf_str(report), stdout);
     fflush(stdout);
     return is_ok ? CLI_PASSED : verb_fail(err);
 }
 
-static int run_with(cli_copy_fn *copy, const struct backup_options *self,
+static int run_copy(cli_copy_fn *copy, const struct backup_options *self,
                     const struct opt_list *operands, const struct cli_parts *parts)
 {
     struct err err = ERR_INIT;
-    owned_buf said = BUF_INIT;
+    owned_buf report = BUF_INIT;
     const char *data = self->data != NULL ? self->data : parts->data_dir;
     terminal_init(&screen, stderr);
-    bool is_ok = copy && copy(data, operands->items[0], show_progress, &said, &err) == 0;
-    return conclude(is_ok, &said, &err);
+    bool is_ok = copy && copy(data, operands->items[0], show_progress, &report, &err) == 0;
+    return print_report(is_ok, &report, &err);
 }
 
 static int run_verify(const void *options, const struct opt_list *operands,
                       const struct cli_parts *parts)
 {
     struct err err = ERR_INIT;
-    owned_buf said = BUF_INIT;
+    owned_buf report = BUF_INIT;
     (void)options;
     terminal_init(&screen, stderr);
     bool is_ok =
-        parts->verify && parts->verify(operands->items[0], show_progress, &said, &err) == 0;
-    return conclude(is_ok, &said, &err);
+        parts->verify && parts->verify(operands->items[0], show_progress, &report, &err) == 0;
+    return print_report(is_ok, &report, &err);
 }
 
 static int run_backup(const void *options, const struct opt_list *operands,
                       const struct cli_parts *parts)
 {
-    return run_with(parts->backup, options, operands, parts);
+    return run_copy(parts->backup, options, operands, parts);
 }
 
 static int run_restore(const void *options, const struct opt_list *operands,
                        const struct cli_parts *parts)
 {
-    return run_with(parts->restore, options, operands, parts);
+    return run_copy(parts->restore, options, operands, parts);
 }
 
 const struct cli_verb backup_verb = {.name = "backup",

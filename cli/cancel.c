@@ -1,6 +1,6 @@
 #include "cli/client.h"
 #include "cli/verb.h"
-#include "cli/which.h"
+#include "cli/resolve.h"
 #include "proto/base/id.h"
 #include "proto/base/mem.h"
 
@@ -27,7 +27,7 @@ static char *find(struct http_client *http, const struct verb_shared *shared, co
 {
     uint64_t number;
     return id_eval_parse(text, &number) ? mem_strdup(text)
-                                        : which_evaluation(http, shared, text, err);
+                                        : resolve_evaluation(http, shared, text, err);
 }
 
 static int run(const void *options, const struct opt_list *operands, const struct cli_parts *parts)
@@ -52,5 +52,5 @@ const struct cli_verb cancel_verb = {.name = "cancel",
                                      .target_size = sizeof(struct cancel_options),
                                      .operands_min = 1,
                                      .operands_max = 1,
-                                     .without_node = OWN_READS,
+                                     .without_node = TEMPORARY_NODE_READS,
                                      .run = run};

@@ -67,7 +67,7 @@ void check_put_options(uint64_t test_timeout_ms, int64_t scale, const char *pyth
 }
 
 /* The notes say, for example, which lines of the settings were not understood. */
-static int show(struct http_client *http, const struct result *result, bool is_json)
+static int print_report(struct http_client *http, const struct result *result, bool is_json)
 {
     struct err err = ERR_INIT;
     struct terminal terminal;
@@ -102,11 +102,11 @@ int check_follow(struct http_client *http, const char *id, const struct verb_sha
     int code = follow_wait(http, &follow, &result);
     struct result shown = result; /* borrows */
     shown.remarks.count = has_shown_remarks ? 0 : result.remarks.count;
-    return code == CLI_PASSED ? show(http, &shown, shared->json) : code;
+    return code == CLI_PASSED ? print_report(http, &shown, shared->json) : code;
 }
 
-static int check(struct http_client *http, const struct client_upload *upload,
-                 const struct verb_shared *shared)
+static int run_check(struct http_client *http, const struct client_upload *upload,
+                     const struct verb_shared *shared)
 {
     struct err err = ERR_INIT;
     owned_mem char *id = NULL;
@@ -130,19 +130,20 @@ static int run(const void *options, const struct opt_list *operands, const struc
     struct client_upload upload = {.is_check = true, .patience_ms = self->shared.timeout_ms};
     owned_instructor instructor = {0};
     owned_buf env = BUF_INIT;
-    owned_buf more = BUF_INIT;
+    owned_buf run_options = BUF_INIT;
     if (instructor_pack(&instructor, operands->items[0], &self->solution, &(struct opt_list){0},
                         &upload, &err) != 0)
         return verb_fail(&err);
     owned_http *http = verb_connect(&self->shared, &err);
     if (http == NULL || secrets_put(&self->env, http, &env, &err) != 0)
         return verb_fail(&err);
-    check_put_options(self->test_timeout_ms, self->scale, self->python, self->trusts_tests, &more);
-    upload.options = buf_str(&more);
+    check_put_options(self->test_timeout_ms, self->scale, self->python, self->trusts_tests,
+                      &run_options);
+    upload.options = buf_str(&run_options);
     upload.env = env.len > 0 ? buf_str(&env) : NULL;
     if (!self->shared.json)
-        instructor_tell(&instructor);
-    return check(http, &upload, &self->shared);
+        instructor_announce_solution(&instructor);
+    return run_check(http, &upload, &self->shared);
 }
 
 const struct cli_verb check_verb = {.name = "check",
@@ -151,5 +152,5 @@ const struct cli_verb check_verb = {.name = "check",
                                     .target_size = sizeof(struct check_options),
                                     .operands_min = 1,
                                     .operands_max = 1,
-                                    .without_node = OWN_CHECKS,
+                                    .without_node = TEMPORARY_NODE_CHECKS,
                                     .run = run};

@@ -146,16 +146,16 @@ static int run_with_node(const struct cli_verb *verb, void *options,
     owned_buf linked = BUF_INIT;
     if (shared == NULL)
         return verb->run(options, operands, parts);
-    struct own own = {
+    struct temporary_node own = {
         .use = verb->without_node, .data_dir = parts->data_dir, .is_named = shared->node != NULL};
-    if (address_read(own.is_named ? shared->node : OWN_DEFAULT_URL, &nodes, &linked, &err) != 0)
+    if (address_read(own.is_named ? shared->node : DEFAULT_NODE_URL, &nodes, &linked, &err) != 0)
         return verb_fail(&err);
     free(shared->node);
     shared->node = mem_strdup(buf_str(&nodes));
     shared->linked = linked.len > 0 ? buf_str(&linked) : NULL;
     shared->own = &own;
     int code = verb->run(options, operands, parts);
-    own_close(&own, code);
+    temporary_node_close(&own, code);
     return code;
 }
 

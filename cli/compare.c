@@ -12,38 +12,39 @@
 
 /* ---- joining --------------------------------------------------------------------------------- */
 
-struct place {
+struct named_index {
     const char *name;
-    size_t at;
+    size_t index;
 };
 
-static int by_name(const void *a, const void *b)
+static int compare_names(const void *a, const void *b)
 {
-    return strcmp(((const struct place *)a)->name, ((const struct place *)b)->name);
+    return strcmp(((const struct named_index *)a)->name, ((const struct named_index *)b)->name);
 }
 
 /* Returns owned: for each test of `b` its index in `a`, or SIZE_MAX. */
 static size_t *join_tests(struct compare *self)
 {
     const struct grid *a = self->a.grid, *b = self->b.grid;
-    owned_mem struct place *places = mem_new_array(a->test_count + 1, sizeof *places);
-    size_t *of = mem_new_array(b->test_count + 1, sizeof *of);
+    owned_mem struct named_index *sorted_tests =
+        mem_new_array(a->test_count + 1, sizeof *sorted_tests);
+    size_t *earlier_index = mem_new_array(b->test_count + 1, sizeof *earlier_index);
     for (size_t i = 0; i < a->test_count; i++)
-        places[i] = (struct place){a->tests[i], i};
-    qsort(places, a->test_count, sizeof *places, by_name);
+        sorted_tests[i] = (struct named_index){a->tests[i], i};
+    qsort(sorted_tests, a->test_count, sizeof *sorted_tests, compare_names);
     self->a.test_count = a->test_count;
     for (size_t i = 0; i < b->test_count; i++) {
-        const struct place wanted = {.name = b->tests[i]};
-        const struct place *found =
-            bsearch(&wanted, places, a->test_count, sizeof *places, by_name);
-        of[i] = found != NULL ? found->at : SIZE_MAX;
+        const struct named_index wanted = {.name = b->tests[i]};
+        const struct named_index *found =
+            bsearch(&wanted, sorted_tests, a->test_count, sizeof *sorted_tests, compare_names);
+        earlier_index[i] = found != NULL ? found->index : SIZE_MAX;
         self->a.test_count -= found != NULL;
         self->b.test_count += found == NULL;
     }
-    return of;
+    return earlier_index;
 }
 
-static int kind_of(char letter)
+static int outcome_sign(char letter)
 {
     return grid_is_bad(letter) ? -1 : letter == '.' || letter == 'X' ? 1 : 0;
 }
@@ -54,31 +55,31 @@ static bool compare_credit(const struct compare *self, const char *project,
                            struct compare_change *change)
 {
     struct grid_credit then, now;
-    bool had = grid_credit(self->a.grid, project, change->test, &then);
-    bool has = grid_credit(self->b.grid, project, change->test, &now);
-    if (!had && !has)
+    bool had_value = grid_credit(self->a.grid, project, change->test, &then);
+    bool has_value = grid_credit(self->b.grid, project, change->test, &now);
+    if (!had_value && !has_value)
         return false;
-    double share = kind_of(change->after) > 0; /* of a result without partial credit */
-    if (!had)
+    double share = outcome_sign(change->after) > 0; /* of a result without partial credit */
+    if (!had_value)
         then = (struct grid_credit){share * now.points, now.points};
-    if (!has)
+    if (!has_value)
         now = (struct grid_credit){share * then.points, then.points};
     change->earned_before = then.earned;
     change->earned_after = now.earned;
-    change->is_of_credit = true;
+    change->is_credit_change = true;
     return then.earned != now.earned;
 }
 
-static void compare_letters(struct compare_row *row, const struct compare *self, const size_t *of,
-                            const char *before, const char *after)
+static void compare_letters(struct compare_row *row, const struct compare *self,
+                            const size_t *earlier_index, const char *before, const char *after)
 {
     row->changes = mem_new_array(self->b.grid->test_count + 1, sizeof *row->changes);
     for (size_t i = 0; i < self->b.grid->test_count; i++) {
-        if (of[i] == SIZE_MAX)
+        if (earlier_index[i] == SIZE_MAX)
             continue;
         struct compare_change change = {
-            .test = self->b.grid->tests[i], .before = before[of[i]], .after = after[i]};
-        int now = kind_of(change.after), then = kind_of(change.before);
+            .test = self->b.grid->tests[i], .before = before[earlier_index[i]], .after = after[i]};
+        int now = outcome_sign(change.after), then = outcome_sign(change.before);
         if (now == then && !compare_credit(self, row->project, &change))
             continue;
         row->changes[row->change_count++] = change;
@@ -100,7 +101,7 @@ static bool find_mark(const struct result *result, const char *name, double scal
     return true;
 }
 
-static void add_row(struct compare *self, const size_t *of, const struct grid_row *a,
+static void add_row(struct compare *self, const size_t *earlier_index, const struct grid_row *a,
                     const struct grid_row *b)
 {
     struct compare_row *row = &self->rows[self->row_count++];
@@ -110,12 +111,12 @@ static void add_row(struct compare *self, const size_t *of, const struct grid_ro
         find_mark(self->a.result, a->project, self->scale, &row->before, &row->before_shown);
     row->has_after =
         find_mark(self->b.result, b->project, self->scale, &row->after, &row->after_shown);
-    compare_letters(row, self, of, a->letters, b->letters);
+    compare_letters(row, self, earlier_index, a->letters, b->letters);
     self->passing += row->passing;
     self->failing += row->failing;
 }
 
-static void add_only(struct compare_side *side, const char *project)
+static void add_unmatched(struct compare_side *side, const char *project)
 {
     side->projects[side->project_count++] = project;
 }
@@ -130,17 +131,17 @@ void compare_init(struct compare *out, const struct grid *a, const struct result
     out->a.projects = mem_new_array(a->row_count + 1, sizeof(void *));
     out->b.projects = mem_new_array(b->row_count + 1, sizeof(void *));
     out->rows = mem_new_array(b->row_count + 1, sizeof *out->rows);
-    owned_mem size_t *of = join_tests(out);
+    owned_mem size_t *earlier_index = join_tests(out);
     for (size_t i = 0, k = 0; i < a->row_count || k < b->row_count;) {
         int order = i == a->row_count   ? 1
                     : k == b->row_count ? -1
                                         : strcmp(a->rows[i].project, b->rows[k].project);
         if (order < 0)
-            add_only(&out->a, a->rows[i++].project);
+            add_unmatched(&out->a, a->rows[i++].project);
         else if (order > 0)
-            add_only(&out->b, b->rows[k++].project);
+            add_unmatched(&out->b, b->rows[k++].project);
         else
-            add_row(out, of, &a->rows[i++], &b->rows[k++]);
+            add_row(out, earlier_index, &a->rows[i++], &b->rows[k++]);
     }
 }
 
@@ -162,11 +163,11 @@ static bool is_changed(const struct compare_row *row)
            row->before_shown != row->after_shown;
 }
 
-static void put_mark(bool has, uint64_t hundredths, int width, struct buf *out)
+static void put_mark(bool has_value, uint64_t hundredths, int width, struct buf *out)
 {
     owned_buf mark = BUF_INIT;
     grade_put(hundredths, '.', &mark);
-    buf_printf(out, "%*s", width, has ? buf_str(&mark) : "-");
+    buf_printf(out, "%*s", width, has_value ? buf_str(&mark) : "-");
 }
 
 /* "passes now: test_mul[1-2], test_div". `wanted`: what kind_of() says of the tests now. */
@@ -176,7 +177,7 @@ static void put_tests(const struct compare *self, const struct compare_row *row,
     owned_mem const char **tests = mem_new_array(row->change_count + 1, sizeof(void *));
     size_t count = 0;
     for (size_t i = 0; i < row->change_count; i++)
-        if (!row->changes[i].is_of_credit && kind_of(row->changes[i].after) == wanted)
+        if (!row->changes[i].is_credit_change && outcome_sign(row->changes[i].after) == wanted)
             tests[count++] = row->changes[i].test;
     if (count == 0)
         return;
@@ -187,25 +188,25 @@ static void put_tests(const struct compare *self, const struct compare_row *row,
 /* "points: test_mul 2 -> 3". */
 static void put_credits(const struct compare *self, const struct compare_row *row, struct buf *out)
 {
-    const char *lead = "  points: ";
+    const char *prefix = "  points: ";
     for (size_t i = 0; i < row->change_count; i++) {
         const char *test = row->changes[i].test;
-        if (!row->changes[i].is_of_credit)
+        if (!row->changes[i].is_credit_change)
             continue;
-        buf_puts(out, lead);
+        buf_puts(out, prefix);
         grid_put_list(self->b.grid, &test, 1, out);
         buf_printf(out, " %g -> %g", row->changes[i].earned_before, row->changes[i].earned_after);
-        lead = ", ";
+        prefix = ", ";
     }
 }
 
-static void put_row(const struct compare *self, const struct compare_row *row, size_t names,
+static void put_row(const struct compare *self, const struct compare_row *row, size_t name_width,
                     bool colour, struct buf *out)
 {
     owned_buf name = BUF_INIT;
     owned_buf marks = BUF_INIT;
     text_safe(row->label, NAME_SHOWN, &name);
-    text_cell(buf_str(&name), names, true, out);
+    text_cell(buf_str(&name), name_width, true, out);
     buf_putc(out, ' ');
     put_mark(row->has_before, row->before_shown, 6, &marks);
     buf_puts(&marks, " -> ");
@@ -221,60 +222,60 @@ static void put_row(const struct compare *self, const struct compare_row *row, s
     buf_putc(out, '\n');
 }
 
-static void put_only(const struct compare_side *side, const char *which, struct buf *out)
+static void put_unmatched(const struct compare_side *side, const char *ordinal, struct buf *out)
 {
     for (size_t i = 0; i < side->project_count; i++) {
         buf_puts(out, i > 0 ? ", " : "only in the ");
         if (i == 0)
-            buf_printf(out, "%s: ", which);
+            buf_printf(out, "%s: ", ordinal);
         text_safe(labels_of(side->result->labels, side->projects[i]), NAME_SHOWN, out);
     }
     if (side->project_count > 0)
         buf_putc(out, '\n');
     if (side->test_count > 0)
         buf_printf(out, "%zu test%s only in the %s\n", side->test_count,
-                   side->test_count == 1 ? " is" : "s are", which);
+                   side->test_count == 1 ? " is" : "s are", ordinal);
 }
 
 void compare_put_table(const struct compare *self, bool colour, struct buf *out)
 {
-    size_t names = 0, changed = 0;
+    size_t name_width = 0, changed = 0;
     for (size_t i = 0; i < self->row_count; i++) {
         size_t len = text_columns(self->rows[i].label);
         if (!is_changed(&self->rows[i]))
             continue;
         changed++;
-        names = len > names ? len : names;
+        name_width = len > name_width ? len : name_width;
     }
-    names = names < PROJECT_WIDTH ? names : PROJECT_WIDTH;
+    name_width = name_width < PROJECT_WIDTH ? name_width : PROJECT_WIDTH;
     for (size_t i = 0; i < self->row_count; i++)
         if (is_changed(&self->rows[i]))
-            put_row(self, &self->rows[i], names, colour, out);
+            put_row(self, &self->rows[i], name_width, colour, out);
     buf_printf(out, "%zu of %zu projects changed: %zu tests pass now, %zu fail now\n", changed,
                self->row_count, self->passing, self->failing);
-    put_only(&self->a, "first", out);
-    put_only(&self->b, "second", out);
+    put_unmatched(&self->a, "first", out);
+    put_unmatched(&self->b, "second", out);
 }
 
 /* ---- JSON ------------------------------------------------------------------------------------ */
 
-static const char *word_of(char letter)
+static const char *outcome_of_letter(char letter)
 {
     static const struct {
         char letter;
-        const char *word;
-    } words[] = {{'.', "passed"},  {'F', "failed"},  {'E', "error"},
-                 {'s', "skipped"}, {'x', "xfailed"}, {'X', "xpassed"}};
-    for (size_t i = 0; i < countof(words); i++)
-        if (words[i].letter == letter)
-            return words[i].word;
+        const char *name;
+    } outcomes[] = {{'.', "passed"},  {'F', "failed"},  {'E', "error"},
+                    {'s', "skipped"}, {'x', "xfailed"}, {'X', "xpassed"}};
+    for (size_t i = 0; i < countof(outcomes); i++)
+        if (outcomes[i].letter == letter)
+            return outcomes[i].name;
     return NULL;
 }
 
-static void put_number(struct json_out *out, const char *key, bool has, double number)
+static void put_number(struct json_out *out, const char *key, bool has_value, double number)
 {
     json_out_key(out, key);
-    if (has)
+    if (has_value)
         json_out_real(out, number, 5);
     else
         json_out_null(out);
@@ -284,7 +285,7 @@ static void put_earned(struct json_out *out, const struct compare_row *row)
 {
     bool is_open = false;
     for (size_t i = 0; i < row->change_count; i++) {
-        if (!row->changes[i].is_of_credit)
+        if (!row->changes[i].is_credit_change)
             continue;
         if (!is_open) {
             json_out_key_object(out, "earned");
@@ -307,8 +308,8 @@ static void put_project(struct json_out *out, const struct compare_row *row)
     json_out_key_object(out, "tests");
     for (size_t i = 0; i < row->change_count; i++) {
         json_out_key_array(out, row->changes[i].test);
-        json_out_str(out, word_of(row->changes[i].before));
-        json_out_str(out, word_of(row->changes[i].after));
+        json_out_str(out, outcome_of_letter(row->changes[i].before));
+        json_out_str(out, outcome_of_letter(row->changes[i].after));
         json_out_close_array(out);
     }
     json_out_close_object(out);

@@ -12,7 +12,7 @@ struct compare_change {
     const char *test;
     char before, after; /* letters */
     /* Else the letters are never both good, or both bad. */
-    bool is_of_credit;
+    bool is_credit_change;
     double earned_before, earned_after;
 };
 

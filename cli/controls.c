@@ -16,10 +16,10 @@ static bool has_solution(const json_t *report)
     return json_is_object(json_object_get(report, "solution"));
 }
 
-static const json_t *mark_of(const json_t *report, const char *control)
+static const json_t *control_mark(const json_t *report, const char *control)
 {
-    const json_t *nota = json_object_get(json_object_get(report, control), "nota");
-    return json_is_number(nota) ? nota : NULL;
+    const json_t *mark = json_object_get(json_object_get(report, control), "nota");
+    return json_is_number(mark) ? mark : NULL;
 }
 
 /* An outcome other than `expected` gets a colour. */
@@ -59,10 +59,10 @@ static void put_table(const json_t *report, size_t width, bool colour, struct bu
 {
     static const struct tabular_column columns[] = {
         {.title = "test", .kind = TABULAR_PATH},
-        {.title = "cases", .kind = TABULAR_NUMBER, .drop = 1},
-        {.title = "points", .kind = TABULAR_NUMBER, .least = 10},
-        {.title = "visibility", .least = 12},
-        {.title = "empty", .least = 10},
+        {.title = "cases", .kind = TABULAR_NUMBER, .drop_rank = 1},
+        {.title = "points", .kind = TABULAR_NUMBER, .min_width = 10},
+        {.title = "visibility", .min_width = 12},
+        {.title = "empty", .min_width = 10},
         {.title = "solution"},
     };
     const json_t *tests = json_object_get(report, "tests");
@@ -82,7 +82,7 @@ static void put_table(const json_t *report, size_t width, bool colour, struct bu
 static void put_control(const json_t *report, const char *control, const char *title,
                         struct buf *out)
 {
-    const json_t *mark = mark_of(report, control);
+    const json_t *mark = control_mark(report, control);
     buf_puts(out, title);
     if (mark == NULL) {
         buf_puts(out, "no mark\n");
@@ -126,7 +126,7 @@ int controls_exit_code(const json_t *report)
         return CLI_PASSED;
     if (strcmp(json_in_str(report, "status", ""), "cancelled") == 0)
         return CLI_CANCELLED;
-    bool lacks_mark = mark_of(report, "empty") == NULL ||
-                      (has_solution(report) && mark_of(report, "solution") == NULL);
+    bool lacks_mark = control_mark(report, "empty") == NULL ||
+                      (has_solution(report) && control_mark(report, "solution") == NULL);
     return lacks_mark && warnings_withheld(report) == NULL ? CLI_CLUSTER : CLI_FAILED;
 }

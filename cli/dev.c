@@ -1,7 +1,7 @@
 /* dev: a node, or a mesh of some, for a moment. It lives in a temporary folder, takes free ports,
  * runs the samples, and is gone when the user says so. */
 #include "cli/client.h"
-#include "cli/nodes.h"
+#include "cli/child_nodes.h"
 #include "cli/pack.h"
 #include "cli/run.h"
 #include "cli/verb.h"
@@ -22,7 +22,7 @@ static const struct opt_row rows[] = {
     {.flag = "nodes",
      .type = OPT_INT,
      .min = 1,
-     .max = NODES_MAX,
+     .max = CHILD_NODES_MAX,
      .fallback = "1",
      .help = "Number of nodes, which form one mesh",
      .offset = offsetof(struct dev_options, nodes)},
@@ -63,7 +63,7 @@ static int make_upload(const struct dev_options *options, const struct cli_parts
     return pack->path != NULL ? 0 : err->code;
 }
 
-static int run_samples(const struct nodes *self, const struct dev_options *options,
+static int run_samples(const struct child_nodes *self, const struct dev_options *options,
                        const struct cli_parts *parts)
 {
     struct err err = ERR_INIT;
@@ -79,7 +79,7 @@ static int run_samples(const struct nodes *self, const struct dev_options *optio
     return run_upload(http, &upload, &follow, true);
 }
 
-static void await_the_end(struct nodes *self)
+static void await_the_end(struct child_nodes *self)
 {
     if (self->wanted == 1)
         printf("\nThe node runs at http://%s until you press Ctrl-C. In another terminal:\n",
@@ -96,17 +96,17 @@ static void await_the_end(struct nodes *self)
            "Logs: %s/*.log\n",
            self->list[0].address, self->wanted > 1 ? "  testmesh mesh\n" : "", self->folder);
     fflush(stdout);
-    while (!follow_interrupted() && !nodes_are_gone(self))
+    while (!follow_interrupted() && !child_nodes_have_exited(self))
         nanosleep(&(struct timespec){.tv_nsec = 100000000}, NULL);
 }
 
-static int session(struct nodes *self, const struct dev_options *options,
+static int session(struct child_nodes *self, const struct dev_options *options,
                    const struct opt_list *operands, const struct cli_parts *parts)
 {
     struct err err = ERR_INIT;
     self->wanted = (size_t)options->nodes;
-    if (nodes_start(self, operands, &err) != 0) {
-        nodes_show_log(self);
+    if (child_nodes_start(self, operands, &err) != 0) {
+        child_nodes_show_log(self);
         return verb_fail(&err);
     }
     int code = run_samples(self, options, parts);
@@ -119,15 +119,15 @@ static int session(struct nodes *self, const struct dev_options *options,
 
 static int run(const void *options, const struct opt_list *operands, const struct cli_parts *parts)
 {
-    struct nodes self = {0};
+    struct child_nodes self = {0};
     struct err err = ERR_INIT;
-    owned_mem char *folder = nodes_new_folder(&err);
+    owned_mem char *folder = child_nodes_new_folder(&err);
     if (folder == NULL)
         return verb_fail(&err);
     self.folder = folder;
     follow_catch_signals();
     int code = session(&self, options, operands, parts);
-    nodes_stop(&self);
+    child_nodes_stop(&self);
     if (file_remove_tree(folder, &err) != 0)
         fprintf(stderr, "testmesh: %s\n", err.text);
     return code;

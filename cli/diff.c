@@ -1,8 +1,8 @@
 #include "cli/client.h"
 #include "cli/compare.h"
+#include "cli/resolve.h"
 #include "cli/terminal.h"
 #include "cli/verb.h"
-#include "cli/which.h"
 #include "proto/base/mem.h"
 
 #include <stdio.h>
@@ -34,12 +34,12 @@ struct side {
     struct grid grid;
 };
 
-static int ask(struct http_client *http, const struct verb_shared *shared, const char *wanted,
-               struct side *out, struct err *err)
+static int fetch_side(struct http_client *http, const struct verb_shared *shared,
+                      const char *wanted, struct side *out, struct err *err)
 {
     owned_answer answer = {0};
     owned_buf body = BUF_INIT;
-    owned_mem char *id = which_evaluation(http, shared, wanted, err);
+    owned_mem char *id = resolve_evaluation(http, shared, wanted, err);
     if (id == NULL)
         return err->code;
     owned_mem char *path = mem_printf("/evaluation/%s", id);
@@ -49,7 +49,7 @@ static int ask(struct http_client *http, const struct verb_shared *shared, const
     return rc != 0 ? rc : client_get_grid(http, id, &out->grid, &body, err);
 }
 
-static int show(const struct side *first, const struct side *second, bool is_json)
+static int print_changes(const struct side *first, const struct side *second, bool is_json)
 {
     struct terminal terminal;
     owned_compare compare = {0};
@@ -77,8 +77,8 @@ static int run(const void *options, const struct opt_list *operands, const struc
     owned_http *http = verb_connect(&self->shared, &err);
     int rc = http == NULL ? err.code : 0;
     for (size_t i = 0; i < countof(sides) && rc == 0; i++)
-        rc = ask(http, &self->shared, opt_list_at(operands, i), &sides[i], &err);
-    int code = rc != 0 ? verb_fail(&err) : show(&sides[0], &sides[1], self->shared.json);
+        rc = fetch_side(http, &self->shared, opt_list_at(operands, i), &sides[i], &err);
+    int code = rc != 0 ? verb_fail(&err) : print_changes(&sides[0], &sides[1], self->shared.json);
     for (size_t i = 0; i < countof(sides); i++) {
         result_fini(&sides[i].result);
         grid_fini(&sides[i].grid);
@@ -92,5 +92,5 @@ const struct cli_verb diff_verb = {.name = "diff",
                                    .target_size = sizeof(struct diff_options),
                                    .operands_min = 1,
                                    .operands_max = 2,
-                                   .without_node = OWN_READS,
+                                   .without_node = TEMPORARY_NODE_READS,
                                    .run = run};

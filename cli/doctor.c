@@ -2,7 +2,7 @@
  * table asks one thing; a new thing to ask is a new row. */
 #include "cli/http.h"
 #include "cli/local.h"
-#include "cli/nodes.h"
+#include "cli/child_nodes.h"
 #include "cli/terminal.h"
 #include "cli/text.h"
 #include "cli/verb.h"
@@ -212,7 +212,7 @@ static void check_sandbox(const struct doctor_options *self, struct finding *out
         find(out, BAD, NULL);
         return;
     }
-    owned_mem char *folder = nodes_new_folder(&err);
+    owned_mem char *folder = child_nodes_new_folder(&err);
     bool works = folder != NULL && self->parts->try_sandbox(folder, bwrap, &out->repair, &err) == 0;
     text_safe(works ? "bubblewrap can create one" : err.text, 250, &out->found);
     find(out, works ? GOOD : BAD, NULL);

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-static void set(struct buf *to, const char *value)
+static void set_text(struct buf *to, const char *value)
 {
     buf_clear(to);
     buf_puts(to, value);
@@ -10,17 +10,17 @@ static void set(struct buf *to, const char *value)
 
 static bool end_event(struct events *self, events_fn *fn, void *arg)
 {
-    bool goes_on = true;
+    bool keep_reading = true;
     if (self->has_data)
-        goes_on = fn(arg, self->name.len > 0 ? buf_str(&self->name) : "message", buf_str(&self->id),
-                     &self->data);
+        keep_reading = fn(arg, self->name.len > 0 ? buf_str(&self->name) : "message",
+                          buf_str(&self->id), &self->data);
     self->has_data = false;
     buf_clear(&self->name);
     buf_clear(&self->data);
-    return goes_on;
+    return keep_reading;
 }
 
-static void take_field(struct events *self, char *line)
+static void parse_field(struct events *self, char *line)
 {
     char *value = strchr(line, ':');
     if (value == line) /* a comment */
@@ -31,9 +31,9 @@ static void take_field(struct events *self, char *line)
         value = line + strlen(line);
     value += *value == ' ';
     if (strcmp(line, "event") == 0) {
-        set(&self->name, value);
+        set_text(&self->name, value);
     } else if (strcmp(line, "id") == 0) {
-        set(&self->id, value);
+        set_text(&self->id, value);
     } else if (strcmp(line, "data") == 0) {
         if (self->has_data)
             buf_putc(&self->data, '\n');
@@ -44,13 +44,13 @@ static void take_field(struct events *self, char *line)
 
 static bool end_line(struct events *self, events_fn *fn, void *arg)
 {
-    bool goes_on = true;
+    bool keep_reading = true;
     if (self->line.len == 0)
-        goes_on = end_event(self, fn, arg);
+        keep_reading = end_event(self, fn, arg);
     else
-        take_field(self, self->line.data);
+        parse_field(self, self->line.data);
     buf_clear(&self->line);
-    return goes_on;
+    return keep_reading;
 }
 
 /* A line ends with "\n", "\r" or "\r\n", which may come in two pieces. */

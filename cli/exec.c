@@ -61,8 +61,8 @@ static void put_args(const struct opt_list *operands, struct buf *out)
     json_out_close_array(&json);
 }
 
-static json_t *ask(const struct exec_options *options, const struct buf *source,
-                   const struct opt_list *operands, struct err *err)
+static json_t *request_execution(const struct exec_options *options, const struct buf *source,
+                                 const struct opt_list *operands, struct err *err)
 {
     owned_http *http = http_open(options->shared.node, err);
     owned_answer answer = {0};
@@ -149,22 +149,22 @@ static int save_files(const char *path, const json_t *files, struct err *err)
 /* ---- what is shown --------------------------------------------------------------------------- */
 
 /* A file gets the text as it was; a terminal gets nothing that it would obey. */
-static void show(FILE *to, const json_t *text)
+static void print_stream(FILE *stream, const json_t *text)
 {
     owned_buf safe = BUF_INIT;
     const char *bytes = json_string_value(text);
     size_t len = json_string_length(text);
-    if (len > 0 && isatty(fileno(to))) {
+    if (len > 0 && isatty(fileno(stream))) {
         text_safe_lines(bytes, len, &safe);
         bytes = buf_str(&safe);
         len = safe.len;
     }
     if (len > 0)
-        (void)!fwrite(bytes, 1, len, to);
-    fflush(to);
+        (void)!fwrite(bytes, 1, len, stream);
+    fflush(stream);
 }
 
-static void tell_end(const struct exec_options *options, const json_t *result)
+static void print_end_notes(const struct exec_options *options, const json_t *result)
 {
     const char *outcome = json_in_str(result, "outcome", "");
     size_t count = json_array_size(json_object_get(result, "files"));
@@ -186,17 +186,17 @@ int exec_source(const struct exec_options *options, const struct buf *source,
                 const struct opt_list *operands)
 {
     struct err err = ERR_INIT;
-    owned_json *result = ask(options, source, operands, &err);
+    owned_json *result = request_execution(options, source, operands, &err);
     if (!result)
         return verb_fail(&err);
     const json_t *errors = json_object_get(result, "error");
     if (options->shared.json) {
         verb_print_json(result);
     } else {
-        show(stdout, json_object_get(result, "output"));
+        print_stream(stdout, json_object_get(result, "output"));
         if (json_string_length(errors) > 1) /* always with an end of line */
-            show(stderr, errors);
-        tell_end(options, result);
+            print_stream(stderr, errors);
+        print_end_notes(options, result);
     }
     if (options->out && save_files(options->out, json_object_get(result, "files"), &err))
         return verb_fail(&err);

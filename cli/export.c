@@ -1,8 +1,8 @@
 #include "cli/client.h"
+#include "cli/resolve.h"
 #include "cli/sources.h"
 #include "cli/verb.h"
 #include "cli/warnings.h"
-#include "cli/which.h"
 #include "cli/worksheet.h"
 #include "proto/base/mem.h"
 
@@ -13,19 +13,19 @@
 
 /* In the order of the option's words. */
 enum {
-    FORM_AUTO,
-    FORM_CSV,
-    FORM_MOODLE,
-    FORM_CANVAS,
-    FORM_GRADESCOPE,
-    FORM_JUNIT,
-    FORM_FEEDBACK,
-    FORM_SOURCES /* a folder, and not in `forms` */
+    FORMAT_AUTO,
+    FORMAT_CSV,
+    FORMAT_MOODLE,
+    FORMAT_CANVAS,
+    FORMAT_GRADESCOPE,
+    FORMAT_JUNIT,
+    FORMAT_FEEDBACK,
+    FORMAT_SOURCES /* a folder, and not in `forms` */
 };
 
 struct export_options {
     struct verb_shared shared;
-    int form;
+    int format;
     char *into;
     char *output;
     char *out_of;
@@ -39,14 +39,14 @@ struct export_options {
 static const struct {
     const char *route;
     const char *file; /* where it goes by default; NULL: standard output */
-} forms[] = {
-    [FORM_AUTO] = {"results.csv", NULL},
-    [FORM_CSV] = {"results.csv", NULL},
-    [FORM_MOODLE] = {"moodle.csv", NULL},
-    [FORM_CANVAS] = {"canvas.csv", NULL},
-    [FORM_GRADESCOPE] = {"gradescope.json", NULL},
-    [FORM_JUNIT] = {"junit.xml", NULL},
-    [FORM_FEEDBACK] = {"feedback.zip", "feedback.zip"},
+} formats[] = {
+    [FORMAT_AUTO] = {"results.csv", NULL},
+    [FORMAT_CSV] = {"results.csv", NULL},
+    [FORMAT_MOODLE] = {"moodle.csv", NULL},
+    [FORMAT_CANVAS] = {"canvas.csv", NULL},
+    [FORMAT_GRADESCOPE] = {"gradescope.json", NULL},
+    [FORMAT_JUNIT] = {"junit.xml", NULL},
+    [FORMAT_FEEDBACK] = {"feedback.zip", "feedback.zip"},
 };
 
 static const struct opt_row rows[] = {
@@ -59,7 +59,7 @@ static const struct opt_row rows[] = {
              "their gradebooks; gradescope: one project; junit: for a build server; feedback: a "
              "zip with a text for each student; sources: a folder with each student's files, for "
              "JPlag or Dolos",
-     .offset = offsetof(struct export_options, form)},
+     .offset = offsetof(struct export_options, format)},
     {.flag = "into",
      .type = OPT_STRING,
      .metavar = "FILE",
@@ -121,8 +121,8 @@ static const struct opt_table table = {
 /* ---- outputs --------------------------------------------------------------------------------- */
 
 struct outputs {
-    bool has_form;
-    const char *form;      /* NULL: standard output */
+    bool has_format;
+    const char *format;    /* NULL: standard output */
     const char *worksheet; /* NULL: back to its file */
 };
 
@@ -133,14 +133,15 @@ static bool is_same_type(const char *file, const char *route)
 }
 
 /* With a worksheet and a form, -o names the form only if it has a type that no worksheet has. */
-static struct outputs outputs_of(const struct export_options *self)
+static struct outputs choose_outputs(const struct export_options *self)
 {
-    bool names_form = self->output != NULL &&
-                      (self->into == NULL || (self->form >= FORM_GRADESCOPE &&
-                                              is_same_type(self->output, forms[self->form].route)));
-    return (struct outputs){.has_form = self->into == NULL || self->form != FORM_AUTO,
-                            .form = names_form ? self->output : forms[self->form].file,
-                            .worksheet = names_form ? NULL : self->output};
+    bool names_format =
+        self->output != NULL &&
+        (self->into == NULL || (self->format >= FORMAT_GRADESCOPE &&
+                                is_same_type(self->output, formats[self->format].route)));
+    return (struct outputs){.has_format = self->into == NULL || self->format != FORMAT_AUTO,
+                            .format = names_format ? self->output : formats[self->format].file,
+                            .worksheet = names_format ? NULL : self->output};
 }
 
 static bool is_same_file(const char *a, const char *b)
@@ -155,8 +156,9 @@ static int check_options(const struct export_options *self, struct err *err)
     if (self->into == NULL && (self->keep_marks || self->groups != NULL))
         return err_set(err, ERR_INVALID, "%s needs --into FILE",
                        self->keep_marks ? "--keep-marks" : "--groups");
-    if (self->form == FORM_SOURCES && (self->into != NULL || self->project != NULL ||
-                                       (self->output != NULL && strcmp(self->output, "-") == 0)))
+    if (self->format == FORMAT_SOURCES &&
+        (self->into != NULL || self->project != NULL ||
+         (self->output != NULL && strcmp(self->output, "-") == 0)))
         return err_set(err, ERR_INVALID,
                        "--as sources writes a folder for all projects, so it takes no --into, "
                        "--project or -o -");
@@ -170,25 +172,26 @@ static int check_options(const struct export_options *self, struct err *err)
 
 /* ---- the export ------------------------------------------------------------------------------ */
 
-static int export_form(struct http_client *http, const char *id, const struct export_options *self,
-                       const char *out_of, const char *file, struct err *err)
+static int export_format(struct http_client *http, const char *id,
+                         const struct export_options *self, const char *out_of, const char *file,
+                         struct err *err)
 {
     owned_answer answer = {0};
     owned_buf path = BUF_INIT;
-    owned_mem char *project = self->project ? which_project(http, id, self->project, err) : NULL;
+    owned_mem char *project = self->project ? resolve_project(http, id, self->project, err) : NULL;
     if (self->project != NULL && project == NULL)
         return err->code;
-    buf_printf(&path, "/evaluation/%s/%s", id, forms[self->form].route);
+    buf_printf(&path, "/evaluation/%s/%s", id, formats[self->format].route);
     worksheet_add_query(&path, "out_of", out_of);
     worksheet_add_query(&path, "project", project);
     worksheet_add_query(&path, "column", self->column);
     worksheet_add_query(&path, "tests", self->tests ? "1" : NULL);
     /* Excel reads other letters than ASCII only with a mark; programs would take it for a part. */
-    bool is_for_people = self->form <= FORM_CSV && file != NULL && strcmp(file, "-") != 0;
-    worksheet_add_query(&path, "bom", is_for_people ? "1" : NULL);
+    bool needs_bom = self->format <= FORMAT_CSV && file != NULL && strcmp(file, "-") != 0;
+    worksheet_add_query(&path, "bom", needs_bom ? "1" : NULL);
     int rc = http_expect(http, &(struct http_request){.path = buf_str(&path)}, &answer, err);
     client_note_missing(&answer);
-    if (rc == 0 && self->form == FORM_MOODLE)
+    if (rc == 0 && self->format == FORMAT_MOODLE)
         fputs("note: for a group assignment use --into; this table takes each folder's number for "
               "a participant's id\n",
               stderr);
@@ -200,7 +203,7 @@ static int export_all(struct http_client *http, const char *id, const struct exp
                       const json_t *document, struct err *err)
 {
     owned_buf out_of = BUF_INIT;
-    const struct outputs outputs = outputs_of(self);
+    const struct outputs outputs = choose_outputs(self);
     const struct worksheet_options worksheet = {.file = self->into,
                                                 .output = outputs.worksheet,
                                                 .column = self->column,
@@ -208,11 +211,11 @@ static int export_all(struct http_client *http, const char *id, const struct exp
                                                 .groups = self->groups,
                                                 .keeps_marks = self->keep_marks,
                                                 .document = document};
-    if (self->into != NULL && worksheet_into(http, id, &worksheet, &out_of, err) != 0)
+    if (self->into != NULL && worksheet_fill_in(http, id, &worksheet, &out_of, err) != 0)
         return err->code;
-    return outputs.has_form
-               ? export_form(http, id, self, out_of.len > 0 ? buf_str(&out_of) : self->out_of,
-                             outputs.form, err)
+    return outputs.has_format
+               ? export_format(http, id, self, out_of.len > 0 ? buf_str(&out_of) : self->out_of,
+                               outputs.format, err)
                : 0;
 }
 
@@ -222,20 +225,20 @@ static int run(const void *options, const struct opt_list *operands, const struc
     const struct export_options *self = options;
     struct err err = ERR_INIT;
     owned_http *http = check_options(self, &err) == 0 ? verb_connect(&self->shared, &err) : NULL;
-    owned_mem char *id = which_evaluation(http, &self->shared, opt_list_at(operands, 0), &err);
+    owned_mem char *id = resolve_evaluation(http, &self->shared, opt_list_at(operands, 0), &err);
     if (id == NULL)
         return verb_fail(&err);
     owned_mem char *path = mem_printf("/evaluation/%s", id);
     owned_json *document = client_get_json(http, path, &err);
     if (document == NULL)
         return verb_fail(&err);
-    if (self->form == FORM_SOURCES)
+    if (self->format == FORMAT_SOURCES)
         return sources_write(http, document, self->output ? self->output : "sources", &err) != 0
                    ? verb_fail(&err)
                    : CLI_PASSED;
     verb_warn(document);
     bool is_withheld = warnings_withheld(document) != NULL;
-    bool has_marks = self->form != FORM_JUNIT || self->into != NULL;
+    bool has_marks = self->format != FORMAT_JUNIT || self->into != NULL;
     if (is_withheld && has_marks)
         fputs("testmesh: there are no marks, so nothing was written\n", stderr);
     else if (export_all(http, id, self, document, &err) != 0)
@@ -248,5 +251,5 @@ const struct cli_verb export_verb = {.name = "export",
                                      .table = &table,
                                      .target_size = sizeof(struct export_options),
                                      .operands_max = 1,
-                                     .without_node = OWN_READS,
+                                     .without_node = TEMPORARY_NODE_READS,
                                      .run = run};

@@ -36,11 +36,11 @@ static void put_item(const json_t *item, struct buf *out)
     buf_putc(out, '\n');
 }
 
-void flaky_put(const json_t *items, size_t most, struct buf *out)
+void flaky_put(const json_t *items, size_t max_items, struct buf *out)
 {
     size_t count = json_array_size(items);
-    for (size_t i = 0; i < count && i < most; i++)
+    for (size_t i = 0; i < count && i < max_items; i++)
         put_item(json_array_get(items, i), out);
-    if (count > most)
-        buf_printf(out, "  … and %zu more\n", count - most);
+    if (count > max_items)
+        buf_printf(out, "  … and %zu more\n", count - max_items);
 }

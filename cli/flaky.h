@@ -9,6 +9,6 @@
 json_t *flaky_get(struct http_client *http, const char *id, struct err *err) ERR_CHECKED;
 
 /* Appends a line for each of the first `most` items, and how many more there are. */
-void flaky_put(const json_t *items, size_t most, struct buf *out);
+void flaky_put(const json_t *items, size_t max_items, struct buf *out);
 
 #endif

@@ -5,7 +5,7 @@
 #include "cli/events.h"
 #include "cli/flaky.h"
 #include "cli/labels.h"
-#include "cli/left.h"
+#include "cli/time_left.h"
 #include "cli/merge.h"
 #include "cli/notes.h"
 #include "cli/recipes.h"
@@ -93,7 +93,7 @@ static void show_status(struct follow *self)
     owned_buf line = BUF_INIT;
     double elapsed_s = (double)(clock_mono_ms() - self->start_ms) / 1000;
     double age_s = (double)(clock_mono_ms() - self->told_ms) / 1000;
-    report_status(&self->result, elapsed_s, left_seconds(&self->result, age_s), self->ticks++,
+    report_status(&self->result, elapsed_s, time_left_seconds(&self->result, age_s), self->ticks++,
                   terminal_width(&self->terminal) - 1, &line);
     terminal_status(&self->terminal, buf_str(&line));
 }
@@ -110,7 +110,7 @@ static bool on_tick(void *arg, uint64_t sent, uint64_t to_send)
 static bool keep_failure(void *arg, const json_t *item)
 {
     struct follow *self = arg;
-    owned_mem char *message = notes_unquote(&self->result, json_in_str(item, "message", ""));
+    owned_mem char *message = notes_replace_quoted(&self->result, json_in_str(item, "message", ""));
     const struct report_failure failure = {
         .project = labels_of(self->result.labels, json_in_str(item, "project", "")),
         .test = json_in_str(item, "test", ""),
@@ -403,7 +403,7 @@ static void show_faults(struct follow *self)
     grid.labels = self->result.labels;
     char *messages[FAULTS_SHOWN] = {0};
     for (size_t i = 0; i < grid.failure_count && i < FAULTS_SHOWN; i++) {
-        messages[i] = notes_unquote(&self->result, grid.failures[i].message);
+        messages[i] = notes_replace_quoted(&self->result, grid.failures[i].message);
         grid.failures[i].message = messages[i];
     }
     grid_put_failures(&grid, FAULTS_SHOWN, terminal_width(&self->terminal), self->terminal.colour,

@@ -4,31 +4,31 @@
 
 #include <string.h>
 
-static int wrong(const char *what, struct err *err)
+static int reject_response(const char *problem, struct err *err)
 {
-    return err_set(err, ERR_CORRUPT, "unexpected response from the node: %s", what);
+    return err_set(err, ERR_CORRUPT, "unexpected response from the node: %s", problem);
 }
 
 /* Returns owned, or NULL where it is no list of texts. */
-static const char **read_texts(const json_t *array, size_t *count)
+static const char **read_strings(const json_t *array, size_t *count)
 {
     size_t i;
     json_t *value;
     *count = json_array_size(array);
     const char **texts = mem_new_array(*count + 1, sizeof *texts);
-    bool is_right = json_is_array(array);
+    bool is_valid = json_is_array(array);
     json_array_foreach(array, i, value)
     {
         texts[i] = json_string_value(value);
-        is_right = is_right && texts[i] != NULL;
+        is_valid = is_valid && texts[i] != NULL;
     }
-    if (is_right)
+    if (is_valid)
         return texts;
     free(texts);
     return NULL;
 }
 
-static int by_project(const void *a, const void *b)
+static int compare_rows(const void *a, const void *b)
 {
     return strcmp(((const struct grid_row *)a)->project, ((const struct grid_row *)b)->project);
 }
@@ -48,16 +48,16 @@ static int read_rows(struct grid *self, struct err *err)
     const char *name;
     json_t *value;
     if (!json_is_object(projects))
-        return wrong("projects is no object", err);
+        return reject_response("projects is no object", err);
     self->rows = mem_new_array(json_object_size(projects) + 1, sizeof *self->rows);
     json_object_foreach(projects, name, value)
     {
         if (!json_is_string(value) || json_string_length(value) != self->test_count ||
             !are_letters(json_string_value(value), self->test_count))
-            return wrong("a project does not have one letter for each test", err);
+            return reject_response("a project does not have one letter for each test", err);
         self->rows[self->row_count++] = (struct grid_row){name, json_string_value(value)};
     }
-    qsort(self->rows, self->row_count, sizeof *self->rows, by_project);
+    qsort(self->rows, self->row_count, sizeof *self->rows, compare_rows);
     return 0;
 }
 
@@ -67,17 +67,18 @@ static int read_failures(struct grid *self, struct err *err)
     size_t i;
     json_t *value;
     if (failures != NULL && !json_is_array(failures))
-        return wrong("failures is no array", err);
+        return reject_response("failures is no array", err);
     self->failures = mem_new_array(json_array_size(failures) + 1, sizeof *self->failures);
     json_array_foreach(failures, i, value)
     {
-        struct grid_failure *to = &self->failures[self->failure_count++];
-        to->tests = read_texts(json_object_get(value, "tests"), &to->test_count);
-        to->projects = read_texts(json_object_get(value, "projects"), &to->project_count);
-        to->message = json_in_str(value, "message", "");
-        if (to->tests == NULL || to->projects == NULL || to->test_count == 0 ||
-            to->project_count == 0)
-            return wrong("a failure has no tests or no projects", err);
+        struct grid_failure *failure = &self->failures[self->failure_count++];
+        failure->tests = read_strings(json_object_get(value, "tests"), &failure->test_count);
+        failure->projects =
+            read_strings(json_object_get(value, "projects"), &failure->project_count);
+        failure->message = json_in_str(value, "message", "");
+        if (failure->tests == NULL || failure->projects == NULL || failure->test_count == 0 ||
+            failure->project_count == 0)
+            return reject_response("a failure has no tests or no projects", err);
     }
     return 0;
 }
@@ -85,9 +86,10 @@ static int read_failures(struct grid *self, struct err *err)
 static int read_all(struct grid *self, struct err *err)
 {
     int64_t waiting = json_in_int(self->json, "waiting", -1);
-    self->tests = read_texts(json_object_get(self->json, "tests"), &self->test_count);
+    self->tests = read_strings(json_object_get(self->json, "tests"), &self->test_count);
     if (self->tests == NULL || waiting < 0)
-        return wrong(waiting < 0 ? "waiting is not a count" : "tests is not a list of names", err);
+        return reject_response(
+            waiting < 0 ? "waiting is not a count" : "tests is not a list of names", err);
     self->waiting = (size_t)waiting;
     int rc = read_rows(self, err);
     return rc != 0 ? rc : read_failures(self, err);

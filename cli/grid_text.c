@@ -19,7 +19,7 @@
 /* ---- names of tests -------------------------------------------------------------------------- */
 
 /* Where the name behind the module's path begins. */
-static const char *behind_module(const char *test)
+static const char *skip_module_path(const char *test)
 {
     const char *colons = strstr(test, "::");
     return colons != NULL ? colons + 2 : test;
@@ -27,7 +27,7 @@ static const char *behind_module(const char *test)
 
 static size_t function_length(const char *test)
 {
-    const char *name = behind_module(test);
+    const char *name = skip_module_path(test);
     return (size_t)(name - test) + strcspn(name, "[");
 }
 
@@ -35,8 +35,8 @@ static size_t function_length(const char *test)
 static bool is_one_module(const struct grid *self)
 {
     for (size_t i = 1; i < self->test_count; i++) {
-        size_t len = (size_t)(behind_module(self->tests[i]) - self->tests[i]);
-        if (len != (size_t)(behind_module(self->tests[0]) - self->tests[0]) ||
+        size_t len = (size_t)(skip_module_path(self->tests[i]) - self->tests[i]);
+        if (len != (size_t)(skip_module_path(self->tests[0]) - self->tests[0]) ||
             memcmp(self->tests[0], self->tests[i], len) != 0)
             return false;
     }
@@ -44,17 +44,17 @@ static bool is_one_module(const struct grid *self)
 }
 
 /* The parameters of a test, without brackets: "1-2" of "test_mul[1-2]". Returns their length. */
-static size_t parameters(const char *test, const char **at)
+static size_t find_parameters(const char *test, const char **at)
 {
     size_t function = function_length(test), len = strlen(test);
     *at = test + function + 1;
     return len > function + 1 ? len - function - 2 : 0;
 }
 
-static bool is_number(const char *test, long *out)
+static bool has_numeric_parameter(const char *test, long *out)
 {
     const char *at;
-    size_t len = parameters(test, &at);
+    size_t len = find_parameters(test, &at);
     char *end;
     *out = strtol(at, &end, 10);
     return len > 0 && len < 10 && end == at + len && *at >= '0' && *at <= '9';
@@ -67,15 +67,16 @@ static void put_parameters(const char *const *tests, size_t count, struct buf *o
     size_t shown = 0, i = 0;
     while (i < count && shown < PARAMETERS_MAX) {
         const char *at;
-        size_t len = parameters(tests[i], &at), last = i;
+        size_t len = find_parameters(tests[i], &at), last = i;
         long first, next;
-        while (last + 1 < count && is_number(tests[i], &first) &&
-               is_number(tests[last + 1], &next) && next == first + (long)(last + 1 - i))
+        while (last + 1 < count && has_numeric_parameter(tests[i], &first) &&
+               has_numeric_parameter(tests[last + 1], &next) &&
+               next == first + (long)(last + 1 - i))
             last++;
         buf_puts(&list, shown++ > 0 ? ", " : "");
         buf_append(&list, at, len);
         if (last > i) {
-            len = parameters(tests[last], &at);
+            len = find_parameters(tests[last], &at);
             buf_printf(&list, "-%.*s", (int)len, at);
         }
         i = last + 1;
@@ -99,7 +100,7 @@ void grid_put_tests(const struct grid *self, const struct grid_failure *failure,
             return;
         }
     }
-    const char *from = is_one_module(self) ? behind_module(first) : first;
+    const char *from = is_one_module(self) ? skip_module_path(first) : first;
     owned_mem char *name = mem_strndup(from, len - (size_t)(from - first));
     text_safe(name, NAME_SHOWN, out);
     if (first[len] == '[')
@@ -113,9 +114,9 @@ void grid_put_list(const struct grid *self, const char **tests, size_t count, st
         for (end = from + 1; end < count && function_length(tests[end]) == len &&
                              memcmp(tests[end], tests[from], len) == 0;)
             end++;
-        const struct grid_failure some = {.tests = tests + from, .test_count = end - from};
+        const struct grid_failure same_function = {.tests = tests + from, .test_count = end - from};
         buf_puts(out, from > 0 ? ", " : "");
-        grid_put_tests(self, &some, out);
+        grid_put_tests(self, &same_function, out);
     }
 }
 
@@ -230,8 +231,8 @@ struct columns {
     size_t *tests;
     size_t *failed;
     size_t count;
-    size_t from, end; /* those that have room beside each other */
-    size_t names;     /* the width of the projects' names */
+    size_t from, end;  /* those that have room beside each other */
+    size_t name_width; /* the width of the projects' names */
 };
 
 static void choose_columns(const struct grid *self, bool all, struct columns *out)
@@ -280,7 +281,7 @@ static void put_numbers(const struct columns *columns, struct buf *out)
     while (columns->end / unit >= 10)
         unit *= 10;
     for (; unit > 0; unit /= 10) {
-        buf_printf(out, "%*s  ", (int)columns->names, "");
+        buf_printf(out, "%*s  ", (int)columns->name_width, "");
         for (size_t i = columns->from + 1; i <= columns->end; i++)
             buf_putc(out, i >= unit ? (char)('0' + i / unit % 10) : ' ');
         buf_putc(out, '\n');
@@ -292,7 +293,7 @@ static void put_row(const struct grid *self, const struct grid_row *row,
 {
     owned_buf name = BUF_INIT;
     text_safe(labels_of(self->labels, row->project), NAME_SHOWN, &name);
-    text_cell(buf_str(&name), columns->names, true, out);
+    text_cell(buf_str(&name), columns->name_width, true, out);
     buf_puts(out, "  ");
     for (size_t i = columns->from; i < columns->end; i++) {
         const char letter[] = {row->letters[columns->tests[i]], '\0'};
@@ -309,19 +310,20 @@ static void put_row(const struct grid *self, const struct grid_row *row,
 void grid_put_letters(const struct grid *self, bool all, size_t width, bool colour, struct buf *out)
 {
     struct columns columns = {0};
-    size_t names = strlen("project");
+    size_t name_width = strlen("project");
     choose_columns(self, all, &columns);
     for (size_t p = 0; p < self->row_count; p++) {
         size_t len = text_columns(labels_of(self->labels, self->rows[p].project));
-        names = len > names ? len : names;
+        name_width = len > name_width ? len : name_width;
     }
-    names = names < PROJECT_WIDTH ? names : PROJECT_WIDTH;
+    name_width = name_width < PROJECT_WIDTH ? name_width : PROJECT_WIDTH;
     put_legend(self, &columns, colour, out);
     if (columns.count < self->test_count)
         buf_printf(out, "%*s %*s  %zu more tests that nobody fails: --all\n", COUNT_WIDTH, "",
                    COUNT_WIDTH, "0", self->test_count - columns.count);
-    size_t step = width > names + 12 ? width - names - 2 : columns.count;
-    for (columns.names = names; columns.from < columns.count; columns.from = columns.end) {
+    size_t step = width > name_width + 12 ? width - name_width - 2 : columns.count;
+    for (columns.name_width = name_width; columns.from < columns.count;
+         columns.from = columns.end) {
         size_t left = columns.count - columns.from;
         columns.end = columns.from + (left < step ? left : step);
         buf_putc(out, '\n');

@@ -306,7 +306,7 @@ static void add_text(struct inspection *self, const json_t *project, const json_
 
 static const struct tabular_column columns[] = {
     {.title = "project", .kind = TABULAR_NAME},
-    {.title = "files", .kind = TABULAR_NUMBER, .drop = 1},
+    {.title = "files", .kind = TABULAR_NUMBER, .drop_rank = 1},
     {.title = "Python files", .kind = TABULAR_NUMBER},
     {.title = "own modules", .kind = TABULAR_NUMBER},
     {.title = "", .kind = TABULAR_NOTE},

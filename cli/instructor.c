@@ -9,7 +9,7 @@
 
 #define PATH_SHOWN 300
 
-static void add_real(struct opt_list *list, const char *path)
+static void add_real_path(struct opt_list *list, const char *path)
 {
     owned_mem char *real = path != NULL ? realpath(path, NULL) : NULL;
     if (real != NULL)
@@ -17,12 +17,12 @@ static void add_real(struct opt_list *list, const char *path)
 }
 
 /* A file of tests by its name; any other file is sent as an archive. */
-static bool is_module(const char *path)
+static bool is_test_file(const char *path)
 {
-    static const char *const endings[] = {".py", ".ipynb", ".json", ".yml", ".yaml", ".txt"};
+    static const char *const extensions[] = {".py", ".ipynb", ".json", ".yml", ".yaml", ".txt"};
     const char *dot = strrchr(path, '.');
-    for (size_t i = 0; dot != NULL && i < countof(endings); i++)
-        if (strcasecmp(dot, endings[i]) == 0)
+    for (size_t i = 0; dot != NULL && i < countof(extensions); i++)
+        if (strcasecmp(dot, extensions[i]) == 0)
             return true;
     return false;
 }
@@ -31,7 +31,7 @@ static int pack_the_tests(struct instructor *self, const char *path, struct clie
                           struct err *err)
 {
     upload->tests = path;
-    if (!pack_is_folder(path) && !is_module(path))
+    if (!pack_is_folder(path) && !is_test_file(path))
         return 0;
     if (self->solution.form != SOLUTION_NOT_SENT)
         self->tests_pack.omit = &self->solution_paths;
@@ -52,9 +52,9 @@ static int pack_the_solution(struct instructor *self, const char *tests,
         return 0;
     }
     struct opt_list others = {0};
-    add_real(&others, tests);
+    add_real_path(&others, tests);
     for (size_t i = 0; i < submissions->count; i++)
-        add_real(&others, submissions->items[i]);
+        add_real_path(&others, submissions->items[i]);
     self->solution_pack.omit = &others;
     int rc =
         pack_parts(&self->solution_pack, &solution->paths, solution->form == SOLUTION_PROJECT, err);
@@ -74,21 +74,21 @@ int instructor_pack(struct instructor *self, const char *tests, const struct opt
     int rc = solution_find(&self->solution, tests, solution, err);
     if (rc != 0)
         return rc;
-    self->is_told = solution->count == 0 && self->solution.form != SOLUTION_NOT_SENT;
+    self->announces_solution = solution->count == 0 && self->solution.form != SOLUTION_NOT_SENT;
     upload->names_solution = self->solution.named_by != NULL;
     for (size_t i = 0; i < self->solution.paths.count; i++) { /* a link, and its target */
         opt_list_add(&self->solution_paths, self->solution.paths.items[i]);
-        add_real(&self->solution_paths, self->solution.paths.items[i]);
+        add_real_path(&self->solution_paths, self->solution.paths.items[i]);
     }
     if (tests != NULL)
         rc = pack_the_tests(self, tests, upload, err);
     return rc != 0 ? rc : pack_the_solution(self, tests, submissions, upload, err);
 }
 
-void instructor_tell(const struct instructor *self)
+void instructor_announce_solution(const struct instructor *self)
 {
     owned_buf line = BUF_INIT;
-    for (size_t i = 0; self->is_told && i < self->solution.paths.count; i++) {
+    for (size_t i = 0; self->announces_solution && i < self->solution.paths.count; i++) {
         buf_puts(&line, i > 0 ? ", " : "sending the solution: ");
         text_safe(self->solution.paths.items[i], PATH_SHOWN, &line);
     }

@@ -46,7 +46,7 @@
 struct instructor {
     struct solution solution;
     struct opt_list solution_paths; /* for `omit` of every other pack */
-    bool is_told;                   /* by instructor_tell() */
+    bool announces_solution;        /* by instructor_announce_solution() */
     struct pack tests_pack, solution_pack;
 };
 
@@ -59,7 +59,7 @@ int instructor_pack(struct instructor *self, const char *tests, const struct opt
                     struct err *err) ERR_CHECKED;
 
 /* Prints a line with the paths that are sent because the tests' settings name them, if any. */
-void instructor_tell(const struct instructor *self);
+void instructor_announce_solution(const struct instructor *self);
 
 void instructor_fini(struct instructor *self);
 #define owned_instructor __attribute__((cleanup(instructor_fini))) struct instructor

@@ -9,22 +9,22 @@
 static bool has_host(const char *text)
 {
     size_t len = strcspn(text, ":/");
-    size_t top = len;
-    while (top > 0 && isalpha((unsigned char)text[top - 1]))
-        top--;
+    size_t tld_start = len;
+    while (tld_start > 0 && isalpha((unsigned char)text[tld_start - 1]))
+        tld_start--;
     for (size_t i = 0; i < len; i++)
         if (!isalnum((unsigned char)text[i]) && text[i] != '-' && text[i] != '.')
             return false;
     const char *owner = text + len + strcspn(text + len, "/");
-    return top > 1 && text[top - 1] == '.' && len - top >= 2 && text[0] != '.' && owner[0] == '/' &&
-           owner[1] != '/' && strchr(owner + 1, '/') != NULL;
+    return tld_start > 1 && text[tld_start - 1] == '.' && len - tld_start >= 2 && text[0] != '.' &&
+           owner[0] == '/' && owner[1] != '/' && strchr(owner + 1, '/') != NULL;
 }
 
 bool link_is_repository(const char *text)
 {
-    static const char *const starts[] = {"https://", "http://", "ssh://", "git://", "git@"};
-    for (size_t i = 0; i < sizeof starts / sizeof *starts; i++)
-        if (strncasecmp(text, starts[i], strlen(starts[i])) == 0)
+    static const char *const prefixes[] = {"https://", "http://", "ssh://", "git://", "git@"};
+    for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++)
+        if (strncasecmp(text, prefixes[i], strlen(prefixes[i])) == 0)
             return true;
     return has_host(text);
 }
@@ -35,7 +35,7 @@ struct host {
 };
 
 /* Must find the same host as split() of runner/git/url.c, or none. */
-static struct host host_of(const char *text)
+static struct host parse_host(const char *text)
 {
     struct host host = {.port = 0};
     const char *scheme_end = strstr(text, "://");
@@ -57,12 +57,12 @@ static struct host host_of(const char *text)
 bool link_is_of_github(const char *text, const char *const *servers, size_t count)
 {
     static const char *const patterns[] = {"github.?*", "www.github.com", "?*.ghe.com"};
-    const struct host host = host_of(text);
+    const struct host host = parse_host(text);
     for (size_t i = 0; i < sizeof patterns / sizeof *patterns; i++)
         if (fnmatch(patterns[i], host.name, 0) == 0)
             return true;
     for (size_t i = 0; i < count && host.name[0]; i++) {
-        const struct host server = host_of(servers[i] ? servers[i] : "");
+        const struct host server = parse_host(servers[i] ? servers[i] : "");
         if (strcmp(host.name, server.name) == 0 && (host.port == 0 || host.port == server.port))
             return true;
     }

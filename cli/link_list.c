@@ -7,30 +7,30 @@
 #include <ctype.h>
 #include <string.h>
 
-static const char blanks[] = " \t";
+static const char whitespace[] = " \t";
 
 /* "https://host/owner/name/tree/a,b", and at most a comment behind it. */
-static bool is_branch(const char *line)
+static bool is_branch_url(const char *line)
 {
     size_t len = strcspn(line, " \t\n");
-    const char *rest = line + len + strspn(line + len, blanks);
+    const char *rest = line + len + strspn(line + len, whitespace);
     return strncasecmp(line, "http", 4) == 0 && memmem(line, len, "/tree/", 6) &&
            (*rest == '#' || *rest == '\n' || *rest == '\0');
 }
 
 /* A branch may have a comma in its name. It separates columns where every line with a link has it,
  * and some line can be nothing but a table's. */
-static bool separates(const char *text, char separator)
+static bool is_column_separator(const char *text, char separator)
 {
     bool is_table = false;
     for (size_t len; *text; text += len + (text[len] == '\n')) {
-        text += strspn(text, blanks);
+        text += strspn(text, whitespace);
         len = strcspn(text, "\n");
         if (len == 0 || text[0] == '#')
             continue;
         if (memchr(text, '/', len) && !memchr(text, separator, len))
             return false;
-        is_table |= !is_branch(text);
+        is_table |= !is_branch_url(text);
     }
     return is_table;
 }
@@ -46,7 +46,7 @@ static size_t cell_length(const char *line, char separator)
 }
 
 /* Returns owned: a word without what lists have around a link. */
-static char *bare_word(const char *word, size_t len)
+static char *strip_punctuation(const char *word, size_t len)
 {
     while (len > 0 && strchr(",;", word[len - 1]))
         len--;
@@ -59,48 +59,48 @@ static char *bare_word(const char *word, size_t len)
 }
 
 /* What is found in a line. */
-struct found {
+struct line_scan {
     char *link; /* owned; NULL: none */
-    bool has_more;
+    bool has_surplus;
     bool has_comment;
     bool has_text; /* not only lines and dots */
     bool has_path; /* a word that may have been meant as a link */
 };
 
-static void read_word(struct found *self, const char *text, size_t len, bool *is_behind)
+static void read_word(struct line_scan *self, const char *text, size_t len, bool *is_after_link)
 {
-    owned_mem char *word = bare_word(text, len);
+    owned_mem char *word = strip_punctuation(text, len);
     for (const char *at = word; *at; at++)
         self->has_text |= isalnum((unsigned char)*at) || (unsigned char)*at >= 0x80;
     self->has_path |= strchr(word, '/') && strpbrk(word, ".:");
     if (link_is_repository(word)) {
-        self->has_more |= self->link != NULL;
+        self->has_surplus |= self->link != NULL;
         free(self->link);
         self->link = mem_strdup(word);
-        *is_behind = true;
+        *is_after_link = true;
     } else {
-        self->has_more |= *is_behind && word[0];
+        self->has_surplus |= *is_after_link && word[0];
     }
 }
 
-static void read_cell(struct found *self, const char *cell, size_t len)
+static void read_cell(struct line_scan *self, const char *cell, size_t len)
 {
-    bool is_behind = false; /* a blank in a link must not cut it short */
+    bool is_after_link = false; /* a blank in a link must not cut it short */
     saved_unquote(&cell, &len);
     while (len > 0 && !self->has_comment) {
         size_t word = 0;
-        while (word < len && !strchr(blanks, cell[word]))
+        while (word < len && !strchr(whitespace, cell[word]))
             word++;
         self->has_comment = self->link && cell[0] == '#';
         if (word > 0 && !self->has_comment)
-            read_word(self, cell, word, &is_behind);
+            read_word(self, cell, word, &is_after_link);
         word += word < len;
         cell += word;
         len -= word;
     }
 }
 
-static void read_line(struct found *self, const char *line, char separator)
+static void read_line(struct line_scan *self, const char *line, char separator)
 {
     while (*line && !self->has_comment) {
         size_t len = cell_length(line, separator);
@@ -109,22 +109,22 @@ static void read_line(struct found *self, const char *line, char separator)
     }
 }
 
-static int take_line(const char *line, char separator, bool *may_be_title, link_list_fn *fn,
-                     void *arg, struct err *err)
+static int process_line(const char *line, char separator, bool *may_be_title, link_list_fn *fn,
+                        void *arg, struct err *err)
 {
-    struct found found = {0};
+    struct line_scan line_scan = {0};
     int rc = 0;
-    if (line[strspn(line, blanks)] == '#' || strncasecmp(line, "sep=", 4) == 0)
+    if (line[strspn(line, whitespace)] == '#' || strncasecmp(line, "sep=", 4) == 0)
         return 0; /* the latter is for Excel */
-    read_line(&found, line, separator);
-    if (found.has_more)
+    read_line(&line_scan, line, separator);
+    if (line_scan.has_surplus)
         rc = err_set(err, ERR_INVALID, "one URL a line");
-    else if (found.link)
-        rc = fn(arg, found.link, err);
-    else if (found.has_text && (!*may_be_title || found.has_path))
+    else if (line_scan.link)
+        rc = fn(arg, line_scan.link, err);
+    else if (line_scan.has_text && (!*may_be_title || line_scan.has_path))
         rc = err_set(err, ERR_INVALID, "not the URL of a repository (https://…)");
-    *may_be_title &= !found.has_text;
-    free(found.link);
+    *may_be_title &= !line_scan.has_text;
+    free(line_scan.link);
     return rc;
 }
 
@@ -134,13 +134,15 @@ int link_list_read(const char *name, const void *bytes, size_t len, link_list_fn
     owned_buf text = BUF_INIT;
     saved_text(bytes, len, &text);
     const char *all = buf_str(&text);
-    char separator = separates(all, ';') ? ';' : separates(all, ',') ? ',' : '\t';
+    char separator = is_column_separator(all, ';')   ? ';'
+                     : is_column_separator(all, ',') ? ','
+                                                     : '\t';
     bool may_be_title = true;
     unsigned number = 0;
     for (char *next = text.data; next;) {
         const char *line = strsep(&next, "\n");
         number++;
-        int rc = take_line(line, separator, &may_be_title, fn, arg, err);
+        int rc = process_line(line, separator, &may_be_title, fn, arg, err);
         if (rc)
             return err_wrap(err, "%.300s:%u", name, number);
     }

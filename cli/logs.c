@@ -1,6 +1,6 @@
 #include "cli/client.h"
 #include "cli/verb.h"
-#include "cli/which.h"
+#include "cli/resolve.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 
@@ -101,8 +101,8 @@ static int run(const void *options, const struct opt_list *operands, const struc
     bool is_named = operands->count > 2;
     char **module = operands->items + is_named;
     owned_mem char *id =
-        which_evaluation(http, &self->shared, is_named ? operands->items[0] : NULL, &err);
-    owned_mem char *project = which_project(http, id, module[0], &err);
+        resolve_evaluation(http, &self->shared, is_named ? operands->items[0] : NULL, &err);
+    owned_mem char *project = resolve_project(http, id, module[0], &err);
     if (project == NULL)
         return verb_fail(&err);
     owned_buf path = BUF_INIT;
@@ -128,5 +128,5 @@ const struct cli_verb logs_verb = {.name = "logs",
                                    .target_size = sizeof(struct logs_options),
                                    .operands_min = 2,
                                    .operands_max = 3,
-                                   .without_node = OWN_READS,
+                                   .without_node = TEMPORARY_NODE_READS,
                                    .run = run};

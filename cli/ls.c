@@ -1,5 +1,5 @@
 #include "cli/client.h"
-#include "cli/moment.h"
+#include "cli/datetime.h"
 #include "cli/tabular.h"
 #include "cli/text.h"
 #include "cli/verb.h"
@@ -72,7 +72,7 @@ static void add_item(struct tabular *list, const json_t *item, bool with_seconds
 {
     const char *name = json_in_str(item, "name", "");
     owned_buf time = BUF_INIT;
-    moment_put_local(json_object_get(item, "submitted_at"), with_seconds, &time);
+    datetime_put_local(json_object_get(item, "submitted_at"), with_seconds, &time);
     tabular_add(list, TEXT_PLAIN, "%s", json_in_str(item, "id", ""));
     tabular_add(list, TEXT_PLAIN, "%s", json_in_str(item, "status", ""));
     tabular_add(list, TEXT_PLAIN, "%s", buf_str(&time));
@@ -88,11 +88,11 @@ static void add_item(struct tabular *list, const json_t *item, bool with_seconds
 static void put_table(const json_t *items, struct buf *out)
 {
     static const struct tabular_column columns[] = {
-        {.title = "id", .least = 16},
-        {.title = "status", .least = 10},
-        {.title = "submitted", .least = 19},
-        {.title = "projects", .kind = TABULAR_NUMBER, .drop = 2},
-        {.title = "modules", .kind = TABULAR_NUMBER, .drop = 1},
+        {.title = "id", .min_width = 16},
+        {.title = "status", .min_width = 10},
+        {.title = "submitted", .min_width = 19},
+        {.title = "projects", .kind = TABULAR_NUMBER, .drop_rank = 2},
+        {.title = "modules", .kind = TABULAR_NUMBER, .drop_rank = 1},
         {.title = "mark/20", .kind = TABULAR_NUMBER},
         {.title = "name", .kind = TABULAR_NAME},
     };
@@ -159,5 +159,5 @@ const struct cli_verb ls_verb = {.name = "ls",
                                  .summary = "List evaluations",
                                  .table = &table,
                                  .target_size = sizeof(struct ls_options),
-                                 .without_node = OWN_READS,
+                                 .without_node = TEMPORARY_NODE_READS,
                                  .run = run};

@@ -1,9 +1,9 @@
 #include "cli/client.h"
 #include "cli/grid.h"
 #include "cli/labels.h"
+#include "cli/resolve.h"
 #include "cli/terminal.h"
 #include "cli/verb.h"
-#include "cli/which.h"
 #include "proto/base/mem.h"
 
 #include <stdio.h>
@@ -41,7 +41,7 @@ static const struct opt_table table = {
     .row_count = countof(rows),
 };
 
-static void show(const struct grid *grid, const struct matrix_options *options)
+static void print_matrix(const struct grid *grid, const struct matrix_options *options)
 {
     struct terminal terminal;
     owned_buf out = BUF_INIT;
@@ -66,7 +66,7 @@ static int run(const void *options, const struct opt_list *operands, const struc
     owned_http *http = verb_connect(&self->shared, &err);
     owned_buf answer = BUF_INIT;
     owned_grid grid = {0};
-    owned_mem char *id = which_evaluation(http, &self->shared, opt_list_at(operands, 0), &err);
+    owned_mem char *id = resolve_evaluation(http, &self->shared, opt_list_at(operands, 0), &err);
     if (id == NULL || client_get_grid(http, id, &grid, &answer, &err) != 0)
         return verb_fail(&err);
     if (self->shared.json) {
@@ -78,7 +78,7 @@ static int run(const void *options, const struct opt_list *operands, const struc
             return verb_fail(&err);
         owned_json *labels = labels_new(json_object_get(document, "projects"));
         grid.labels = labels;
-        show(&grid, self);
+        print_matrix(&grid, self);
     }
     if (grid.waiting > 0)
         fprintf(stderr,
@@ -92,5 +92,5 @@ const struct cli_verb matrix_verb = {.name = "matrix",
                                      .table = &table,
                                      .target_size = sizeof(struct matrix_options),
                                      .operands_max = 1,
-                                     .without_node = OWN_READS,
+                                     .without_node = TEMPORARY_NODE_READS,
                                      .run = run};

@@ -3,7 +3,7 @@
 #include <string.h>
 
 /* Members of `from` replace those of `to`. */
-static void update(json_t *to, json_t *from)
+static void update_fields(json_t *to, json_t *from)
 {
     if (json_is_object(to) && json_is_object(from))
         json_object_update(to, from);
@@ -20,29 +20,29 @@ static void update_modules(json_t *to, json_t *from)
         if (known == NULL)
             json_object_set(to, project, modules);
         else
-            update(known, modules);
+            update_fields(known, modules);
     }
 }
 
 /* All that is not listed piece by piece is complete in every change, but for the fields kept here.
  */
-static void keep(json_t *change, const json_t *document, const char *name)
+static void keep_field(json_t *change, const json_t *document, const char *name)
 {
     json_t *known = json_object_get(document, name);
     if (known != NULL && json_object_get(change, name) == NULL)
         json_object_set(change, name, known);
 }
 
-static json_t *apply(json_t *document_owned, json_t *change_owned)
+static json_t *apply_change(json_t *document_owned, json_t *change_owned)
 {
     json_t *results = json_object_get(document_owned, "module_results");
     json_t *projects = json_object_get(document_owned, "projects");
     update_modules(results, json_object_get(change_owned, "module_results"));
-    update(projects, json_object_get(change_owned, "projects"));
+    update_fields(projects, json_object_get(change_owned, "projects"));
     json_object_set(change_owned, "module_results", results);
     json_object_set(change_owned, "projects", projects);
-    keep(change_owned, document_owned, "ignored");
-    keep(change_owned, document_owned, "remarks");
+    keep_field(change_owned, document_owned, "ignored");
+    keep_field(change_owned, document_owned, "remarks");
     json_decref(document_owned);
     return change_owned;
 }
@@ -55,7 +55,7 @@ json_t *merge_event(json_t *document_owned, const char *name, json_t *data_owned
         return data_owned;
     }
     if (is_object && document_owned != NULL && strcmp(name, "change") == 0)
-        return apply(document_owned, data_owned);
+        return apply_change(document_owned, data_owned);
     json_decref(data_owned);
     return document_owned;
 }

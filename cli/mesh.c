@@ -297,14 +297,14 @@ static void add_node(struct tabular *list, const json_t *node)
 static void put_table(const json_t *nodes, const json_t *warnings, struct buf *out)
 {
     static const struct tabular_column columns[] = {
-        {.title = "address", .least = 22},
-        {.title = "name", .kind = TABULAR_NAME, .least = 16},
-        {.title = "state", .least = 12},
+        {.title = "address", .min_width = 22},
+        {.title = "name", .kind = TABULAR_NAME, .min_width = 16},
+        {.title = "state", .min_width = 12},
         {.title = "slots", .kind = TABULAR_NUMBER},
         {.title = "free", .kind = TABULAR_NUMBER},
-        {.title = "waiting", .kind = TABULAR_NUMBER, .drop = 3},
-        {.title = "rtt ms", .kind = TABULAR_NUMBER, .drop = 1},
-        {.title = "modules", .kind = TABULAR_NUMBER, .drop = 2},
+        {.title = "waiting", .kind = TABULAR_NUMBER, .drop_rank = 3},
+        {.title = "rtt ms", .kind = TABULAR_NUMBER, .drop_rank = 1},
+        {.title = "modules", .kind = TABULAR_NUMBER, .drop_rank = 2},
         {.title = "tools", .kind = TABULAR_NOTE},
     };
     owned_tabular list = {.columns = columns, .column_count = countof(columns)};

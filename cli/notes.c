@@ -17,7 +17,7 @@
 #define NO_TESTS    "no tests found"
 
 struct note {
-    const char *text, *who;
+    const char *text, *subject;
     size_t order;
 };
 
@@ -32,9 +32,10 @@ struct group {
     size_t count;
 };
 
-static void add(struct list *self, const char *text, const char *who)
+static void add_note(struct list *self, const char *text, const char *subject)
 {
-    array_append(self->items, self->count, self->capacity, (struct note){text, who, self->count});
+    array_append(self->items, self->count, self->capacity,
+                 (struct note){text, subject, self->count});
 }
 
 static int compare_notes(const void *a, const void *b)
@@ -76,18 +77,18 @@ static void put_names(const struct group *group, size_t count, struct buf *out)
 {
     for (size_t i = 0; i < count; i++) {
         buf_puts(out, i > 0 ? ", " : "");
-        text_safe(group->first[i].who, NAME_SHOWN, out);
+        text_safe(group->first[i].subject, NAME_SHOWN, out);
     }
 }
 
 /* "ana, bea, eva and 9 more". Returns true when all are named. */
-static bool put_who(const struct group *group, bool all, struct buf *out)
+static bool put_subjects(const struct group *group, bool all, struct buf *out)
 {
-    bool is_whole = all || group->count <= NAMES_SHOWN + 1; /* "and 1 more" is as long as a name */
-    put_names(group, is_whole ? group->count : NAMES_SHOWN, out);
-    if (!is_whole)
+    bool names_all = all || group->count <= NAMES_SHOWN + 1; /* "and 1 more" is as long as a name */
+    put_names(group, names_all ? group->count : NAMES_SHOWN, out);
+    if (!names_all)
         buf_printf(out, " and %zu more", group->count - NAMES_SHOWN);
-    return is_whole;
+    return names_all;
 }
 
 /* A line a group: "ana, bea, eva and 9 more: what was noticed". */
@@ -96,17 +97,17 @@ static void put_lines(struct list *list, const char *id, bool all, struct buf *o
     size_t count;
     owned_mem struct group *groups = make_groups(list, &count);
     size_t shown = all || count <= LINES_SHOWN ? count : LINES_SHOWN - 1;
-    bool is_whole = true;
+    bool names_all = true;
     for (size_t i = 0; i < shown; i++) {
         buf_puts(out, "  ");
-        is_whole = put_who(&groups[i], all, out) && is_whole;
-        buf_puts(out, groups[i].first->who[0] != '\0' ? ": " : "");
+        names_all = put_subjects(&groups[i], all, out) && names_all;
+        buf_puts(out, groups[i].first->subject[0] != '\0' ? ": " : "");
         text_safe(groups[i].first->text, NOTE_SHOWN, out);
         buf_putc(out, '\n');
     }
     if (shown < count)
         buf_printf(out, "  … and %zu more: testmesh show %s --notes\n", count - shown, id);
-    else if (!is_whole)
+    else if (!names_all)
         buf_printf(out, "  all names: testmesh show %s --notes\n", id);
 }
 
@@ -121,9 +122,9 @@ static void put_ignored(struct list *list, bool all, struct buf *out)
             put_names(&groups[i], groups[i].count, out);
         else
             buf_printf(out, "%zu files", groups[i].count);
-        buf_puts(out, groups[i].first->who[0] != '\0' ? " (" : "");
+        buf_puts(out, groups[i].first->subject[0] != '\0' ? " (" : "");
         text_safe(groups[i].first->text, NOTE_SHOWN, out);
-        buf_puts(out, groups[i].first->who[0] != '\0' ? ")" : "");
+        buf_puts(out, groups[i].first->subject[0] != '\0' ? ")" : "");
     }
     buf_puts(out, count > 0 ? "\n" : "");
 }
@@ -159,7 +160,7 @@ static bool is_note(const struct result *result, const char *text, size_t len)
     return false;
 }
 
-char *notes_unquote(const struct result *result, const char *message)
+char *notes_replace_quoted(const struct result *result, const char *message)
 {
     const char *end = message + strcspn(message, "\n");
     for (const char *at = message; (at = strstr(at, "; ")) != NULL && at < end; at++) {
@@ -172,7 +173,7 @@ char *notes_unquote(const struct result *result, const char *message)
 static void add_rows(struct list *self, const struct result_rows *rows)
 {
     for (size_t i = 0; i < rows->count; i++)
-        add(self, rows->items[i].why, rows->items[i].path);
+        add_note(self, rows->items[i].why, rows->items[i].path);
 }
 
 /* Appends a section with lines such as "shop: 69 skipped: needs a database". */
@@ -190,7 +191,7 @@ static void put_skips(const struct result *result, bool all, struct buf *out)
             json_t *text = json_sprintf("%lld skipped: %s", (long long)json_in_int(row, "count", 0),
                                         json_in_str(row, "reason", "other reasons"));
             if (json_array_append_new(texts, text) == 0)
-                add(&list, json_string_value(text), project->label);
+                add_note(&list, json_string_value(text), project->label);
         }
     }
     buf_puts(out, list.count > 0 ? "\nSkipped tests:\n" : "");
@@ -208,13 +209,13 @@ void notes_put(const struct result *result, bool all, struct buf *out)
         const struct result_project *project = &result->projects[i];
         for (size_t j = 0; j < project->note_count; j++) {
             if (all || !(is_no_tests(project->notes[j]) || is_date(project->notes[j])))
-                add(&projects, project->notes[j], project->label);
+                add_note(&projects, project->notes[j], project->label);
         }
     }
     for (size_t i = 0; i < result->remarks.count; i++) {
         const struct result_row *row = &result->remarks.items[i];
         if (!warnings_include(result->json, row->path, row->why))
-            add(&remarks, row->why, row->path);
+            add_note(&remarks, row->why, row->path);
     }
     add_rows(&ignored, &result->ignored);
     put_lines(&projects, result->id, all, &lines);

@@ -13,7 +13,7 @@ const char *notes_date(const struct result_project *project);
 
 /* Returns a copy of a failure's `message`, owned. If its first line ends with "; " and a project's
  * note, the copy refers to the section of notes_put() instead, so that the note appears once. */
-char *notes_unquote(const struct result *result, const char *message);
+char *notes_replace_quoted(const struct result *result, const char *message);
 
 /* Appends a section "Notes:", each note once with whom it is about; nothing where there is none.
  * Unless `all` it is short: large groups are counted, rare notes cut, and what the table of marks

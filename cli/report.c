@@ -230,7 +230,7 @@ static void put_note(const struct result *result, size_t index, struct buf *out)
 {
     const struct result_project *project = &result->projects[index];
     owned_mem char *words =
-        notes_unquote(result, *project->note != '\0' ? project->note : find_cause(result, index));
+        notes_replace_quoted(result, *project->note != '\0' ? project->note : find_cause(result, index));
     const char *no_tests = notes_no_tests(project);
     const char *date = notes_date(project);
     owned_buf note = BUF_INIT;
@@ -351,10 +351,10 @@ void report_table(const struct result *result, size_t width, bool colour, struct
         {.title = "project", .kind = TABULAR_NAME},
         {.title = "passed", .kind = TABULAR_NUMBER, .is_close = true},
         {.title = "failed", .kind = TABULAR_NUMBER},
-        {.title = "errors", .kind = TABULAR_NUMBER, .drop = result->counts.errors == 0 ? 2 : 0},
-        {.title = "skipped", .kind = TABULAR_NUMBER, .drop = result->counts.skipped == 0 ? 1 : 0},
+        {.title = "errors", .kind = TABULAR_NUMBER, .drop_rank = result->counts.errors == 0 ? 2 : 0},
+        {.title = "skipped", .kind = TABULAR_NUMBER, .drop_rank = result->counts.skipped == 0 ? 1 : 0},
         {.title = mark, .kind = TABULAR_NUMBER},
-        {.title = "time", .kind = TABULAR_NUMBER, .least = 8, .drop = 3},
+        {.title = "time", .kind = TABULAR_NUMBER, .min_width = 8, .drop_rank = 3},
         {.title = "note", .kind = TABULAR_NOTE},
     };
     owned_tabular table = {.columns = columns, .column_count = countof(columns)};

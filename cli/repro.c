@@ -1,8 +1,8 @@
 #include "cli/client.h"
+#include "cli/resolve.h"
 #include "cli/text.h"
 #include "cli/unpack.h"
 #include "cli/verb.h"
-#include "cli/which.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
 
@@ -49,18 +49,18 @@ struct repro {
     const struct cli_parts *parts;
 };
 
-static char *path_of(const struct repro *self, const char *what, const char *more)
+static char *project_route(const struct repro *self, const char *target, const char *more)
 {
     owned_buf path = BUF_INIT;
-    buf_printf(&path, "/evaluation/%s/%s/", self->id, what);
+    buf_printf(&path, "/evaluation/%s/%s/", self->id, target);
     http_escape(self->project, "", &path);
     buf_puts(&path, more);
     return buf_steal(&path);
 }
 
 /* Appends the answer; nothing where there is none and `is_optional`. */
-static int fetch(const struct repro *self, const char *path, bool is_optional, struct buf *out,
-                 struct err *err)
+static int fetch_body(const struct repro *self, const char *path, bool is_optional, struct buf *out,
+                      struct err *err)
 {
     owned_answer answer = {0};
     const struct http_request request = {.path = path};
@@ -89,7 +89,7 @@ static void warn_of_services(const json_t *project)
 }
 
 /* Says whether the module is an instructor's, or ERR_NOT_FOUND. */
-static int find_module(struct repro *self, bool *is_given, struct err *err)
+static int find_module(struct repro *self, bool *is_instructors, struct err *err)
 {
     owned_buf path = BUF_INIT;
     buf_printf(&path, "/evaluation/%s?must_match=1&project=", self->id);
@@ -108,9 +108,9 @@ static int find_module(struct repro *self, bool *is_given, struct err *err)
     const json_t *modules = json_object_get(json_object_get(document, "module_results"),
                                             is_found ? json_object_iter_key(found) : self->project);
     const json_t *module = json_object_get(modules, self->module);
-    *is_given = json_in_bool(module, "given", false);
+    *is_instructors = json_in_bool(module, "given", false);
     self->keeps_own_tests = json_in_bool(document, "keeps_own_tests", false);
-    if (*is_given && json_in_int(document, "marking_rules", 0) > 0)
+    if (*is_instructors && json_in_int(document, "marking_rules", 0) > 0)
         self->own_plugins = json_in_bool(document, "own_plugins", false) ? "yes" : "no";
     if (modules == NULL)
         return err_set(err, ERR_NOT_FOUND, "evaluation %s has no project %.200s", self->id,
@@ -122,32 +122,33 @@ static int find_module(struct repro *self, bool *is_given, struct err *err)
     return 0;
 }
 
-static int put_file(const struct repro *self, const char *name, const struct buf *text,
-                    unsigned mode, struct err *err)
+static int write_file(const struct repro *self, const char *name, const struct buf *text,
+                      unsigned mode, struct err *err)
 {
     owned_mem char *path = mem_printf("%s/%s", self->folder, name);
     return file_replace(path, buf_str(text), text->len, mode, err);
 }
 
-static int put_sources(const struct repro *self, bool is_given, struct err *err)
+static int write_sources(const struct repro *self, bool is_instructors, struct err *err)
 {
-    owned_mem char *sources = path_of(self, "sources", "");
-    owned_mem char *tests = path_of(self, "sources", "?part=tests");
+    owned_mem char *sources = project_route(self, "sources", "");
+    owned_mem char *tests = project_route(self, "sources", "?part=tests");
     owned_mem char *folder = mem_printf("%s/project", self->folder);
-    owned_buf below = BUF_INIT;
-    owned_buf above = BUF_INIT;
-    if (fetch(self, sources, false, &below, err) != 0 || fetch(self, tests, true, &above, err) != 0)
+    owned_buf project_bundle = BUF_INIT;
+    owned_buf tests_bundle = BUF_INIT;
+    if (fetch_body(self, sources, false, &project_bundle, err) != 0 ||
+        fetch_body(self, tests, true, &tests_bundle, err) != 0)
         return err->code;
-    return unpack_bundle(folder, &below, above.len > 0 ? &above : NULL,
-                         is_given && !self->keeps_own_tests, self->own_plugins != NULL, err);
+    return unpack_bundle(folder, &project_bundle, tests_bundle.len > 0 ? &tests_bundle : NULL,
+                         is_instructors && !self->keeps_own_tests, self->own_plugins != NULL, err);
 }
 
 /* The list begins with "# Python 3.11.2". */
-static int put_packages(struct repro *self, struct err *err)
+static int write_packages(struct repro *self, struct err *err)
 {
-    owned_mem char *path = path_of(self, "logs", "");
+    owned_mem char *path = project_route(self, "logs", "");
     owned_buf list = BUF_INIT;
-    if (fetch(self, path, true, &list, err) != 0)
+    if (fetch_body(self, path, true, &list, err) != 0)
         return err->code;
     if (sscanf(buf_str(&list), "# Python %15[0-9.]", self->python) != 1) {
         fputs("testmesh: warning: the node does not know the versions of the packages; the latest "
@@ -160,7 +161,7 @@ static int put_packages(struct repro *self, struct err *err)
     dot = dot != NULL ? strchr(dot + 1, '.') : NULL;
     if (dot != NULL)
         *dot = '\0';
-    return put_file(self, "packages.txt", &list, 0644, err);
+    return write_file(self, "packages.txt", &list, 0644, err);
 }
 
 static void put_quoted(const char *text, struct buf *out)
@@ -176,23 +177,24 @@ static void put_quoted(const char *text, struct buf *out)
 }
 
 /* Formats of course tests and the rule on plugins need our code (runner/formats/__main__.py). */
-static bool needs_our_code(const struct repro *self)
+static bool needs_format_runner(const struct repro *self)
 {
-    owned_mem char *vault = mem_printf("%s/project/.testmesh-formats", self->folder);
-    return self->parts->describe_zip != NULL && (self->own_plugins != NULL || file_exists(vault));
+    owned_mem char *formats_folder = mem_printf("%s/project/.testmesh-formats", self->folder);
+    return self->parts->describe_zip != NULL &&
+           (self->own_plugins != NULL || file_exists(formats_folder));
 }
 
-static int put_formats(const struct repro *self, struct err *err)
+static int write_formats(const struct repro *self, struct err *err)
 {
     owned_mem char *path = mem_printf("%s/formats.zip", self->folder);
     return file_replace(path, self->parts->describe_zip, self->parts->describe_zip_len, 0644, err);
 }
 
 /* The list is complete where the node knew it: then nothing else is installed. */
-static int put_script(const struct repro *self, bool is_given, struct err *err)
+static int write_script(const struct repro *self, bool is_instructors, struct err *err)
 {
     bool is_known = self->python[0] != '\0';
-    bool has_our_code = is_given && needs_our_code(self);
+    bool has_format_runner = is_instructors && needs_format_runner(self);
     const char *flags = is_known ? "--quiet --no-deps" : "--quiet";
     owned_buf text = BUF_INIT;
     buf_puts(&text,
@@ -218,31 +220,31 @@ static int put_script(const struct repro *self, bool is_given, struct err *err)
                "%s"
                "PYTHONPATH=\"$PWD:$PWD/src\" exec ../env/bin/python %s ",
                is_known ? self->python : "3", flags,
-               is_given ? "export PYTHONHASHSEED=\"${PYTHONHASHSEED:-0}\"\n" : "",
-               has_our_code ? "../formats.zip/testmesh_formats" : "-m pytest");
-    if (has_our_code && self->own_plugins != NULL)
+               is_instructors ? "export PYTHONHASHSEED=\"${PYTHONHASHSEED:-0}\"\n" : "",
+               has_format_runner ? "../formats.zip/testmesh_formats" : "-m pytest");
+    if (has_format_runner && self->own_plugins != NULL)
         buf_printf(&text, "--own-plugins=%s ", self->own_plugins);
     put_quoted(self->module, &text);
     buf_puts(&text, " \"$@\"\n");
-    if (has_our_code && put_formats(self, err) != 0)
+    if (has_format_runner && write_formats(self, err) != 0)
         return err->code;
-    return put_file(self, "run.sh", &text, 0755, err);
+    return write_file(self, "run.sh", &text, 0755, err);
 }
 
-static int make(struct repro *self, struct err *err)
+static int create_folder(struct repro *self, struct err *err)
 {
-    bool is_given = false;
-    if (find_module(self, &is_given, err) != 0)
+    bool is_instructors = false;
+    if (find_module(self, &is_instructors, err) != 0)
         return err->code;
     if (mkdir(self->folder, 0755) != 0)
         return err_set(err, errno == EEXIST ? ERR_INVALID : ERR_IO,
                        "make the folder %.300s: %m; --to names another one", self->folder);
-    if (is_given)
+    if (is_instructors)
         fputs("testmesh: note: if the tests draw random inputs without a seed of their own, run.sh "
               "draws other ones than the evaluation did, whose seed is secret\n",
               stderr);
-    if (put_sources(self, is_given, err) == 0 && put_packages(self, err) == 0 &&
-        put_script(self, is_given, err) == 0)
+    if (write_sources(self, is_instructors, err) == 0 && write_packages(self, err) == 0 &&
+        write_script(self, is_instructors, err) == 0)
         return 0;
     (void)!file_remove_tree(self->folder, NULL); /* a half is of no use */
     return (int)err->code;
@@ -253,20 +255,20 @@ static int run(const void *options, const struct opt_list *operands, const struc
     const struct repro_options *self = options;
     struct err err = ERR_INIT;
     bool is_named = operands->count > 2;
-    char **what = operands->items + is_named;
+    char **target = operands->items + is_named;
     owned_http *http = verb_connect(&self->shared, &err);
     owned_mem char *id =
-        which_evaluation(http, &self->shared, is_named ? operands->items[0] : NULL, &err);
-    owned_mem char *project = which_project(http, id, what[0], &err);
+        resolve_evaluation(http, &self->shared, is_named ? operands->items[0] : NULL, &err);
+    owned_mem char *project = resolve_project(http, id, target[0], &err);
     owned_mem char *folder =
-        self->to != NULL ? mem_strdup(self->to) : mem_printf("repro-%s", what[0]);
+        self->to != NULL ? mem_strdup(self->to) : mem_printf("repro-%s", target[0]);
     struct repro repro = {.http = http,
                           .id = id,
                           .project = project,
-                          .module = what[1],
+                          .module = target[1],
                           .folder = folder,
                           .parts = parts};
-    if (project == NULL || make(&repro, &err) != 0)
+    if (project == NULL || create_folder(&repro, &err) != 0)
         return verb_fail(&err);
     owned_buf line = BUF_INIT;
     buf_puts(&line, "to run it: ");
@@ -283,5 +285,5 @@ const struct cli_verb repro_verb = {.name = "repro",
                                     .target_size = sizeof(struct repro_options),
                                     .operands_min = 2,
                                     .operands_max = 3,
-                                    .without_node = OWN_READS,
+                                    .without_node = TEMPORARY_NODE_READS,
                                     .run = run};

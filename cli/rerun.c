@@ -1,7 +1,7 @@
+#include "cli/resolve.h"
 #include "cli/run.h"
 #include "cli/secrets.h"
 #include "cli/verb.h"
-#include "cli/which.h"
 #include "proto/base/mem.h"
 
 #include <string.h>
@@ -97,7 +97,7 @@ static int run(const void *options, const struct opt_list *operands, const struc
     const struct opt_list paths = {.items = &changed, .count = 1};
     owned_http *http =
         self->wait ? verb_connect(&self->shared, &err) : http_open(self->shared.node, &err);
-    owned_mem char *id = which_evaluation(http, &self->shared, operands->items[0], &err);
+    owned_mem char *id = resolve_evaluation(http, &self->shared, operands->items[0], &err);
     struct client_upload upload = {.rerun_of = id, .options = buf_str(&request)};
     if (id == NULL || (changed != NULL && run_pack(&paths, &pack, &upload, &err) != 0))
         return verb_fail(&err);
@@ -117,5 +117,5 @@ const struct cli_verb rerun_verb = {.name = "rerun",
                                     .target_size = sizeof(struct rerun_options),
                                     .operands_min = 1,
                                     .operands_max = 1,
-                                    .without_node = OWN_RESUMES,
+                                    .without_node = TEMPORARY_NODE_RESUMES,
                                     .run = run};

@@ -10,56 +10,57 @@
 #include <string.h>
 
 /* A member's place, for errors: "module_results.calc.tests/test_a.py". */
-struct place {
+struct json_path {
     const char *section, *project, *module;
 };
 
-static int wrong(const struct place *at, const char *key, const char *what, struct err *err)
+static int reject_field(const struct json_path *location, const char *key, const char *expected,
+                        struct err *err)
 {
     owned_buf text = BUF_INIT;
-    const char *const parts[] = {at->section, at->project, at->module};
+    const char *const parts[] = {location->section, location->project, location->module};
     for (size_t i = 0; i < countof(parts); i++) {
         if (parts[i] != NULL)
             buf_printf(&text, "%.60s.", parts[i]);
     }
     return err_set(err, ERR_CORRUPT, "unexpected response from the node: %s%s is not %s",
-                   buf_str(&text), key, what);
+                   buf_str(&text), key, expected);
 }
 
-static int get_count(const json_t *object, const char *key, const struct place *at, uint64_t *out,
-                     struct err *err)
+static int get_count(const json_t *object, const char *key, const struct json_path *location,
+                     uint64_t *out, struct err *err)
 {
     const json_t *value = json_object_get(object, key);
     if (!json_is_integer(value) || json_integer_value(value) < 0)
-        return wrong(at, key, "a count", err);
+        return reject_field(location, key, "a count", err);
     *out = (uint64_t)json_integer_value(value);
     return 0;
 }
 
-static int get_number(const json_t *object, const char *key, const struct place *at, double *out,
-                      struct err *err)
+static int get_number(const json_t *object, const char *key, const struct json_path *location,
+                      double *out, struct err *err)
 {
     const json_t *value = json_object_get(object, key);
     if (!json_is_number(value))
-        return wrong(at, key, "a number", err);
+        return reject_field(location, key, "a number", err);
     *out = json_number_value(value);
     return 0;
 }
 
-static int get_counts(const json_t *object, const struct place *at, struct result_counts *out,
-                      struct err *err)
+static int get_counts(const json_t *object, const struct json_path *location,
+                      struct result_counts *out, struct err *err)
 {
-    int rc = get_count(object, "passed", at, &out->passed, err);
+    int rc = get_count(object, "passed", location, &out->passed, err);
     if (rc == 0)
-        rc = get_count(object, "failed", at, &out->failed, err);
+        rc = get_count(object, "failed", location, &out->failed, err);
     if (rc == 0)
-        rc = get_count(object, "errors", at, &out->errors, err);
+        rc = get_count(object, "errors", location, &out->errors, err);
     if (rc == 0)
-        rc = get_count(object, "skipped", at, &out->skipped, err);
+        rc = get_count(object, "skipped", location, &out->skipped, err);
     return rc;
 }
 
-static int get_state(const json_t *object, const struct place *at, enum result_state *out,
+static int get_state(const json_t *object, const struct json_path *location, enum result_state *out,
                      struct err *err)
 {
     static const char *const names[] = {"pending", "running", "done"};
@@ -70,23 +71,23 @@ static int get_state(const json_t *object, const struct place *at, enum result_s
             return 0;
         }
     }
-    return wrong(at, "status", "pending, running or done", err);
+    return reject_field(location, "status", "pending, running or done", err);
 }
 
-static int read_module(const json_t *object, const struct place *at, struct result_module *out,
-                       struct err *err)
+static int read_module(const json_t *object, const struct json_path *location,
+                       struct result_module *out, struct err *err)
 {
-    int rc = get_state(object, at, &out->state, err);
+    int rc = get_state(object, location, &out->state, err);
     if (rc == 0)
-        rc = get_counts(object, at, &out->counts, err);
+        rc = get_counts(object, location, &out->counts, err);
     if (rc == 0)
-        rc = get_number(object, "time", at, &out->time_s, err);
+        rc = get_number(object, "time", location, &out->time_s, err);
     if (rc != 0)
         return rc;
     out->outcome = mem_strdup(json_in_str(object, "outcome", ""));
     out->blame = mem_strdup(json_in_str(object, "blame", ""));
     out->message = mem_strdup(json_in_str(object, "message", ""));
-    out->path = mem_strdup(at->module);
+    out->path = mem_strdup(location->module);
     return 0;
 }
 
@@ -107,9 +108,9 @@ static int read_modules(struct result *self, size_t project, const json_t *modul
     {
         if (self->module_count == RESULT_MODULES_MAX)
             return err_set(err, ERR_CORRUPT, "the node's response has too many modules");
-        struct place at = {"module_results", owner->name, path};
+        struct json_path location = {"module_results", owner->name, path};
         struct result_module *module = &self->modules[self->module_count];
-        int rc = read_module(value, &at, module, err);
+        int rc = read_module(value, &location, module, err);
         if (rc != 0)
             return rc;
         module->project = project;
@@ -137,18 +138,18 @@ static const char *find_note(const json_t *object)
 static int read_fetch(struct result_fetch *out, const char *name, const json_t *object,
                       struct err *err)
 {
-    struct place at = {"projects", name, "fetch"};
+    struct json_path location = {"projects", name, "fetch"};
     const json_t *next = json_object_get(object, "next_try_s");
     const char *phase = json_in_str(object, "phase", NULL);
     if (!json_is_object(object))
         return 0;
     if (phase == NULL)
-        return wrong(&at, "phase", "a text", err);
-    int rc = get_count(object, "received_bytes", &at, &out->received_bytes, err);
+        return reject_field(&location, "phase", "a text", err);
+    int rc = get_count(object, "received_bytes", &location, &out->received_bytes, err);
     if (rc == 0)
-        rc = get_count(object, "objects", &at, &out->objects, err);
+        rc = get_count(object, "objects", &location, &out->objects, err);
     if (rc == 0)
-        rc = get_count(object, "tries", &at, &out->tries, err);
+        rc = get_count(object, "tries", &location, &out->tries, err);
     out->has_next_try = json_is_number(next);
     out->next_try_s = out->has_next_try ? json_number_value(next) : 0;
     if (rc == 0)
@@ -198,15 +199,15 @@ static void read_rows(struct result_rows *out, const json_t *rows)
 static int read_project(struct result_project *out, const char *name, const json_t *object,
                         struct err *err)
 {
-    struct place at = {"projects", name, NULL};
+    struct json_path location = {"projects", name, NULL};
     const json_t *nota = json_object_get(object, "nota");
     out->has_nota = !json_is_null(nota);
     if (out->has_nota) {
-        int rc = get_number(object, "nota", &at, &out->nota, err);
+        int rc = get_number(object, "nota", &location, &out->nota, err);
         if (rc != 0)
             return rc;
     }
-    int rc = get_number(object, "time", &at, &out->time_s, err);
+    int rc = get_number(object, "time", &location, &out->time_s, err);
     if (rc == 0)
         rc = read_fetch(&out->fetch, name, json_object_get(object, "fetch"), err);
     if (rc != 0)
@@ -241,11 +242,11 @@ static int read_projects(struct result *self, const json_t *root, struct err *er
 {
     json_t *projects = json_object_get(root, "projects");
     json_t *results = json_object_get(root, "module_results");
-    const struct place at = {NULL, NULL, NULL};
+    const struct json_path location = {NULL, NULL, NULL};
     if (!json_is_object(projects) || json_object_size(projects) > RESULT_PROJECTS_MAX)
-        return wrong(&at, "projects", "an object of reasonable size", err);
+        return reject_field(&location, "projects", "an object of reasonable size", err);
     if (!json_is_object(results))
-        return wrong(&at, "module_results", "an object", err);
+        return reject_field(&location, "module_results", "an object", err);
     size_t total = 0;
     const char *name;
     json_t *value;
@@ -270,11 +271,11 @@ static int read_projects(struct result *self, const json_t *root, struct err *er
 
 static int read_info(struct result *self, const json_t *root, struct err *err)
 {
-    const struct place at = {"_run_info", NULL, NULL};
+    const struct json_path location = {"_run_info", NULL, NULL};
     const json_t *info = json_object_get(root, "_run_info");
-    int rc = get_number(info, "nota", &at, &self->nota, err);
+    int rc = get_number(info, "nota", &location, &self->nota, err);
     if (rc == 0)
-        rc = get_number(info, "%passed", &at, &self->percent_passed, err);
+        rc = get_number(info, "%passed", &location, &self->percent_passed, err);
     if (rc != 0)
         return rc;
     self->has_mean_nota = json_is_number(json_object_get(info, "mean_nota"));
@@ -282,19 +283,19 @@ static int read_info(struct result *self, const json_t *root, struct err *err)
     self->eval_time_s = json_in_real(info, "eval_time", 0);
     self->scale = json_in_real(info, "scale", RESULT_SCALE); /* nodes before it was there have 20 */
     if (self->scale < 1 || self->scale > RESULT_SCALE_MAX)
-        return wrong(&at, "scale", "a maximum mark", err);
+        return reject_field(&location, "scale", "a maximum mark", err);
     return 0;
 }
 
 static int read_root(struct result *self, const json_t *root, struct err *err)
 {
-    const struct place at = {NULL, NULL, NULL};
+    const struct json_path location = {NULL, NULL, NULL};
     const char *id = json_in_str(root, "id", NULL);
     const char *status = json_in_str(root, "status", NULL);
     if (id == NULL)
-        return wrong(&at, "id", "a text", err);
+        return reject_field(&location, "id", "a text", err);
     if (status == NULL)
-        return wrong(&at, "status", "a text", err);
+        return reject_field(&location, "status", "a text", err);
     self->json = json_incref((json_t *)(uintptr_t)root);
     self->withheld = warnings_withheld(root);
     self->id = mem_strdup(id);
@@ -302,11 +303,11 @@ static int read_root(struct result *self, const json_t *root, struct err *err)
     self->final = strcmp(status, "done") == 0 || strcmp(status, "cancelled") == 0 ||
                   strcmp(status, "failed") == 0;
     self->incomplete = json_in_bool(root, "incomplete", false);
-    int rc = get_count(root, "executed", &at, &self->executed, err);
+    int rc = get_count(root, "executed", &location, &self->executed, err);
     if (rc == 0)
-        rc = get_count(root, "executing", &at, &self->executing, err);
+        rc = get_count(root, "executing", &location, &self->executing, err);
     if (rc == 0)
-        rc = get_count(root, "pending", &at, &self->pending, err);
+        rc = get_count(root, "pending", &location, &self->pending, err);
     if (rc == 0)
         rc = read_info(self, root, err);
     if (rc != 0)
@@ -387,7 +388,7 @@ const struct result_project *result_find(const struct result *self, const char *
                    compare_with_project);
 }
 
-static bool any_outcome(const struct result *self, const char *outcome)
+static bool has_outcome(const struct result *self, const char *outcome)
 {
     for (size_t i = 0; i < self->module_count; i++) {
         if (strcmp(self->modules[i].outcome, outcome) == 0)
@@ -396,7 +397,7 @@ static bool any_outcome(const struct result *self, const char *outcome)
     return false;
 }
 
-static bool any_without(const struct result *self)
+static bool has_project_without_tests(const struct result *self)
 {
     for (size_t i = 0; i < self->project_count; i++) {
         const struct result_counts *c = &self->projects[i].counts;
@@ -443,7 +444,7 @@ int result_exit_code(const struct result *self, double fail_under)
         return self->percent_passed >= fail_under ? CLI_PASSED : CLI_FAILED;
     if (tests_failed(self))
         return CLI_FAILED;
-    if (any_outcome(self, "setup_failed"))
+    if (has_outcome(self, "setup_failed"))
         return CLI_SETUP;
-    return self->project_count == 0 || any_without(self) ? CLI_NO_TESTS : CLI_PASSED;
+    return self->project_count == 0 || has_project_without_tests(self) ? CLI_NO_TESTS : CLI_PASSED;
 }

@@ -26,7 +26,7 @@ static const struct opt_table table = {
 };
 
 /* Names are not taken: what cannot be undone is said in full. */
-static int check(const char *text, struct err *err)
+static int check_id(const char *text, struct err *err)
 {
     uint64_t id;
     if (id_eval_parse(text, &id))
@@ -40,7 +40,7 @@ static int run(const void *options, const struct opt_list *operands, const struc
     const struct rm_options *self = options;
     struct err err = ERR_INIT;
     for (size_t i = 0; i < operands->count; i++)
-        if (check(operands->items[i], &err))
+        if (check_id(operands->items[i], &err))
             return verb_fail(&err);
     owned_http *http = verb_connect(&self->shared, &err);
     if (http == NULL)
@@ -61,5 +61,5 @@ const struct cli_verb rm_verb = {.name = "rm",
                                  .target_size = sizeof(struct rm_options),
                                  .operands_min = 1,
                                  .operands_max = OPERANDS_MAX,
-                                 .without_node = OWN_READS,
+                                 .without_node = TEMPORARY_NODE_READS,
                                  .run = run};

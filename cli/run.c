@@ -4,7 +4,7 @@
 #include "cli/pack.h"
 #include "cli/repositories.h"
 #include "cli/secrets.h"
-#include "cli/stray.h"
+#include "cli/lone_module.h"
 #include "cli/text.h"
 #include "cli/verb.h"
 #include "proto/base/json.h"
@@ -375,7 +375,7 @@ static int collect(struct sources *self, const struct run_options *options,
                    const struct opt_list *operands, struct err *err)
 {
     struct client_upload *upload = &self->upload;
-    if (options->tests == NULL && stray_check(operands->items[0], err) != 0)
+    if (options->tests == NULL && lone_module_check(operands->items[0], err) != 0)
         return err->code;
     int rc = instructor_pack(&self->instructor, options->tests, &options->solution, operands, upload,
                              err);
@@ -399,7 +399,7 @@ static void tell_sources(const struct sources *self, const struct http_client *h
     if (self->upload.url_count > 0)
         tell_repositories(&self->repositories, http);
     tell_packed(&self->projects);
-    instructor_tell(&self->instructor);
+    instructor_announce_solution(&self->instructor);
     fflush(stdout);
 }
 
@@ -517,5 +517,5 @@ const struct cli_verb run_verb = {.name = "run",
                                   .target_size = sizeof(struct run_options),
                                   .operands_min = 1,
                                   .operands_max = 10000,
-                                  .without_node = OWN_STORES,
+                                  .without_node = TEMPORARY_NODE_STORES,
                                   .run = run};

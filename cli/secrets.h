@@ -15,7 +15,7 @@
 
 /* Appends the JSON, or nothing for an empty list, and warns on standard error if it would travel to
  * `http` in plain text. Errors: ERR_INVALID for a name that is not set here. */
-int secrets_put(const struct opt_list *words, const struct http_client *http, struct buf *out,
+int secrets_put(const struct opt_list *variables, const struct http_client *http, struct buf *out,
                 struct err *err) ERR_CHECKED;
 
 #endif

@@ -5,7 +5,7 @@
 #include "cli/terminal.h"
 #include "cli/verb.h"
 #include "cli/warnings.h"
-#include "cli/which.h"
+#include "cli/resolve.h"
 #include "proto/base/mem.h"
 
 struct show_options {
@@ -107,7 +107,7 @@ static int run(const void *options, const struct opt_list *operands, const struc
     if (check_options(self, &err) != 0)
         return verb_fail(&err);
     owned_http *http = verb_connect(&self->shared, &err);
-    owned_mem char *id = which_evaluation(http, &self->shared, opt_list_at(operands, 0), &err);
+    owned_mem char *id = resolve_evaluation(http, &self->shared, opt_list_at(operands, 0), &err);
     if (id == NULL)
         return verb_fail(&err);
     owned_mem char *path = mem_printf("/evaluation/%s", id);
@@ -117,7 +117,7 @@ static int run(const void *options, const struct opt_list *operands, const struc
     if (http_expect(http, &request, &answer, &err) != 0 ||
         result_read_answer(&result, buf_str(&answer.body), answer.body.len, &err) != 0)
         return verb_fail(&err);
-    owned_mem char *project = self->project ? which_project(http, id, self->project, &err) : NULL;
+    owned_mem char *project = self->project ? resolve_project(http, id, self->project, &err) : NULL;
     if (self->project != NULL && project == NULL)
         return verb_fail(&err);
     if (self->recipe)
@@ -144,5 +144,5 @@ const struct cli_verb show_verb = {.name = "show",
                                    .table = &table,
                                    .target_size = sizeof(struct show_options),
                                    .operands_max = 1,
-                                   .without_node = OWN_READS,
+                                   .without_node = TEMPORARY_NODE_READS,
                                    .run = run};

@@ -2,14 +2,14 @@
 
 #include "cli/text.h"
 
-#define SHOWN      3
-#define SLOW_S     5
-#define NAME_SHOWN 512
+#define MODULES_SHOWN 3
+#define SLOW_S        5
+#define NAME_SHOWN    512
 
 /* Puts a module where it belongs among the slowest so far, and drops the last of them. */
-static void insert(const struct result_module **slowest, const struct result_module *module)
+static void insert_module(const struct result_module **slowest, const struct result_module *module)
 {
-    for (size_t i = 0; i < SHOWN; i++) {
+    for (size_t i = 0; i < MODULES_SHOWN; i++) {
         const struct result_module *other = slowest[i];
         if (other != NULL && other->time_s >= module->time_s)
             continue;
@@ -22,15 +22,15 @@ static void insert(const struct result_module **slowest, const struct result_mod
 
 void slowest_put(const struct result *result, struct buf *out)
 {
-    const struct result_module *slowest[SHOWN] = {NULL};
-    if (result->module_count <= SHOWN)
+    const struct result_module *slowest[MODULES_SHOWN] = {NULL};
+    if (result->module_count <= MODULES_SHOWN)
         return;
     for (size_t i = 0; i < result->module_count; i++) {
         const struct result_module *module = &result->modules[i];
         if (module->state == RESULT_DONE && module->time_s >= SLOW_S)
-            insert(slowest, module);
+            insert_module(slowest, module);
     }
-    for (size_t i = 0; i < SHOWN && slowest[i] != NULL; i++) {
+    for (size_t i = 0; i < MODULES_SHOWN && slowest[i] != NULL; i++) {
         owned_buf time = BUF_INIT;
         text_duration(slowest[i]->time_s, &time);
         buf_printf(out, "%s%9s  ", i == 0 ? "\nSlowest modules:\n" : "", buf_str(&time));

@@ -29,12 +29,12 @@ static char *parent_of(const char *path)
 
 static bool is_archive(const char *path)
 {
-    static const char *const endings[] = {".zip",    ".tar",     ".tgz", ".tar.gz", ".tar.bz2",
-                                          ".tar.xz", ".tar.zst", ".7z",  ".rar"};
+    static const char *const extensions[] = {".zip",    ".tar",     ".tgz", ".tar.gz", ".tar.bz2",
+                                             ".tar.xz", ".tar.zst", ".7z",  ".rar"};
     size_t len = strlen(path);
-    for (size_t i = 0; i < countof(endings); i++) {
-        if (len > strlen(endings[i]) &&
-            strcasecmp(path + len - strlen(endings[i]), endings[i]) == 0)
+    for (size_t i = 0; i < countof(extensions); i++) {
+        if (len > strlen(extensions[i]) &&
+            strcasecmp(path + len - strlen(extensions[i]), extensions[i]) == 0)
             return !pack_is_folder(path);
     }
     return false;
@@ -69,13 +69,13 @@ static char *find_settings(const char *folder, unsigned levels)
 
 /* Adds the paths of the key to `paths`. Returns whether the node finds them all in the tests. It
  * cannot if one lies outside, or if packing moves the settings away from the files beside them. */
-static bool read_key(struct solution *self, const char *tests, struct opt_list *paths)
+static bool read_solution_key(struct solution *self, const char *tests, struct opt_list *paths)
 {
     struct err err = ERR_INIT;
     struct opt_list named = {0};
     owned_buf bytes = BUF_INIT;
-    bool is_sent = pack_is_called_tests(tests);
-    owned_mem char *settings = find_settings(tests, is_sent ? 0 : 1);
+    bool needs_own_upload = pack_is_called_tests(tests);
+    owned_mem char *settings = find_settings(tests, needs_own_upload ? 0 : 1);
     if (settings == NULL || file_read(settings, SETTINGS_MAX, &bytes, &err) != 0)
         return false; /* packing reports a file that cannot be read */
     unsigned line = solution_key_read(buf_str(&bytes), bytes.len, &named);
@@ -86,18 +86,18 @@ static bool read_key(struct solution *self, const char *tests, struct opt_list *
         const char *text = named.items[i];
         owned_mem char *path = *text == '/' ? mem_strdup(text) : mem_printf("%s/%s", folder, text);
         owned_mem char *real = realpath(path, NULL);
-        is_sent =
-            is_sent || real == NULL || *text == '/' || !is_below(real, tests) || is_archive(real);
+        needs_own_upload = needs_own_upload || real == NULL || *text == '/' ||
+                           !is_below(real, tests) || is_archive(real);
         opt_list_add(paths, path);
     }
     opt_list_fini(&named);
-    return !is_sent;
+    return !needs_own_upload;
 }
 
 /* ---- the files ------------------------------------------------------------------------------- */
 
 /* Returns the absolute path, owned, or NULL with errno. A link to a file keeps its own name. */
-static char *locate(const char *path)
+static char *absolute_path(const char *path)
 {
     if (access(path, R_OK) != 0)
         return NULL;
@@ -115,7 +115,7 @@ static int add_paths(struct solution *self, const struct opt_list *paths, const 
 {
     for (size_t i = 0; i < paths->count; i++) {
         const char *text = paths->items[i];
-        owned_mem char *path = locate(text);
+        owned_mem char *path = absolute_path(text);
         if (path == NULL)
             return err_set(err, ERR_NOT_FOUND, "%.200s %.200s: %m", self->named_by, text);
         if (tests != NULL && strcmp(path, tests) == 0)
@@ -147,15 +147,15 @@ static enum solution_form find_form(const struct opt_list *paths, const char *te
 int solution_find(struct solution *self, const char *tests, const struct opt_list *given,
                   struct err *err)
 {
-    struct opt_list of_key = {0};
+    struct opt_list key_paths = {0};
     bool is_in_tests = false;
     owned_mem char *real_tests = tests != NULL ? realpath(tests, NULL) : NULL;
     if (given->count > 0)
         self->named_by = mem_strdup("--solution");
     else if (real_tests != NULL && pack_is_folder(real_tests))
-        is_in_tests = read_key(self, real_tests, &of_key);
-    int rc = add_paths(self, given->count > 0 ? given : &of_key, real_tests, err);
-    opt_list_fini(&of_key);
+        is_in_tests = read_solution_key(self, real_tests, &key_paths);
+    int rc = add_paths(self, given->count > 0 ? given : &key_paths, real_tests, err);
+    opt_list_fini(&key_paths);
     if (rc == 0 && self->paths.count > 0 && !is_in_tests)
         self->form = find_form(&self->paths, real_tests);
     return rc;

@@ -11,7 +11,7 @@ struct key {
     unsigned line;
 };
 
-static int take_row(void *arg, const struct ini_row *row, struct err *err)
+static int on_ini_row(void *arg, const struct ini_row *row, struct err *err)
 {
     struct key *self = arg;
     (void)err;
@@ -39,7 +39,7 @@ unsigned solution_key_read(const void *bytes, size_t len, struct opt_list *paths
     struct key key = {.value = BUF_INIT};
     owned_buf text = BUF_INIT;
     saved_text(bytes, len, &text);
-    if (ini_read(buf_str(&text), take_row, &key, &err) != 0)
+    if (ini_read(buf_str(&text), on_ini_row, &key, &err) != 0)
         buf_clear(&key.value);
     for (const char *at = buf_str(&key.value); *at != '\0'; at += strspn(at, ",\n")) {
         size_t part = strcspn(at, ",\n");

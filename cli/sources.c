@@ -9,18 +9,18 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#define WORDS_SHOWN 300 /* bytes */
+#define TEXT_SHOWN 300 /* bytes */
 
 struct tally {
     size_t written, lost;
 };
 
-static void tell_left_out(const char *project, const char *why)
+static void print_left_out(const char *project, const char *why)
 {
     owned_buf line = BUF_INIT;
-    text_safe(project, WORDS_SHOWN, &line);
+    text_safe(project, TEXT_SHOWN, &line);
     buf_puts(&line, " is left out: ");
-    text_safe(why, WORDS_SHOWN, &line);
+    text_safe(why, TEXT_SHOWN, &line);
     (void)fprintf(stderr, "note: %s\n", buf_str(&line));
 }
 
@@ -37,7 +37,7 @@ static int write_project(struct http_client *http, const char *id, const char *p
     if (http_expect(http, &(struct http_request){.path = buf_str(&path)}, &answer, err) != 0) {
         if (answer.status != 404 && answer.status != 410)
             return err->code;
-        tell_left_out(project, err->text);
+        print_left_out(project, err->text);
         tally->lost += answer.status == 410;
         return 0;
     }

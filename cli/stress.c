@@ -14,7 +14,7 @@
 
 #define SOURCE_MAX (16u << 20) /* the node's limit is lower, and it says so */
 #define WAIT_S     20          /* of one request */
-#define MIB        20          /* bits */
+#define MIB_SHIFT  20          /* bits */
 
 struct stress_options {
     struct verb_shared shared;
@@ -66,8 +66,8 @@ static const struct opt_row rows[] = {
      .offset = offsetof(struct stress_options, time_limit_ms)},
     {.flag = "memory",
      .type = OPT_BYTES,
-     .min = INT64_C(16) << MIB,
-     .max = INT64_C(1024) << MIB,
+     .min = INT64_C(16) << MIB_SHIFT,
+     .max = INT64_C(1024) << MIB_SHIFT,
      .fallback = "256M",
      .help = "Memory that a program may take",
      .offset = offsetof(struct stress_options, memory_bytes)},
@@ -92,8 +92,8 @@ static int put_program(struct json_out *json, const char *name, const char *path
     owned_buf bytes = BUF_INIT;
     owned_buf text = BUF_INIT;
     const char *base = path_base_name(path);
-    const char *ending = strrchr(base, '.');
-    if (!ending || !ending[1])
+    const char *extension = strrchr(base, '.');
+    if (!extension || !extension[1])
         return err_set(err, ERR_INVALID,
                        "%.300s: the file extension must name the language: .py, .c or .cpp", path);
     if (file_read(path, SOURCE_MAX, &bytes, err))
@@ -102,7 +102,7 @@ static int put_program(struct json_out *json, const char *name, const char *path
         return err_set(err, ERR_INVALID, "%.300s: this is not a text file", path);
     json_out_key_object(json, name);
     json_out_key_str(json, "source", buf_str(&text));
-    json_out_key_str(json, "language", ending + 1);
+    json_out_key_str(json, "language", extension + 1);
     json_out_close_object(json);
     return 0;
 }
@@ -123,12 +123,12 @@ static int put_request(const struct stress_options *self, const struct opt_list 
     json_out_key_int(&json, "seed", self->seed);
     json_out_key_int(&json, "size", self->size);
     json_out_key_uint(&json, "time_limit_ms", self->time_limit_ms);
-    json_out_key_uint(&json, "memory_mb", self->memory_bytes >> MIB);
+    json_out_key_uint(&json, "memory_mb", self->memory_bytes >> MIB_SHIFT);
     json_out_close_object(&json);
     return 0;
 }
 
-static int submit(struct http_client *http, const char *body, char **id, struct err *err)
+static int submit_request(struct http_client *http, const char *body, char **id, struct err *err)
 {
     owned_answer answer = {0};
     struct http_request request = {.method = "POST", .path = "/stress", .json = body};
@@ -144,7 +144,7 @@ static int submit(struct http_client *http, const char *body, char **id, struct 
 
 /* ---- what comes back ------------------------------------------------------------------------- */
 
-static bool is_over(const json_t *result)
+static bool is_final(const json_t *result)
 {
     const char *status = json_in_str(result, "status", "");
     return strcmp(status, "done") == 0 || strcmp(status, "cancelled") == 0 ||
@@ -161,7 +161,7 @@ static int exit_code_of(const json_t *result)
     return strcmp(verdict, "same") == 0 ? CLI_PASSED : CLI_FAILED;
 }
 
-static void show_example(const json_t *example, struct buf *out)
+static void put_counterexample(const json_t *example, struct buf *out)
 {
     if (json_in_int(example, "size", 0) == 0)
         return; /* of a program that does not compile */
@@ -176,23 +176,23 @@ static void show_example(const json_t *example, struct buf *out)
 }
 
 /* The programs' own texts are in it. */
-static void show(const json_t *result, const struct buf *answer, bool is_json)
+static void print_result(const json_t *result, const struct buf *answer, bool is_json)
 {
     owned_buf out = BUF_INIT;
-    const char *words = json_in_str(result, "output", "");
+    const char *output = json_in_str(result, "output", "");
     const json_t *example = json_object_get(result, "counterexample");
     verb_warn(result);
     if (is_json) {
         buf_append(&out, answer->data, answer->len);
     } else {
-        text_safe_lines(words, strlen(words), &out);
+        text_safe_lines(output, strlen(output), &out);
         if (json_is_object(example))
-            show_example(example, &out);
+            put_counterexample(example, &out);
     }
     verb_print(&out);
 }
 
-static int follow(struct http_client *http, const char *id, bool is_json)
+static int await_result(struct http_client *http, const char *id, bool is_json)
 {
     owned_mem char *path = mem_printf("/stress/%s?wait=%d", id, WAIT_S);
     struct err err = ERR_INIT;
@@ -204,8 +204,8 @@ static int follow(struct http_client *http, const char *id, bool is_json)
         owned_json *result = json_in_parse(buf_str(&answer.body), answer.body.len, &err);
         if (!result)
             break;
-        if (is_over(result)) {
-            show(result, &answer.body, is_json);
+        if (is_final(result)) {
+            print_result(result, &answer.body, is_json);
             return exit_code_of(result);
         }
     }
@@ -234,11 +234,11 @@ static int run(const void *options, const struct opt_list *operands, const struc
     owned_buf body = BUF_INIT;
     owned_mem char *id = NULL;
     if (http == NULL || put_request(self, operands, &body, &err) ||
-        submit(http, buf_str(&body), &id, &err))
+        submit_request(http, buf_str(&body), &id, &err))
         return verb_fail(&err);
     follow_catch_signals();
     http_on_tick(http, on_tick, NULL);
-    return follow(http, id, self->shared.json);
+    return await_result(http, id, self->shared.json);
 }
 
 const struct cli_verb stress_verb = {

@@ -27,7 +27,7 @@ const char *student_label(const json_t *student)
     return json_in_str(student, "label", json_in_str(student, "name", ""));
 }
 
-static struct entry *add(struct entries *self, const json_t *student, const json_t *person)
+static struct entry *add_entry(struct entries *self, const json_t *student, const json_t *person)
 {
     self->items = mem_grow(self->items, &self->capacity, self->count + 1, sizeof *self->items);
     self->items[self->count] =
@@ -43,22 +43,23 @@ static void add_student(struct entries *self, const json_t *student)
     const json_t *members = json_object_get(student, "members");
     size_t named = PEOPLE_NONE;
     for (size_t m = 0; m < json_array_size(members); m++)
-        if (strcasecmp(add(self, student, json_array_get(members, m))->person.name,
+        if (strcasecmp(add_entry(self, student, json_array_get(members, m))->person.name,
                        json_in_str(student, "name", "")) == 0)
             named = self->count - 1;
-    struct entry *entry = named != PEOPLE_NONE ? &self->items[named] : add(self, student, student);
+    struct entry *entry =
+        named != PEOPLE_NONE ? &self->items[named] : add_entry(self, student, student);
     entry->aliases[0] = json_in_str(student, "id", "");
     entry->aliases[1] = json_in_str(student, "project", "");
     entry->aliases[2] = student_label(student);
 }
 
 /* Returns the student of all entries that fit by the round `by`. Lists them if they are several. */
-static const json_t *choose(const struct entries *entries, const struct person *sought,
-                            enum people_by by, struct err *err)
+static const json_t *resolve_ambiguity(const struct entries *entries, const struct person *sought,
+                                       enum people_by by, struct err *err)
 {
     owned_buf list = BUF_INIT;
     const json_t *student = NULL;
-    size_t count = 0, more = 0;
+    size_t count = 0, unlisted = 0;
     for (size_t i = 0; i < entries->count; i++) {
         const struct person *person = &entries->items[i].person;
         owned_mem struct people_match *match = people_match(&person, 1, &sought, 1);
@@ -67,7 +68,7 @@ static const json_t *choose(const struct entries *entries, const struct person *
         student = entries->items[i].student;
         count++;
         if (list.len > LIST_BYTES) {
-            more++;
+            unlisted++;
             continue;
         }
         buf_puts(&list, count > 1 ? "; " : "");
@@ -78,8 +79,8 @@ static const json_t *choose(const struct entries *entries, const struct person *
     }
     if (count == 1)
         return student;
-    if (more > 0)
-        buf_printf(&list, "; %zu more in `testmesh assignment show --json`", more);
+    if (unlisted > 0)
+        buf_printf(&list, "; %zu more in `testmesh assignment show --json`", unlisted);
     err_set(err, ERR_INVALID, "%.80s: several students fit; use an id: %s", sought->name,
             buf_str(&list));
     return NULL;
@@ -103,7 +104,7 @@ const json_t *assignment_find_student(const json_t *assignment, const char *text
     if (match->known < entries.count)
         return items[match->known].student;
     if (match->is_ambiguous)
-        return choose(&entries, sought, match->by, err);
+        return resolve_ambiguity(&entries, sought, match->by, err);
     err_set(err, ERR_NOT_FOUND, "%.100s is not on the roster (`testmesh assignment show` lists it)",
             text);
     return NULL;

@@ -51,17 +51,17 @@ static size_t gap_before(const struct tabular *self, size_t column)
 }
 
 /* The widest cell of a column, among those of at most `most` columns; 0 if there is none. */
-static size_t widest_cell(const struct tabular *self, size_t column, size_t most)
+static size_t widest_cell(const struct tabular *self, size_t column, size_t max_width)
 {
     size_t widest = 0;
     for (size_t i = column; i < self->count; i += self->column_count) {
         size_t width = text_columns(buf_str(&self->cells[i].text));
-        widest = width > widest && width <= most ? width : widest;
+        widest = width > widest && width <= max_width ? width : widest;
     }
     return widest;
 }
 
-static size_t measure(const struct tabular *self, size_t at, bool has_screen)
+static size_t measure_column(const struct tabular *self, size_t at, bool has_screen)
 {
     const struct tabular_column *column = &self->columns[at];
     if (column->kind == TABULAR_NOTE)
@@ -69,7 +69,7 @@ static size_t measure(const struct tabular *self, size_t at, bool has_screen)
     size_t width = widest_cell(self, at, has_screen ? SIZE_MAX : ALIGNED_MAX);
     size_t title = text_columns(column->title);
     width = title > width ? title : width;
-    return !has_screen && column->least > width ? column->least : width;
+    return !has_screen && column->min_width > width ? column->min_width : width;
 }
 
 static size_t total_width(const struct tabular *self, const struct layout *layout, bool with_note)
@@ -83,11 +83,12 @@ static size_t total_width(const struct tabular *self, const struct layout *layou
     return total;
 }
 
-static void fit(const struct tabular *self, struct layout *layout)
+static void fit_to_screen(const struct tabular *self, struct layout *layout)
 {
     for (unsigned rank = 1; rank <= self->column_count; rank++)
         for (size_t i = 0; i < self->column_count; i++)
-            if (self->columns[i].drop == rank && total_width(self, layout, true) > layout->screen)
+            if (self->columns[i].drop_rank == rank &&
+                total_width(self, layout, true) > layout->screen)
                 layout->is_dropped[i] = true;
     for (size_t i = 0; i < self->column_count; i++) {
         bool may_shrink =
@@ -100,7 +101,7 @@ static void fit(const struct tabular *self, struct layout *layout)
 
 /* ---- lines ----------------------------------------------------------------------------------- */
 
-static size_t note_room(const struct tabular *self, const struct layout *layout)
+static size_t note_width(const struct tabular *self, const struct layout *layout)
 {
     size_t used = total_width(self, layout, false) + gap_before(self, self->column_count - 1);
     return layout->screen == 0 ? SIZE_MAX : layout->screen > used ? layout->screen - used : 0;
@@ -120,7 +121,7 @@ static void put_cell(const struct tabular *self, const struct layout *layout, si
     const char *text = buf_str(&cell->text);
     size_t width = layout->widths[at];
     owned_buf shown = BUF_INIT;
-    if (kind == TABULAR_NOTE && text_columns(text) > note_room(self, layout)) {
+    if (kind == TABULAR_NOTE && text_columns(text) > note_width(self, layout)) {
         put_note_below(text, layout->screen, out);
         return;
     }
@@ -154,12 +155,13 @@ static void put_row(const struct tabular *self, const struct layout *layout,
 static void put_titles(const struct tabular *self, const struct layout *layout, struct buf *out)
 {
     owned_tabular titles = {0};
-    size_t room = note_room(self, layout);
+    size_t available = note_width(self, layout);
     for (size_t i = 0; i < self->column_count; i++) {
         const char *title = self->columns[i].title;
-        bool is_idle = self->columns[i].kind == TABULAR_NOTE && layout->screen > 0 &&
-                       (widest_cell(self, i, room) == 0 || text_columns(title) > room);
-        tabular_add(&titles, TEXT_BOLD, "%s", is_idle ? "" : title);
+        bool omits_title =
+            self->columns[i].kind == TABULAR_NOTE && layout->screen > 0 &&
+            (widest_cell(self, i, available) == 0 || text_columns(title) > available);
+        tabular_add(&titles, TEXT_BOLD, "%s", omits_title ? "" : title);
     }
     put_row(self, layout, titles.cells, out);
 }
@@ -170,9 +172,9 @@ void tabular_put(const struct tabular *self, size_t width, bool colour, struct b
     assert(self->column_count > 0 && self->column_count <= TABULAR_COLUMNS_MAX);
     assert(self->count % self->column_count == 0);
     for (size_t i = 0; i < self->column_count; i++)
-        layout.widths[i] = measure(self, i, width > 0);
+        layout.widths[i] = measure_column(self, i, width > 0);
     if (width > 0)
-        fit(self, &layout);
+        fit_to_screen(self, &layout);
     put_titles(self, &layout, out);
     for (size_t i = 0; i < self->count; i += self->column_count)
         put_row(self, &layout, self->cells + i, out);

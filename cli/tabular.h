@@ -21,9 +21,9 @@ enum tabular_kind {
 struct tabular_column {
     const char *title;
     enum tabular_kind kind;
-    size_t least;  /* the width without a screen, unless a cell is wider */
-    unsigned drop; /* an optional column: 1 is dropped first, then 2; 0: never */
-    bool is_close; /* one space before it instead of two */
+    size_t min_width;   /* the width without a screen, unless a cell is wider */
+    unsigned drop_rank; /* an optional column: 1 is dropped first, then 2; 0: never */
+    bool is_close;      /* one space before it instead of two */
 };
 
 struct tabular {

@@ -4,7 +4,7 @@
 #include "cli/terminal.h"
 #include "cli/text.h"
 #include "cli/verb.h"
-#include "cli/which.h"
+#include "cli/resolve.h"
 #include "proto/base/mem.h"
 
 #include <stdio.h>
@@ -199,7 +199,7 @@ static bool take_item(void *arg, const json_t *item)
 static char *find_project(struct http_client *http, const char *id, const char *text,
                           struct err *err)
 {
-    owned_mem char *wanted = which_project(http, id, text, err);
+    owned_mem char *wanted = resolve_project(http, id, text, err);
     if (wanted == NULL)
         return NULL;
     owned_buf path = BUF_INIT;
@@ -259,7 +259,7 @@ static int run(const void *options, const struct opt_list *operands, const struc
     struct err err = ERR_INIT;
     terminal_init(&self.terminal, stdout);
     owned_http *http = verb_connect(&self.options->shared, &err);
-    owned_mem char *id = which_evaluation(http, &self.options->shared, opt_list_at(operands, 0), &err);
+    owned_mem char *id = resolve_evaluation(http, &self.options->shared, opt_list_at(operands, 0), &err);
     if (id == NULL)
         return verb_fail(&err);
     const char *wanted = self.options->project;
@@ -295,5 +295,5 @@ const struct cli_verb tests_verb = {.name = "tests",
                                     .table = &table,
                                     .target_size = sizeof(struct tests_options),
                                     .operands_max = 1,
-                                    .without_node = OWN_READS,
+                                    .without_node = TEMPORARY_NODE_READS,
                                     .run = run};

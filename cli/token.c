@@ -60,11 +60,11 @@ static int put_line(const struct token_options *self, const char *token, struct 
 {
     unsigned scopes = 0;
     for (size_t i = 0; i < self->scopes.count; i++) {
-        unsigned some = scopes_read(self->scopes.items[i]);
-        if (!some)
+        unsigned parsed = scopes_read(self->scopes.items[i]);
+        if (!parsed)
             return err_set(err, ERR_INVALID, "--scope %.40s: the scopes are " SCOPE_NAMES,
                            self->scopes.items[i]);
-        scopes |= some;
+        scopes |= parsed;
     }
     if (!scopes)
         return err_set(err, ERR_INVALID, "--scope is missing; the scopes are " SCOPE_NAMES);
@@ -100,8 +100,8 @@ static int check_line(void *arg, const char *text, struct err *err)
 }
 
 /* Appends in place, so that the file keeps its owner. */
-static int append(const char *path, const struct buf *line, struct file_check *check,
-                  struct err *err)
+static int append_to_file(const char *path, const struct buf *line, struct file_check *check,
+                          struct err *err)
 {
     struct stat st;
     owned_buf text = BUF_INIT;
@@ -115,9 +115,9 @@ static int append(const char *path, const struct buf *line, struct file_check *c
     if (memchr(buf_str(&text), '\0', text.len))
         return err_set(err, ERR_INVALID, "it is not UTF-8; save it as UTF-8 first");
     bool needs_newline = text.len > 0 && text.data[text.len - 1] != '\n';
-    owned_mem char *more = mem_printf("%s%s\n", needs_newline ? "\n" : "", buf_str(line));
+    owned_mem char *addition = mem_printf("%s%s\n", needs_newline ? "\n" : "", buf_str(line));
     if (tokens_each(text.data, text.len, check_line, check, err) ||
-        file_write_all(fd, more, strlen(more), err))
+        file_write_all(fd, addition, strlen(addition), err))
         return err->code;
     return fsync(fd) == 0 ? 0 : err_set(err, ERR_IO, "%m");
 }
@@ -136,7 +136,7 @@ static int make_token(const struct token_options *self, const char *command, str
     sodium_bin2hex(token, sizeof token, secret, sizeof secret);
     if (put_line(self, token, &line, err))
         return err->code;
-    if (append(self->file, &line, &check, err))
+    if (append_to_file(self->file, &line, &check, err))
         return err_wrap(err, "%.300s", self->file);
     printf("%s\n", token);
     if (check.has_namesake)

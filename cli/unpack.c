@@ -14,22 +14,23 @@
 #include <sys/stat.h>
 
 #define HELPER_MS     120000 /* as in a node */
-#define ANSWER_MAX    ((size_t)16 << 20)
+#define OUTPUT_MAX    ((size_t)16 << 20)
 #define SETTINGS_FILE ".testmesh-settings.json" /* INI_FILES_NAME */
 
 /* Returns the helper's answer, owned, or NULL with the error that it told. */
-static json_t *ask(const char *const *argv, struct err *err)
+static json_t *run_helper(const char *const *argv, struct err *err)
 {
     owned_buf out = BUF_INIT;
     struct err failure = ERR_INIT;
-    const struct local_run spec = {.argv = argv, .timeout_ms = HELPER_MS, .output_max = ANSWER_MAX};
+    const struct local_run spec = {.argv = argv, .timeout_ms = HELPER_MS, .output_max = OUTPUT_MAX};
     int rc = local_run(&spec, &out, &failure);
     json_t *answer = out.len > 0 ? json_in_parse(buf_str(&out), out.len, NULL) : NULL;
-    const json_t *told = json_object_get(answer, "error");
+    const json_t *reported_error = json_object_get(answer, "error");
     if (rc == 0 && answer != NULL)
         return answer;
-    if (told != NULL)
-        err_refuse(err, ERR_UNPROCESSABLE, NULL, "%s", json_in_str(told, "text", "refused"));
+    if (reported_error != NULL)
+        err_refuse(err, ERR_UNPROCESSABLE, NULL, "%s",
+                   json_in_str(reported_error, "text", "refused"));
     else
         err_set(err, rc != 0 ? failure.code : ERR_INTERNAL, "unpacking: %s",
                 rc != 0 ? failure.text : "no answer");
@@ -38,7 +39,7 @@ static json_t *ask(const char *const *argv, struct err *err)
 }
 
 /* A project at the top of a zip is called after it. */
-static char *name_of(const char *path)
+static char *project_name_of(const char *path)
 {
     const char *base = path_base_name(path);
     size_t len = strlen(base);
@@ -46,8 +47,8 @@ static char *name_of(const char *path)
     return mem_strndup(base, is_zip ? len - 4 : len);
 }
 
-static int find(struct unpack *self, const char *zip, const char *name,
-                const struct unpack_spec *spec, struct err *err)
+static int run_intake(struct unpack *self, const char *zip, const char *name,
+                      const struct unpack_spec *spec, struct err *err)
 {
     owned_mem char *out = mem_printf("%s/bundles", self->folder);
     const char *argv[12] = {"/proc/self/exe", "--helper", "intake", "--name", name};
@@ -61,7 +62,7 @@ static int find(struct unpack *self, const char *zip, const char *name,
     argv[count++] = "--";
     argv[count++] = zip;
     argv[count] = out;
-    self->found = ask(argv, err);
+    self->found = run_helper(argv, err);
     return self->found != NULL ? 0 : err->code;
 }
 
@@ -81,16 +82,16 @@ int unpack_find(struct unpack *self, const char *path, const struct unpack_spec 
         return err->code;
     }
     self->folder = folder;
-    owned_mem char *name = name_of(real);
+    owned_mem char *name = project_name_of(real);
     if (!S_ISDIR(stat_.st_mode))
-        return find(self, real, name, spec, err);
+        return run_intake(self, real, name, spec, err);
     owned_pack pack = {.omit = spec->omit};
     int rc = pack_folders(&pack, &real, 1, err);
     if (rc == ERR_INVALID) { /* nothing in it is nothing wrong */
         self->found = json_object();
         return 0;
     }
-    return rc != 0 ? rc : find(self, pack.path, name, spec, err);
+    return rc != 0 ? rc : run_intake(self, pack.path, name, spec, err);
 }
 
 int unpack_project(struct unpack *self, const json_t *project, struct err *err)
@@ -108,7 +109,7 @@ int unpack_project(struct unpack *self, const json_t *project, struct err *err)
     mem_free_at(&self->settings);
     if (file_remove_tree(settings, err) != 0)
         return err->code;
-    owned_json *done = ask(argv, err);
+    owned_json *done = run_helper(argv, err);
     self->settings = realpath(settings, NULL);
     return done != NULL ? 0 : err->code;
 }
@@ -135,19 +136,19 @@ static int write_layer(struct layer *self, const struct buf *bytes, struct err *
 }
 
 int unpack_bundle(const char *folder, const struct buf *bundle, const struct buf *tests,
-                  bool is_given, bool reserves, struct err *err)
+                  bool replaces_tests, bool reserves_names, struct err *err)
 {
-    __attribute__((cleanup(layer_fini))) struct layer below = {0};
-    __attribute__((cleanup(layer_fini))) struct layer above = {0};
-    if (write_layer(&below, bundle, err) != 0 ||
-        (tests != NULL && write_layer(&above, tests, err) != 0))
+    __attribute__((cleanup(layer_fini))) struct layer project_layer = {0};
+    __attribute__((cleanup(layer_fini))) struct layer tests_layer = {0};
+    if (write_layer(&project_layer, bundle, err) != 0 ||
+        (tests != NULL && write_layer(&tests_layer, tests, err) != 0))
         return err->code;
-    const char *reserve = reserves ? "--reserve" : "--no-reserve";
-    const char *replace = is_given ? "--replace-tests" : "--";
-    const char *const argv[] = {"/proc/self/exe", "--helper", "materialise", reserve,
-                                replace,          folder,     below.path,    below.hash,
-                                above.path,       above.hash, NULL};
-    owned_json *done = ask(argv, err);
+    const char *reserve = reserves_names ? "--reserve" : "--no-reserve";
+    const char *replace = replaces_tests ? "--replace-tests" : "--";
+    const char *const argv[] = {
+        "/proc/self/exe",   "--helper",         "materialise",    reserve,          replace, folder,
+        project_layer.path, project_layer.hash, tests_layer.path, tests_layer.hash, NULL};
+    owned_json *done = run_helper(argv, err);
     return done != NULL ? 0 : err->code;
 }
 

@@ -36,7 +36,7 @@ int unpack_project(struct unpack *self, const json_t *project, struct err *err) 
  * tests (NULL: none), as a node does; `is_given`: these take the place of a folder of tests.
  * `reserves`: runner/intake/reserved.h applies. Errors: ERR_UNPROCESSABLE, ERR_IO. */
 int unpack_bundle(const char *folder, const struct buf *bundle, const struct buf *tests,
-                  bool is_given, bool reserves, struct err *err) ERR_CHECKED;
+                  bool replaces_tests, bool reserves_names, struct err *err) ERR_CHECKED;
 
 void unpack_fini(struct unpack *self);
 

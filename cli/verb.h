@@ -4,7 +4,7 @@
 
 #include "cli/cli.h"
 #include "cli/http.h"
-#include "cli/own.h"
+#include "cli/temporary_node.h"
 #include "proto/base/json.h"
 
 #include <stdbool.h>
@@ -16,7 +16,7 @@ struct cli_verb {
     size_t target_size; /* of the struct that the table fills */
     size_t operands_min, operands_max;
     int (*run)(const void *options, const struct opt_list *operands, const struct cli_parts *parts);
-    enum own_use without_node;
+    enum temporary_node_use without_node;
     bool hidden;
 };
 
@@ -39,7 +39,7 @@ struct verb_shared {
     bool csv;
     uint64_t timeout_ms;
     /* No options: cli.c sets them for a verb with VERB_NODE_ROW. Borrowed. */
-    struct own *own;
+    struct temporary_node *own;
     const char *linked; /* the id in a link that was given as the node; NULL: none */
 };
 
@@ -48,7 +48,7 @@ struct verb_shared {
         .flag = "node", .short_flag = 'n', .env = "TESTMESH_NODE", .type = OPT_STRING,             \
         .metavar = "URL[,URL…]",                                                                   \
         .help = "Any node of the mesh. A token comes from $TESTMESH_TOKEN. If a node does not "    \
-                "answer, the next is tried; the default is " OWN_DEFAULT_URL,                      \
+                "answer, the next is tried; the default is " DEFAULT_NODE_URL,                      \
         .offset = offsetof(type_, shared.node)                                                     \
     }
 
@@ -71,10 +71,10 @@ struct verb_shared {
     }
 
 /* Prepares for requests to the node of --node, or to one that is started as `without_node` allows.
- * Returns an owned client, or NULL with an error of own_open(). */
+ * Returns an owned client, or NULL with an error of temporary_node_open(). */
 static inline struct http_client *verb_connect(const struct verb_shared *shared, struct err *err)
 {
-    return own_open(shared->own, shared->node, err);
+    return temporary_node_open(shared->own, shared->node, err);
 }
 
 /* Prints "testmesh: …" with the error's text to standard error, and returns the exit code that

@@ -1,7 +1,7 @@
 #include "cli/client.h"
 #include "cli/follow.h"
 #include "cli/verb.h"
-#include "cli/which.h"
+#include "cli/resolve.h"
 #include "proto/base/mem.h"
 
 struct watch_options {
@@ -32,7 +32,7 @@ static int run(const void *options, const struct opt_list *operands, const struc
     const struct watch_options *self = options;
     struct err err = ERR_INIT;
     owned_http *http = verb_connect(&self->shared, &err);
-    owned_mem char *id = which_evaluation(http, &self->shared, opt_list_at(operands, 0), &err);
+    owned_mem char *id = resolve_evaluation(http, &self->shared, opt_list_at(operands, 0), &err);
     if (id == NULL)
         return verb_fail(&err);
     struct follow_options follow = {.id = id,
@@ -47,5 +47,5 @@ const struct cli_verb watch_verb = {.name = "watch",
                                     .table = &table,
                                     .target_size = sizeof(struct watch_options),
                                     .operands_max = 1,
-                                    .without_node = OWN_RESUMES,
+                                    .without_node = TEMPORARY_NODE_RESUMES,
                                     .run = run};

@@ -81,7 +81,7 @@ static void put_out_of(const json_t *report, const char *before, struct buf *out
         buf_printf(out, "%s%.10g", before, out_of);
 }
 
-static void tell_report(const json_t *report)
+static void print_report(const json_t *report)
 {
     owned_buf text = BUF_INIT;
     const char *comments = json_in_str(report, "comments", NULL);
@@ -108,7 +108,7 @@ static void tell_report(const json_t *report)
     fputs(buf_str(&text), stderr);
 }
 
-static void tell_warnings(const json_t *report, const json_t *document)
+static void print_warnings(const json_t *report, const json_t *document)
 {
     size_t i;
     json_t *warning;
@@ -145,9 +145,9 @@ struct inputs {
     struct buf groups;
 };
 
-static int send(struct http_client *http, const struct worksheet_options *self,
-                const struct inputs *inputs, const char *is_report, struct http_answer *answer,
-                struct err *err)
+static int post_worksheet(struct http_client *http, const struct worksheet_options *self,
+                          const struct inputs *inputs, const char *is_report,
+                          struct http_answer *answer, struct err *err)
 {
     owned_buf path = BUF_INIT;
     const struct http_part parts[] = {{.name = "worksheet",
@@ -171,7 +171,7 @@ static int send(struct http_client *http, const struct worksheet_options *self,
 }
 
 /* Writes FILE.bak, or FILE.bak2 and so on: an earlier copy is never replaced. */
-static int keep_copy(const char *file, const struct buf *bytes, struct err *err)
+static int write_backup(const char *file, const struct buf *bytes, struct err *err)
 {
     owned_buf copy = BUF_INIT;
     buf_printf(&copy, "%s.bak", file);
@@ -185,8 +185,8 @@ static int keep_copy(const char *file, const struct buf *bytes, struct err *err)
     return rc;
 }
 
-static int save(const struct worksheet_options *self, const struct buf *before,
-                const struct buf *after, struct err *err)
+static int save_worksheet(const struct worksheet_options *self, const struct buf *before,
+                          const struct buf *after, struct err *err)
 {
     if (self->output != NULL)
         return worksheet_write(self->output, after, err);
@@ -194,29 +194,29 @@ static int save(const struct worksheet_options *self, const struct buf *before,
         fprintf(stderr, "%s is up to date\n", self->file);
         return 0;
     }
-    int rc = keep_copy(self->file, before, err);
+    int rc = write_backup(self->file, before, err);
     return rc != 0 ? rc : worksheet_write(self->file, after, err);
 }
 
-static int fill(struct http_client *http, const struct worksheet_options *self,
-                const struct inputs *inputs, struct buf *out_of, struct err *err)
+static int fill_worksheet(struct http_client *http, const struct worksheet_options *self,
+                          const struct inputs *inputs, struct buf *out_of, struct err *err)
 {
     owned_answer answer = {0};
     owned_answer table = {0};
-    if (send(http, self, inputs, "1", &answer, err) != 0)
+    if (post_worksheet(http, self, inputs, "1", &answer, err) != 0)
         return err->code;
     owned_json *report = json_in_parse(buf_str(&answer.body), answer.body.len, err);
     if (report == NULL || check_release(self, report, err) != 0)
         return err->code;
-    tell_warnings(report, self->document);
+    print_warnings(report, self->document);
     if (json_in_int(report, "filled", 0) == 0) {
-        tell_report(report);
+        print_report(report);
         return err_set(err, ERR_UNPROCESSABLE, "no mark was filled in, so nothing was written");
     }
-    if (send(http, self, inputs, NULL, &table, err) != 0 ||
-        save(self, &inputs->table, &table.body, err) != 0)
+    if (post_worksheet(http, self, inputs, NULL, &table, err) != 0 ||
+        save_worksheet(self, &inputs->table, &table.body, err) != 0)
         return err->code;
-    tell_report(report);
+    print_report(report);
     put_out_of(report, "", out_of);
     return 0;
 }
@@ -229,15 +229,15 @@ static int read_input(const char *flag, const char *file, struct buf *out, struc
     return err_wrap(err, "%s", flag);
 }
 
-int worksheet_into(struct http_client *http, const char *id, const struct worksheet_options *self,
-                   struct buf *out_of, struct err *err)
+int worksheet_fill_in(struct http_client *http, const char *id,
+                      const struct worksheet_options *self, struct buf *out_of, struct err *err)
 {
     struct inputs inputs = {.id = id};
     int rc = read_input("--into", self->file, &inputs.table, err);
     if (rc == 0)
         rc = read_input("--groups", self->groups, &inputs.groups, err);
     if (rc == 0)
-        rc = fill(http, self, &inputs, out_of, err);
+        rc = fill_worksheet(http, self, &inputs, out_of, err);
     buf_fini(&inputs.table);
     buf_fini(&inputs.groups);
     return rc;

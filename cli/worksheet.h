@@ -18,8 +18,9 @@ struct worksheet_options {
 /* Has the node fill in the worksheet, writes it, and reports on standard error. Before `file` is
  * replaced, it is copied to a new file beside it. Appends the maximum mark to `out_of` if the node
  * states it. Errors: ERR_UNPROCESSABLE if no mark was filled in; nothing is written then. */
-int worksheet_into(struct http_client *http, const char *id, const struct worksheet_options *self,
-                   struct buf *out_of, struct err *err) ERR_CHECKED;
+int worksheet_fill_in(struct http_client *http, const char *id,
+                      const struct worksheet_options *self, struct buf *out_of,
+                      struct err *err) ERR_CHECKED;
 
 /* Appends "?name=value", or "&…" behind the first; nothing for NULL. */
 void worksheet_add_query(struct buf *path, const char *name, const char *value);

@@ -27,7 +27,7 @@ void as_of_put(const struct summary_project *project, struct buf *out)
 }
 
 /* Says whether the message is about a name that a library has lost. */
-static bool misses_name(const char *message)
+static bool is_removed_name_error(const char *message)
 {
     static const char no_module[] = "ModuleNotFoundError: No module named '";
     const char *name = strstr(message, no_module);
@@ -39,7 +39,7 @@ static bool misses_name(const char *message)
            (strstr(message, "ImportError: ") && strstr(message, "/lib/python3"));
 }
 
-static bool has_any(const char *message, const char *const *parts, size_t count)
+static bool contains_any(const char *message, const char *const *parts, size_t count)
 {
     for (size_t i = 0; i < count; i++)
         if (strstr(message, parts[i]))
@@ -50,26 +50,26 @@ static bool has_any(const char *message, const char *const *parts, size_t count)
 bool as_of_could_help(const char *message, bool is_locked)
 {
     /* Causes that runner/harness/cause.py has found, and errors that no older version cures. */
-    static const char *const others[] = {" installs it",
-                                         "--env",
-                                         "--service",
-                                         "--module-",
-                                         " seems to be generated",
-                                         "; it is in ",
-                                         " lists its package",
-                                         "waits for input",
-                                         " lacks the standard module",
-                                         "SyntaxError",
-                                         "FileNotFoundError",
-                                         "['git'"};
-    static const char *const removed[] = {
+    static const char *const other_causes[] = {" installs it",
+                                               "--env",
+                                               "--service",
+                                               "--module-",
+                                               " seems to be generated",
+                                               "; it is in ",
+                                               " lists its package",
+                                               "waits for input",
+                                               " lacks the standard module",
+                                               "SyntaxError",
+                                               "FileNotFoundError",
+                                               "['git'"};
+    static const char *const removed_modules[] = {
         "'imp'",      "'distutils'", "'pkg_resources'", "'setuptools'", "'cgi'",
         "'asyncore'", "'asynchat'",  "'smtpd'",         "'imghdr'",     "'pipes'",
         "'crypt'",    "'telnetlib'", "'audioop'",       "'lib2to3'",    "six.moves'"};
-    if (has_any(message, others, countof(others)))
+    if (contains_any(message, other_causes, countof(other_causes)))
         return false;
     if (is_locked && strstr(message, "No module named"))
-        return has_any(message, removed, countof(removed));
+        return contains_any(message, removed_modules, countof(removed_modules));
     return !(is_locked && strstr(message, "cannot import name") &&
              strstr(message, "/site-packages/"));
 }
@@ -83,7 +83,7 @@ bool as_of_chooses_python(const struct doc_req *req)
 static bool has_failed_import(const struct summary_module *module, bool is_old)
 {
     return module->outcome == OUTCOME_ERROR && module->blame == BLAME_PROJECT && module->rec &&
-           module->rec->message && (is_old || misses_name(module->rec->message));
+           module->rec->message && (is_old || is_removed_name_error(module->rec->message));
 }
 
 void as_of_fill(struct summary_project *project, const struct summary_module *modules,
@@ -103,16 +103,16 @@ void as_of_fill(struct summary_project *project, const struct summary_module *mo
     bool is_old = as_of_commit(source.committed_s, req->created_ms, date);
     if (source.committed_s > 0 && !(is_old && req->options.has_strict_verdicts))
         return; /* The commit is recent, or its preparation has considered the date. */
-    bool is_checked = doc_installs_as_author(req);
+    bool checks_cause = doc_installs_as_author(req);
     bool is_locked = plan->requirements && (strstr(plan->requirements, ".lock") ||
                                             strstr(plan->requirements, "pylock.toml"));
-    if (is_checked && is_locked && !as_of_chooses_python(req))
+    if (checks_cause && is_locked && !as_of_chooses_python(req))
         return;
-    project->is_url = is_checked && req->kind == DOC_GIT;
+    project->is_url = checks_cause && req->kind == DOC_GIT;
     size_t failed = 0;
     for (size_t m = 0; m < project->module_count; m++)
         failed += has_failed_import(&modules[m], is_old) &&
-                  (!is_checked || as_of_could_help(modules[m].rec->message, is_locked));
+                  (!checks_cause || as_of_could_help(modules[m].rec->message, is_locked));
     if (2 * failed > project->module_count)
         memcpy(project->suggested_date, date, sizeof date);
 }

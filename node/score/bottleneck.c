@@ -9,13 +9,13 @@
 #define SHORT_MS 10000
 
 /* The measures of a timeline that the sentence is chosen by. */
-struct shape {
+struct stats {
     const struct timeline_bar *longest, *last; /* the last to end */
     uint64_t serial_ms;     /* of the longest project whose modules must share one process */
     uint64_t last_start_ms; /* of a module that another slot could have run */
     uint64_t idle_ms;       /* without any bar */
     uint64_t queued_ms;     /* the sum of all bars up to `last_start_ms` */
-    size_t width;           /* the most bars that ran at once for a tenth of the time */
+    size_t concurrency;     /* the most bars that ran at once for a tenth of the time */
 };
 
 static uint64_t length_ms(const struct timeline_bar *bar) { return bar->to_ms - bar->from_ms; }
@@ -25,22 +25,22 @@ static bool is_serial(const struct doc *doc, uint32_t p)
     return doc_plan(doc, p)->is_undivided || (doc->req->grading && doc->req->grading->runs);
 }
 
-static void measure_bars(const struct timeline *timeline, struct shape *shape)
+static void measure_bars(const struct timeline *timeline, struct stats *stats)
 {
     size_t project_count = timeline->doc->req->project_count;
     owned_mem struct {
         uint64_t from_ms, sum_ms;
     } *serial = mem_new_array(project_count, sizeof *serial);
-    shape->longest = shape->last = timeline->bars;
+    stats->longest = stats->last = timeline->bars;
     for (size_t i = 0; i < timeline->count; i++) {
         const struct timeline_bar *bar = &timeline->bars[i];
         uint32_t p = bar->rec->p;
-        if (length_ms(bar) > length_ms(shape->longest))
-            shape->longest = bar;
-        if (bar->to_ms > shape->last->to_ms)
-            shape->last = bar;
+        if (length_ms(bar) > length_ms(stats->longest))
+            stats->longest = bar;
+        if (bar->to_ms > stats->last->to_ms)
+            stats->last = bar;
         if (!is_serial(timeline->doc, p)) {
-            shape->last_start_ms = u64_max(shape->last_start_ms, bar->from_ms);
+            stats->last_start_ms = u64_max(stats->last_start_ms, bar->from_ms);
             continue;
         }
         if (serial[p].sum_ms == 0 || bar->from_ms < serial[p].from_ms)
@@ -48,13 +48,13 @@ static void measure_bars(const struct timeline *timeline, struct shape *shape)
         serial[p].sum_ms += length_ms(bar);
     }
     for (size_t p = 0; p < project_count; p++) {
-        shape->last_start_ms = u64_max(shape->last_start_ms, serial[p].from_ms);
-        shape->serial_ms = u64_max(shape->serial_ms, serial[p].sum_ms);
+        stats->last_start_ms = u64_max(stats->last_start_ms, serial[p].from_ms);
+        stats->serial_ms = u64_max(stats->serial_ms, serial[p].sum_ms);
     }
 }
 
 /* An edge is twice its time, plus 1 for an end, so that no bar ends before its start. */
-static void measure_overlap(const struct timeline *timeline, struct shape *shape)
+static void measure_overlap(const struct timeline *timeline, struct stats *stats)
 {
     size_t count = timeline->count, running = 0;
     owned_mem uint64_t *edges = mem_new_array(2 * count, sizeof *edges);
@@ -69,13 +69,13 @@ static void measure_overlap(const struct timeline *timeline, struct shape *shape
         uint64_t step_ms = edges[i] / 2 - now_ms;
         now_ms += step_ms;
         ms_by_running[running] += step_ms;
-        shape->queued_ms += now_ms <= shape->last_start_ms ? running * step_ms : 0;
+        stats->queued_ms += now_ms <= stats->last_start_ms ? running * step_ms : 0;
         running = edges[i] % 2 ? running - 1 : running + 1;
     }
-    shape->idle_ms = ms_by_running[0] + timeline->total_ms - now_ms;
+    stats->idle_ms = ms_by_running[0] + timeline->total_ms - now_ms;
     uint64_t held_ms = ms_by_running[count];
-    for (shape->width = count; shape->width > 1 && 10 * held_ms < timeline->total_ms;)
-        held_ms += ms_by_running[--shape->width];
+    for (stats->concurrency = count; stats->concurrency > 1 && 10 * held_ms < timeline->total_ms;)
+        held_ms += ms_by_running[--stats->concurrency];
 }
 
 static void put_share(const struct timeline *timeline, const char *before, uint64_t ms,
@@ -94,8 +94,8 @@ static bool may_divide(const struct doc *doc, const struct doc_rec *rec)
            (uint64_t)rec->tally.passed + rec->tally.failed > 1;
 }
 
-static struct bottleneck name_module(const struct timeline *timeline,
-                                     const struct timeline_bar *bar, struct buf *text)
+static struct bottleneck blame_module(const struct timeline *timeline,
+                                      const struct timeline_bar *bar, struct buf *text)
 {
     const struct doc *doc = timeline->doc;
     const struct doc_rec *rec = bar->rec;
@@ -119,32 +119,32 @@ static struct bottleneck name_module(const struct timeline *timeline,
     return found;
 }
 
-static struct bottleneck judge(const struct timeline *timeline, struct buf *text)
+static struct bottleneck diagnose_run(const struct timeline *timeline, struct buf *text)
 {
-    struct shape shape = {0};
+    struct stats stats = {0};
     uint64_t total_ms = timeline->total_ms;
-    measure_bars(timeline, &shape);
-    measure_overlap(timeline, &shape);
-    if (3 * length_ms(shape.longest) >= 2 * total_ms)
-        return name_module(timeline, shape.longest, text);
-    if (3 * shape.serial_ms >= 2 * total_ms) {
+    measure_bars(timeline, &stats);
+    measure_overlap(timeline, &stats);
+    if (3 * length_ms(stats.longest) >= 2 * total_ms)
+        return blame_module(timeline, stats.longest, text);
+    if (3 * stats.serial_ms >= 2 * total_ms) {
         put_share(timeline, "A suite that runs in one process took",
-                  u64_min(shape.serial_ms, total_ms), "; more nodes would not shorten that.", text);
+                  u64_min(stats.serial_ms, total_ms), "; more nodes would not shorten that.", text);
     } else if (timeline->is_skewed || timeline->untimed > 0) {
         buf_printf(text, "The results do not show what limited the run, because %s.",
                    timeline->is_skewed ? "the nodes' clocks differ" : "some have no start time");
-    } else if (2 * shape.idle_ms > total_ms) {
-        put_share(timeline, "The time outside of the modules was", shape.idle_ms,
+    } else if (2 * stats.idle_ms > total_ms) {
+        put_share(timeline, "The time outside of the modules was", stats.idle_ms,
                   "; the results do not show whether preparation, start-up, repeats or waiting "
                   "took it.",
                   text);
-    } else if (2 * shape.queued_ms / shape.width >= total_ms) {
-        buf_printf(text, "Modules ran about %zu at a time,", shape.width);
-        put_share(timeline, " and the last waited for", shape.last_start_ms,
+    } else if (2 * stats.queued_ms / stats.concurrency >= total_ms) {
+        buf_printf(text, "Modules ran about %zu at a time,", stats.concurrency);
+        put_share(timeline, " and the last waited for", stats.last_start_ms,
                   "; more nodes should help.", text);
         return (struct bottleneck){.help = BOTTLENECK_NODES};
-    } else if (3 * length_ms(shape.last) >= total_ms) {
-        return name_module(timeline, shape.last, text);
+    } else if (3 * length_ms(stats.last) >= total_ms) {
+        return blame_module(timeline, stats.last, text);
     } else {
         buf_puts(text, "The results show no single limit: no module dominated the run, and the "
                        "slots were not steadily busy with it.");
@@ -157,7 +157,7 @@ struct bottleneck bottleneck_find(const struct timeline *timeline, struct buf *t
     if (timeline->count == 0 || summary_status_of(timeline->doc) != SUMMARY_DONE)
         return (struct bottleneck){0};
     if (timeline->total_ms >= SHORT_MS)
-        return judge(timeline, text);
+        return diagnose_run(timeline, text);
     buf_printf(text, "The run took less than %d s, so there is little to gain.", SHORT_MS / 1000);
     return (struct bottleneck){0};
 }

@@ -10,7 +10,7 @@
 #define WARNINGS_MAX 256
 #define NAMES_MAX    40 /* of tests in one warning */
 
-static void add(struct doubts *self, const char *kind, const char *path, char *why_owned)
+static void append_warning(struct doubts *self, const char *kind, const char *path, char *why_owned)
 {
     struct summary *summary = self->summary;
     array_append(
@@ -21,17 +21,17 @@ static void add(struct doubts *self, const char *kind, const char *path, char *w
 void doubts_warn(struct doubts *self, const char *kind, const char *path, char *why_owned)
 {
     if (self->summary->warning_count < WARNINGS_MAX) {
-        add(self, kind, path, why_owned);
+        append_warning(self, kind, path, why_owned);
         return;
     }
     if (self->summary->warning_count == WARNINGS_MAX)
-        add(self, "more", "", mem_strdup("There are more warnings than can be listed."));
+        append_warning(self, "more", "", mem_strdup("There are more warnings than can be listed."));
     free(why_owned);
 }
 
 void doubts_withhold(struct doubts *self, const char *kind, const char *path, char *why_owned)
 {
-    add(self, kind, path, why_owned);
+    append_warning(self, kind, path, why_owned);
     if (!self->summary->withheld)
         self->summary->withheld = why_owned;
 }
@@ -54,12 +54,12 @@ void doubts_distrust(struct doubts *self, const char *kind, const char *path, co
 static void check_syntax(struct doubts *self)
 {
     const struct summary *summary = self->summary;
-    const struct summary_project *judge = summary_control(summary, DOC_CONTROL_EMPTY);
+    const struct summary_project *control = summary_control(summary, DOC_CONTROL_EMPTY);
     /* A project may choose an older Python than the tests need, so only a control can tell. */
     if (summary->control_count > DOC_CONTROL_SOLUTION)
-        judge = summary_control(summary, DOC_CONTROL_SOLUTION);
-    for (size_t i = 0; i < judge->module_count; i++) {
-        const struct summary_module *module = &summary->modules[judge->first_module + i];
+        control = summary_control(summary, DOC_CONTROL_SOLUTION);
+    for (size_t i = 0; i < control->module_count; i++) {
+        const struct summary_module *module = &summary->modules[control->first_module + i];
         if (!summary_has_given_result(module) || !module->rec->broken)
             continue;
         doubts_withhold(self, "broken-tests", module->path,
@@ -85,10 +85,10 @@ static const char *why_not_run(const struct doubts *self, const struct summary_p
 static void check_controls_ran(struct doubts *self)
 {
     struct summary *summary = self->summary;
-    for (enum doc_control which = 0; which < summary->control_count; which++) {
-        const struct summary_project *control = summary_control(summary, which);
-        const char *whose = control->blame == BLAME_CLUSTER ? ", by a fault of the mesh" : "";
-        bool is_solution = which == DOC_CONTROL_SOLUTION;
+    for (enum doc_control kind = 0; kind < summary->control_count; kind++) {
+        const struct summary_project *control = summary_control(summary, kind);
+        const char *cause = control->blame == BLAME_CLUSTER ? ", by a fault of the mesh" : "";
+        bool is_solution = kind == DOC_CONTROL_SOLUTION;
         if (control->phase != SUMMARY_FINISHED) {
             summary->is_undecided = summary->is_undecided || is_solution;
         } else if (summary_has_run(summary, control)) {
@@ -98,11 +98,11 @@ static void check_controls_ran(struct doubts *self)
             doubts_withhold(self, "control-failed", "",
                             mem_printf("Nobody gets a mark, because the solution, which sets the "
                                        "weights, did not run%s: %s",
-                                       whose, why_not_run(self, control)));
+                                       cause, why_not_run(self, control)));
         } else {
             doubts_warn(self, "control-failed", "",
                         mem_printf("The tests could not be checked on an empty project%s: %s",
-                                   whose, why_not_run(self, control)));
+                                   cause, why_not_run(self, control)));
         }
     }
 }
@@ -162,21 +162,22 @@ static void check_worth(struct doubts *self)
 /* The upload of tests has only other files, so the projects' own tests count. */
 static void check_without_modules(struct doubts *self)
 {
-    static const char what[] =
+    static const char reason[] =
         "the instructor's files have no test module (test_*.py or *_test.py)";
     struct summary *summary = self->summary;
     if (summary->module_count > 0)
         doubts_warn(self, "no-tests", "",
-                    mem_printf("Each project is marked by its own tests, because %s.", what));
+                    mem_printf("Each project is marked by its own tests, because %s.", reason));
     else if (self->is_over)
-        doubts_withhold(self, "no-tests", "", mem_printf("Nobody gets a mark, because %s.", what));
+        doubts_withhold(self, "no-tests", "",
+                        mem_printf("Nobody gets a mark, because %s.", reason));
     else
         summary->is_undecided = true;
 }
 
 /* ---- warnings that name tests ---------------------------------------------------------------- */
 
-typedef bool pick_fn(const struct weights *weights, const struct weights_function *function);
+typedef bool filter_fn(const struct weights *weights, const struct weights_function *function);
 
 static bool has_solution(const struct weights *weights)
 {
@@ -196,8 +197,8 @@ static bool exceeds_points(const struct weights *weights, const struct weights_f
 {
     (void)weights;
     for (size_t i = 0; i < function->row_count; i++) {
-        const struct credit *told = &function->rows[i].of->credit;
-        if (told->points > 0 && told->earned > told->points)
+        const struct credit *credit = &function->rows[i].of->credit;
+        if (credit->points > 0 && credit->earned > credit->points)
             return true;
     }
     return false;
@@ -261,14 +262,15 @@ static void add_function(const struct weights *weights, const struct weights_fun
     } while (*line);
 }
 
-static void name_tests(struct doubts *self, const char *kind, pick_fn *pick, const char *lead)
+static void warn_of_tests(struct doubts *self, const char *kind, filter_fn *filter,
+                          const char *heading)
 {
     const struct weights *weights = self->weights;
     struct names names = {0};
     owned_buf text = BUF_INIT;
     for (size_t i = 0; i < weights->function_count; i++)
-        if (pick(weights, &weights->functions[i]))
-            add_function(weights, &weights->functions[i], pick == is_excused, &names);
+        if (filter(weights, &weights->functions[i]))
+            add_function(weights, &weights->functions[i], filter == is_excused, &names);
     if (names.count == 0)
         return;
     qsort(names.items, names.count, sizeof *names.items, str_compare_items);
@@ -280,35 +282,36 @@ static void name_tests(struct doubts *self, const char *kind, pick_fn *pick, con
     free(names.items);
     if (names.count > NAMES_MAX)
         buf_printf(&text, " and %zu more", names.count - NAMES_MAX);
-    doubts_warn(self, kind, "", mem_printf("%s: %s", lead, buf_str(&text)));
+    doubts_warn(self, kind, "", mem_printf("%s: %s", heading, buf_str(&text)));
 }
 
 static void check_functions(struct doubts *self)
 {
     bool is_solved = has_solution(self->weights);
-    name_tests(self, "empty-passes", passes_empty, "An empty project passes these tests");
-    name_tests(self, "solution-fails", fails_solution, "The solution fails these tests");
-    name_tests(self, "extra-score", exceeds_points,
-               "A project earns more than the points of these tests");
+    warn_of_tests(self, "empty-passes", passes_empty, "An empty project passes these tests");
+    warn_of_tests(self, "solution-fails", fails_solution, "The solution fails these tests");
+    warn_of_tests(self, "extra-score", exceeds_points,
+                  "A project earns more than the points of these tests");
     if (!self->is_over)
         return;
-    name_tests(self, "no-weight", is_excused,
-               is_solved ? "These tests have no weight, because the solution skips them or fails "
-                           "them as expected"
-                         : "These tests have no weight as long as every project skips them or "
-                           "fails them as expected");
-    name_tests(self, "no-weight", is_unknown_to_solution,
-               "These tests have no weight, because they do not exist for the solution");
-    name_tests(self, "unknown-weight", has_no_size,
-               is_solved
-                   ? "These functions count as one test each, because the solution cannot "
-                     "import them"
-                   : "These functions count as one test each until a project can import them");
+    warn_of_tests(self, "no-weight", is_excused,
+                  is_solved
+                      ? "These tests have no weight, because the solution skips them or fails "
+                        "them as expected"
+                      : "These tests have no weight as long as every project skips them or "
+                        "fails them as expected");
+    warn_of_tests(self, "no-weight", is_unknown_to_solution,
+                  "These tests have no weight, because they do not exist for the solution");
+    warn_of_tests(self, "unknown-weight", has_no_size,
+                  is_solved
+                      ? "These functions count as one test each, because the solution cannot "
+                        "import them"
+                      : "These functions count as one test each until a project can import them");
 }
 
 /* ---- credit ---------------------------------------------------------------------------------- */
 
-static bool has_told_credit(const struct weights *weights, const struct weights_module *module)
+static bool has_reported_credit(const struct weights *weights, const struct weights_module *module)
 {
     for (size_t i = module->first; i < module->first + module->count; i++)
         for (size_t k = 0; k < weights->functions[i].row_count; k++)
@@ -323,7 +326,7 @@ static void check_pools(struct doubts *self)
     for (size_t m = 0; self->is_over && m < weights->grading->module_count; m++) {
         const struct weights_module *module = &weights->modules[m];
         const char *path = weights->grading->modules[m];
-        if (module->is_unknown && has_told_credit(weights, module))
+        if (module->is_unknown && has_reported_credit(weights, module))
             doubts_withhold(self, "control-failed", path,
                             mem_printf("Nobody gets a mark, because the solution, which sets the "
                                        "weights, has no results for %s.",
@@ -392,7 +395,7 @@ void doubts_find_caveats(struct summary *summary, const struct doc *doc)
     unsigned set = caveats_of(doc);
     for (enum caveat caveat = 0; caveat < CAVEAT_COUNT; caveat++)
         if (set & CAVEAT_BIT(caveat))
-            add(&self, caveat_kind(caveat), "", mem_strdup(caveat_why(caveat)));
+            append_warning(&self, caveat_kind(caveat), "", mem_strdup(caveat_why(caveat)));
 }
 
 void doubts_find(struct summary *summary, const struct doc *doc, const struct weights *weights)

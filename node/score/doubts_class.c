@@ -9,8 +9,8 @@
 #include <string.h>
 
 /* One of the projects from `first` on has the import `key`. */
-static void tell_import(struct doubts *self, const struct summary_project *first, uint32_t key,
-                        const char *whom, const char *other_cause)
+static void report_failed_import(struct doubts *self, const struct summary_project *first,
+                                 uint32_t key, const char *affected, const char *other_cause)
 {
     const struct summary *summary = self->summary;
     owned_mem char *line = NULL;
@@ -19,7 +19,7 @@ static void tell_import(struct doubts *self, const struct summary_project *first
     assert(line);
     int len = (int)strcspn(line, " ");
     owned_mem char *finding =
-        mem_printf("the import of %.*s in%s, fails for %s", len, line, line + len, whom);
+        mem_printf("the import of %.*s in%s, fails for %s", len, line, line + len, affected);
     owned_mem char *advice = mem_printf("Either the tests lack a package, which belongs in a "
                                         "requirements.txt beside them, or %s.",
                                         other_cause);
@@ -28,7 +28,8 @@ static void tell_import(struct doubts *self, const struct summary_project *first
 
 /* Returns the package for lack of which the solution loses points in `module`. Owned; or NULL. The
  * failed cells of an imported notebook are in the notes. */
-static char *find_lacking(const struct weights *weights, const struct summary_module *module)
+static char *find_missing_package(const struct weights *weights,
+                                  const struct summary_module *module)
 {
     const struct doc_rec *rec = module->rec;
     uint32_t index = doc_given_index(weights->grading, module->path);
@@ -54,7 +55,7 @@ static void check_solution(struct doubts *self, const struct summary_project *so
     for (size_t i = 0; i < solution->module_count; i++) {
         const struct summary_module *module = &self->summary->modules[solution->first_module + i];
         owned_mem char *name =
-            summary_has_given_result(module) ? find_lacking(self->weights, module) : NULL;
+            summary_has_given_result(module) ? find_missing_package(self->weights, module) : NULL;
         if (!name)
             continue;
         owned_mem char *finding = mem_printf(
@@ -83,8 +84,8 @@ void doubts_check_class(struct doubts *self)
     const struct summary_project *solution = summary_control(summary, DOC_CONTROL_SOLUTION);
     uint32_t key = solution ? symptoms_of(summary, solution).imports[0] : 0;
     if (key)
-        tell_import(self, solution, key, "the solution",
-                    "nobody submitted that module as a part of the solution");
+        report_failed_import(self, solution, key, "the solution",
+                             "nobody submitted that module as a part of the solution");
     else if (solution && summary->grading->has_evidence)
         check_solution(self, solution);
     owned_mem struct symptoms *all = mem_new_array(summary->project_count + 1, sizeof *all);
@@ -99,8 +100,9 @@ void doubts_check_class(struct doubts *self)
             !summary->grading->trusts_tests &&
             (lacking || shared.free_marks || may_have_free_marks(summary, all));
     } else if (lacking >= SYMPTOMS_CLASS_MIN) {
-        owned_mem char *whom = mem_printf("all %zu projects that reach it", lacking);
-        tell_import(self, summary->projects, shared.import, whom, "nobody submitted that module");
+        owned_mem char *affected = mem_printf("all %zu projects that reach it", lacking);
+        report_failed_import(self, summary->projects, shared.import, affected,
+                             "nobody submitted that module");
     } else if (shared.free_marks >= (is_assignment ? SYMPTOMS_CLASS_MIN : 1)) {
         doubts_distrust(
             self, "all-pass", "", SYMPTOMS_FREE_MARKS,

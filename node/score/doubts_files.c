@@ -28,7 +28,7 @@ struct tally {
     bool has_solution_module;
 };
 
-static int by_file_and_version(const void *a, const void *b)
+static int compare_clashes(const void *a, const void *b)
 {
     const struct clash *left = a, *right = b;
     int order = strcmp(left->file, right->file);
@@ -43,13 +43,13 @@ static uint64_t hash_outcomes(const struct summary *summary, const struct summar
         for (size_t f = 0; module->is_given && f < module->rec->function_count; f++) {
             const struct doc_function *function = &module->rec->functions[f];
             const char *cases = function->cases ? function->cases : "";
-            const uint64_t said[] = {doc_given_index(summary->grading, module->path),
-                                     function->id,
-                                     function->good,
-                                     function->bad,
-                                     (uint64_t)function->credit.earned,
-                                     hash_u64(cases, strlen(cases))};
-            sum += hash_u64(said, sizeof said);
+            const uint64_t fields[] = {doc_given_index(summary->grading, module->path),
+                                       function->id,
+                                       function->good,
+                                       function->bad,
+                                       (uint64_t)function->credit.earned,
+                                       hash_u64(cases, strlen(cases))};
+            sum += hash_u64(fields, sizeof fields);
         }
     }
     return sum;
@@ -65,7 +65,8 @@ static bool may_be_students_work(const struct summary *summary, const struct tal
            2 * tally->most_shared <= summary->project_count;
 }
 
-static void tell(struct doubts *self, const char *file, const struct tally *tally, size_t unplanned)
+static void report_clash(struct doubts *self, const char *file, const struct tally *tally,
+                         size_t unplanned)
 {
     struct summary *summary = self->summary;
     bool is_checked = summary_has_run(summary, summary_control(summary, DOC_CONTROL_EMPTY));
@@ -78,24 +79,24 @@ static void tell(struct doubts *self, const char *file, const struct tally *tall
         buf_printf(&where, "%zu of %zu projects%s", tally->students, summary->project_count,
                    tally->has_solution ? " and in " : "");
     buf_puts(&where, tally->has_solution ? "the solution" : "");
-    owned_mem char *what =
+    owned_mem char *finding =
         mem_printf("the instructor's file %s replaces or shadows a different file in %s", file,
                    buf_str(&where));
-    bool is_work = may_be_students_work(summary, tally, unplanned);
-    if (!self->is_over && (may_hide_all || (is_work && !summary->grading->trusts_tests)))
+    bool is_students_work = may_be_students_work(summary, tally, unplanned);
+    if (!self->is_over && (may_hide_all || (is_students_work && !summary->grading->trusts_tests)))
         summary->is_undecided = true;
     if (may_hide_all && self->is_over && (tally->like_empty > 0 || !is_checked))
         doubts_withhold(self, "replaces", file,
                         mem_printf("%s, because %s, and %s. " ADVICE,
                                    summary->hand_in.student ? "This attempt gets no mark"
                                                             : "Nobody gets a mark",
-                                   what,
+                                   finding,
                                    is_checked ? "they all end exactly as an empty project does"
                                               : "the tests did not run on an empty project"));
-    else if (tally->has_solution_module || (is_work && self->is_over))
-        doubts_distrust(self, "replaces", file, what, ADVICE);
+    else if (tally->has_solution_module || (is_students_work && self->is_over))
+        doubts_distrust(self, "replaces", file, finding, ADVICE);
     else
-        doubts_warn(self, "replaces", file, mem_printf("T%s.", what + 1));
+        doubts_warn(self, "replaces", file, mem_printf("T%s.", finding + 1));
 }
 
 /* Returns an owned list, in order of the files and versions. */
@@ -114,7 +115,7 @@ static struct clash *list_clashes(const struct doubts *self, size_t *count, size
         }
     }
     if (all)
-        qsort(all, *count, sizeof *all, by_file_and_version);
+        qsort(all, *count, sizeof *all, compare_clashes);
     return all;
 }
 
@@ -147,7 +148,7 @@ void doubts_check_files(struct doubts *self)
     size_t sharing = 0; /* students so far who have the version of all[i] */
     for (size_t i = 0; i < count; i++) {
         bool is_module = *all[i].version != '\0';
-        if (i > 0 && by_file_and_version(&all[i - 1], &all[i]) != 0)
+        if (i > 0 && compare_clashes(&all[i - 1], &all[i]) != 0)
             sharing = 0;
         if (all[i].p < self->summary->project_count) {
             tally.students++;
@@ -161,7 +162,7 @@ void doubts_check_files(struct doubts *self)
             tally.has_solution_module = is_module;
         }
         if (i + 1 == count || strcmp(all[i].file, all[i + 1].file) != 0) {
-            tell(self, all[i].file, &tally, unplanned);
+            report_clash(self, all[i].file, &tally, unplanned);
             tally = (struct tally){0};
         }
     }

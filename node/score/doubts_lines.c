@@ -6,20 +6,21 @@
 
 #include <string.h>
 
-static void warn(struct doubts *self, uint32_t line, const char *what, const char *effect)
+static void warn_of_unused_line(struct doubts *self, uint32_t line, const char *pattern,
+                                const char *effect)
 {
     const struct summary *summary = self->summary;
     const char *path = summary->grading->settings_path ? summary->grading->settings_path : "";
     /* Otherwise the function may be in a module that was not read. */
     if (self->is_over && self->doc->req->options.path_count == 0 && !self->doc->cancel)
         doubts_warn(self, "unused-line", path,
-                    mem_printf("%s, line %u: %s matches no test function, so %s.", path, line, what,
-                               effect));
+                    mem_printf("%s, line %u: %s matches no test function, so %s.", path, line,
+                               pattern, effect));
 }
 
-static bool is_whole_file(const struct doc_grading *grading, const char *what)
+static bool is_whole_file(const struct doc_grading *grading, const char *pattern)
 {
-    return what[doc_module_part(grading, what)] == '\0';
+    return pattern[doc_module_part(grading, pattern)] == '\0';
 }
 
 static void check_points(struct doubts *self)
@@ -32,13 +33,14 @@ static void check_points(struct doubts *self)
     for (size_t i = 0; weights->function_count > 0 && i < grading->point_count; i++)
         if (!is_used[i + 1] && !grading->points[i].is_of_format &&
             !is_whole_file(grading, grading->points[i].what))
-            warn(self, grading->points[i].line, grading->points[i].what,
-                 "it has no effect (another line may match the same functions more closely)");
+            warn_of_unused_line(
+                self, grading->points[i].line, grading->points[i].what,
+                "it has no effect (another line may match the same functions more closely)");
 }
 
 /* The source decides only until a project has collected the module: a decorator may give the tests
  * of a function other names, which the row would not hide. */
-static bool names_a_function_in(const struct weights *weights, const char *what, size_t m)
+static bool names_a_function_in(const struct weights *weights, const char *pattern, size_t m)
 {
     const struct doc_grading *grading = weights->grading;
     const char *path = grading->modules[m];
@@ -46,31 +48,31 @@ static bool names_a_function_in(const struct weights *weights, const char *what,
     for (size_t i = 0; i < weights->modules[m].count; i++) {
         const struct weights_function *function =
             &weights->functions[weights->modules[m].first + i];
-        if (function->name && doc_names_function(grading, what, path, function->name))
+        if (function->name && doc_names_function(grading, pattern, path, function->name))
             return true;
         for (size_t k = 0; !is_collected && k < weights_rows_with_controls(function); k++)
             is_collected = !function->rows[k].of->is_missed;
     }
     for (size_t i = 0; !is_collected && i < grading->listed_count; i++) {
         const char *name = doc_name_in(path, grading->listed[i]);
-        if (name && doc_names_function(grading, what, path, name))
+        if (name && doc_names_function(grading, pattern, path, name))
             return true;
     }
     return false;
 }
 
-static bool names_a_function(const struct weights *weights, const char *what)
+static bool names_a_function(const struct weights *weights, const char *pattern)
 {
     for (size_t m = 0; m < weights->grading->module_count; m++)
-        if (names_a_function_in(weights, what, m))
+        if (names_a_function_in(weights, pattern, m))
             return true;
     return false;
 }
 
 /* How much of a module is hidden because of rows that name no function. */
-enum cover { COVER_NONE, COVER_NAME, COVER_COUNT };
+enum hiding { HIDE_NOTHING, HIDE_MESSAGES, HIDE_NAMES };
 
-static void widen(struct summary *summary, const enum cover *covers)
+static void hide_whole_modules(struct summary *summary, const enum hiding *hidings)
 {
     const struct doc_grading *from = summary->grading;
     size_t count = from->hidden_count;
@@ -78,9 +80,9 @@ static void widen(struct summary *summary, const enum cover *covers)
         mem_new(sizeof *rules + (count + from->module_count) * sizeof *rules->hidden);
     memcpy(rules->hidden, from->hidden, count * sizeof *rules->hidden);
     for (size_t m = 0; m < from->module_count; m++)
-        if (covers[m] != COVER_NONE)
-            rules->hidden[count++] =
-                (struct doc_hidden){.what = from->modules[m], .is_named = covers[m] == COVER_NAME};
+        if (hidings[m] != HIDE_NOTHING)
+            rules->hidden[count++] = (struct doc_hidden){.what = from->modules[m],
+                                                         .is_named = hidings[m] == HIDE_MESSAGES};
     rules->grading = *from;
     rules->grading.hidden = rules->hidden;
     rules->grading.hidden_count = count;
@@ -91,26 +93,26 @@ static void widen(struct summary *summary, const enum cover *covers)
 static void check_hidden(struct doubts *self)
 {
     const struct doc_grading *grading = self->weights->grading;
-    owned_mem enum cover *covers = mem_new_array(grading->module_count + 1, sizeof *covers);
-    bool is_any = false;
+    owned_mem enum hiding *hidings = mem_new_array(grading->module_count + 1, sizeof *hidings);
+    bool has_unmatched = false;
     for (size_t i = 0; i < grading->hidden_count; i++) {
         const struct doc_hidden *row = &grading->hidden[i];
         if (row->is_of_format || is_whole_file(grading, row->what) ||
             names_a_function(self->weights, row->what))
             continue;
-        size_t file = doc_module_part(grading, row->what);
-        enum cover cover = row->is_named ? COVER_NAME : COVER_COUNT;
+        size_t file_len = doc_module_part(grading, row->what);
+        enum hiding hiding = row->is_named ? HIDE_MESSAGES : HIDE_NAMES;
         for (size_t m = 0; m < grading->module_count; m++)
-            if ((file == 0 || doc_names_module(row->what, file, grading->modules[m])) &&
-                covers[m] < cover)
-                covers[m] = cover;
+            if ((file_len == 0 || doc_names_module(row->what, file_len, grading->modules[m])) &&
+                hidings[m] < hiding)
+                hidings[m] = hiding;
         if (self->weights->function_count > 0 || grading->listed_count > 0)
-            warn(self, row->line, row->what,
-                 file ? "its whole file is hidden" : "all tests are hidden");
-        is_any = true;
+            warn_of_unused_line(self, row->line, row->what,
+                                file_len ? "its whole file is hidden" : "all tests are hidden");
+        has_unmatched = true;
     }
-    if (is_any)
-        widen(self->summary, covers);
+    if (has_unmatched)
+        hide_whole_modules(self->summary, hidings);
 }
 
 /* A mistyped key or section may have been meant to hide a test, or to give it points. */

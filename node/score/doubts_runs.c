@@ -22,14 +22,14 @@ static void add_name(struct names *self, const char *name)
 }
 
 /* Frees `self`. Returns owned. */
-static char *end_names(struct names *self)
+static char *finish_names(struct names *self)
 {
     if (self->count > NAMES_MAX)
         buf_printf(&self->text, " and %zu more", self->count - NAMES_MAX);
     return buf_steal(&self->text);
 }
 
-static const char *name_of(const struct summary *summary, uint32_t p)
+static const char *project_label(const struct summary *summary, uint32_t p)
 {
     const struct summary_project *project = &summary->projects[p];
     if (p >= summary->project_count)
@@ -38,7 +38,8 @@ static const char *name_of(const struct summary *summary, uint32_t p)
 }
 
 /* Both runs usually list the same functions, so the search begins at the same place. */
-static bool has_equal(const struct doc_rec *second, const struct doc_function *function, size_t at)
+static bool has_equal_result(const struct doc_rec *second, const struct doc_function *function,
+                             size_t at)
 {
     for (size_t i = 0; i < second->function_count; i++) {
         const struct doc_function *other = &second->functions[(at + i) % second->function_count];
@@ -58,7 +59,7 @@ static bool compare_runs(const struct weights *weights, const struct summary_mod
         const struct doc_function *result = &module->rec->functions[f];
         const struct weights_function *function = weights_find(weights, index, result->id);
         if ((function->worth > 0 || result->credit.earned != 0) &&
-            !has_equal(module->second->rec, result, f))
+            !has_equal_result(module->second->rec, result, f))
             has_any = differs[function - weights->functions] = true;
     }
     return has_any;
@@ -74,14 +75,14 @@ static void warn_of_module(struct doubts *self, size_t index, const bool *differ
     for (size_t f = module->first; f < module->first + module->count; f++)
         if (differs[f])
             add_name(&tests, weights->functions[f].name ? weights->functions[f].name : "a test");
-    owned_mem char *which = end_names(&tests);
-    owned_mem char *whose = end_names(projects);
+    owned_mem char *name_list = finish_names(&tests);
+    owned_mem char *project_list = finish_names(projects);
     doubts_warn(self, "runs-disagree", path,
                 mem_printf("These tests of %s have another result without the hidden tests: %s "
                            "(for %s). The run of all tests makes the mark, but students see the "
                            "other run until you publish. Check whether they depend on a hidden "
                            "test or on chance.",
-                           path, which, whose));
+                           path, name_list, project_list));
 }
 
 static void check_agreement(struct doubts *self)
@@ -99,14 +100,14 @@ static void check_agreement(struct doubts *self)
             continue;
         uint32_t index = doc_given_index(grading, module->path);
         if (compare_runs(self->weights, module, index, differs))
-            add_name(&projects[index], name_of(summary, module->p));
+            add_name(&projects[index], project_label(summary, module->p));
     }
     for (size_t index = 0; index < grading->module_count; index++)
         if (projects[index].count > 0)
             warn_of_module(self, index, differs, &projects[index]);
 }
 
-static void check_lost_seconds(struct doubts *self)
+static void check_lost_second_runs(struct doubts *self)
 {
     const struct summary *summary = self->summary;
     const struct doc_grading *grading = self->weights->grading;
@@ -116,17 +117,17 @@ static void check_lost_seconds(struct doubts *self)
         if (second && second->phase == SUMMARY_FINISHED && summary_has_given_result(module) &&
             !summary_has_given_result(second))
             add_name(&projects[doc_given_index(grading, module->path)],
-                     name_of(summary, module->p));
+                     project_label(summary, module->p));
     }
     for (size_t index = 0; index < grading->module_count; index++) {
         if (projects[index].count == 0)
             continue;
-        owned_mem char *whose = end_names(&projects[index]);
+        owned_mem char *project_list = finish_names(&projects[index]);
         doubts_warn(
             self, "second-run-lost", grading->modules[index],
             mem_printf("The run of %s without the hidden tests was lost or cancelled for %s. The "
                        "marks are complete, but these students get no messages for its tests.",
-                       grading->modules[index], whose));
+                       grading->modules[index], project_list));
     }
 }
 
@@ -134,27 +135,27 @@ static void check_imports(struct doubts *self)
 {
     const struct summary *summary = self->summary;
     struct names files = {0};
-    uint32_t named = UINT32_MAX; /* the last project */
+    uint32_t last_project = UINT32_MAX; /* the last project */
     for (size_t i = 0; i < summary->module_count + summary->control_module_count; i++) {
         const struct summary_module *module = &summary->modules[i];
         const char *notes = module->rec ? module->rec->notes : NULL;
         const char *end = notes ? strstr(notes, NOT_IMPORTED) : NULL;
-        if (!end || module->p == named)
+        if (!end || module->p == last_project)
             continue;
         const char *line = memrchr(notes, '\n', (size_t)(end - notes));
         line = line ? line + 1 : notes;
         owned_mem char *file =
-            mem_printf("%.*s of %s", (int)(end - line), line, name_of(summary, module->p));
+            mem_printf("%.*s of %s", (int)(end - line), line, project_label(summary, module->p));
         add_name(&files, file);
-        named = module->p;
+        last_project = module->p;
     }
     if (files.count == 0)
         return;
-    owned_mem char *which = end_names(&files);
+    owned_mem char *name_list = finish_names(&files);
     doubts_warn(self, "not-imported", "",
                 mem_printf("The tests got a module of Python's standard library instead of %s. The "
                            "notes of these projects say why.",
-                           which));
+                           name_list));
 }
 
 /* Otherwise a deselected test is one that the tests themselves leave out, as load_tests() may. */
@@ -192,7 +193,7 @@ void doubts_check_runs(struct doubts *self)
     if (!self->weights->grading->runs)
         return;
     check_agreement(self);
-    check_lost_seconds(self);
+    check_lost_second_runs(self);
     for (size_t p = 0; p < summary->project_count + summary->control_count; p++) {
         if (!has_partial_run(self, &summary->projects[p]))
             continue;

@@ -4,8 +4,8 @@
 #include "node/doc/take.h"
 #include "node/score/caveats.h"
 
-static enum marking_state state_of(const struct doc *doc, const struct summary *summary,
-                                   bool has_files)
+static enum marking_state derive_state(const struct doc *doc, const struct summary *summary,
+                                       bool has_files)
 {
     if (!doc_is_final(doc))
         return doc->cancel ? MARKING_WITHDRAWN : MARKING_RUNNING;
@@ -43,7 +43,7 @@ struct marking marking_of(const struct doc *doc, const struct summary *summary)
         return self;
     }
     doc_project(doc, 0, &project);
-    self.state = state_of(doc, summary, doc_hash_is_set(&project.bundle));
+    self.state = derive_state(doc, summary, doc_hash_is_set(&project.bundle));
     self.nota_e5 = self.state == MARKING_MARKED ? summary->projects[0].marks.nota_e5 : 0;
     self.scale = summary->scale;
     self.caveats = caveats_of(doc) & ~CAVEAT_BIT(CAVEAT_NO_SANDBOX);

@@ -5,7 +5,8 @@
 
 #include <string.h>
 
-#define FIRST_PARTS 1000000u /* the first rules round a function's share to one part of these */
+#define FIRST_RULES_RESOLUTION                                                                     \
+    1000000u /* the first rules round a function's share to one part of these */
 
 /* Of one project. Worths are in the unit of weights.h. */
 struct sum {
@@ -38,8 +39,8 @@ static void add_row(const struct weights *weights, const struct weights_function
     else if (weights->grading->seed)
         sum->earned += weights_earned(weights, function, row);
     else
-        sum->earned += (credit_wide)summary_share(share.good, share.tests, FIRST_PARTS) *
-                       (function->worth / FIRST_PARTS);
+        sum->earned += (credit_wide)summary_share(share.good, share.tests, FIRST_RULES_RESOLUTION) *
+                       (function->worth / FIRST_RULES_RESOLUTION);
 }
 
 /* A module of the project's own, or one of which no function is known. */
@@ -58,19 +59,19 @@ static void add_tally(const struct summary_module *module, uint64_t worth, bool 
     sum->tests += (int64_t)tests;
 }
 
-static uint32_t nota_of(const struct sum *sum, uint32_t scale)
+static uint32_t compute_mark_e5(const struct sum *sum, uint32_t scale)
 {
     summary_wide earned = sum->earned > 0 ? (summary_wide)sum->earned : 0;
-    summary_wide nota = (earned * scale * 100000 * 2 + sum->whole) / (sum->whole * 2);
-    return nota < UINT32_MAX ? (uint32_t)nota : UINT32_MAX;
+    summary_wide mark_e5 = (earned * scale * 100000 * 2 + sum->whole) / (sum->whole * 2);
+    return mark_e5 < UINT32_MAX ? (uint32_t)mark_e5 : UINT32_MAX;
 }
 
 static void mark_project(const struct weights *weights, struct sum *sum,
                          struct summary_project *project)
 {
     const struct summary *summary = weights->summary;
-    bool is_current = weights->grading->seed != 0;
-    summary_wide of_given = 0;
+    bool has_current_rules = weights->grading->seed != 0;
+    summary_wide given_worth = 0;
     for (size_t i = 0; i < project->module_count; i++) {
         const struct summary_module *module = &summary->modules[project->first_module + i];
         if (module->phase != SUMMARY_FINISHED || module->blame == BLAME_CLUSTER)
@@ -82,18 +83,18 @@ static void mark_project(const struct weights *weights, struct sum *sum,
         if (given && !given->is_unknown)
             sum->whole += given->worth;
         else
-            add_tally(module, given ? given->worth : 0, given && is_current, sum);
-        of_given += given ? sum->whole - before : 0;
+            add_tally(module, given ? given->worth : 0, given && has_current_rules, sum);
+        given_worth += given ? sum->whole - before : 0;
     }
-    if (weights->maximum > 0 && of_given > 0)
-        sum->whole = sum->whole - of_given + weights->maximum;
+    if (weights->maximum > 0 && given_worth > 0)
+        sum->whole = sum->whole - given_worth + weights->maximum;
     sum->whole -= sum->neutral;
     project->whole = sum->whole;
     project->earned = credit_clamp(sum->earned);
     project->has_score = sum->whole > 0 && doc_has_format(weights->grading);
     if (sum->whole > 0) /* else no function is known, and the tests count as they are */
-        project->marks.nota_e5 = nota_of(sum, summary->scale);
-    if (is_current) {
+        project->marks.nota_e5 = compute_mark_e5(sum, summary->scale);
+    if (has_current_rules) {
         project->tests_passed = sum->passed;
         project->failed_skips = sum->skipped;
         project->tests_total = (uint64_t)sum->tests;
@@ -102,7 +103,7 @@ static void mark_project(const struct weights *weights, struct sum *sum,
 
 /* ---- functions that nobody finished ---------------------------------------------------------- */
 
-static bool is_late(const struct doc_rec *rec, const char *name)
+static bool has_timed_out(const struct doc_rec *rec, const char *name)
 {
     for (size_t i = 0; i < rec->late_count; i++)
         if (strcmp(rec->late[i], name) == 0)
@@ -110,19 +111,20 @@ static bool is_late(const struct doc_rec *rec, const char *name)
     return false;
 }
 
-static bool is_late_everywhere(const struct summary *summary, const char *path, const char *name)
+static bool has_timed_out_everywhere(const struct summary *summary, const char *path,
+                                     const char *name)
 {
     for (size_t i = 0; i < summary->module_count; i++) {
         const struct summary_module *module = &summary->modules[i];
         if (summary_has_given_result(module) && strcmp(module->path, path) == 0 &&
-            !is_late(module->rec, name))
+            !has_timed_out(module->rec, name))
             return false;
     }
     return true;
 }
 
 /* The first project that has a module says which of its functions there are to ask for. */
-static void find_late(struct summary *summary, const struct doc_grading *grading)
+static void find_timed_out(struct summary *summary, const struct doc_grading *grading)
 {
     owned_mem bool *seen = mem_new_array(grading->module_count, sizeof *seen);
     size_t capacity = 0;
@@ -132,7 +134,7 @@ static void find_late(struct summary *summary, const struct doc_grading *grading
             continue;
         seen[doc_given_index(grading, module->path)] = true;
         for (size_t k = 0; k < module->rec->late_count; k++) {
-            if (!is_late_everywhere(summary, module->path, module->rec->late[k]))
+            if (!has_timed_out_everywhere(summary, module->path, module->rec->late[k]))
                 continue;
             array_append(summary->late, summary->late_count, capacity,
                          (struct summary_late){.path = module->path, .name = module->rec->late[k]});
@@ -157,5 +159,5 @@ void marks_weigh(struct summary *self, const struct weights *weights)
         sums[p].tests += tests;
         mark_project(weights, &sums[p], &self->projects[p]);
     }
-    find_late(self, weights->grading);
+    find_timed_out(self, weights->grading);
 }

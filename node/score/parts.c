@@ -6,7 +6,8 @@
 #include <assert.h>
 #include <string.h>
 
-#define SLACK 20 /* a part may exceed its share by one in so many; less than that is no part */
+#define SLACK_DIVISOR                                                                              \
+    20 /* a part may exceed its share by one in so many; less than that is no part */
 
 #define MISMATCH                                                                                   \
     "the parts of this file collected different tests, so some may be missing or counted twice. "  \
@@ -21,34 +22,34 @@ void parts_break(enum parts_fault which) { (void)which; }
 #define PARTS_BREAK(which) false
 #endif
 
-static size_t cut_at(const uint64_t *weights, uint64_t limit, struct slices *out)
+static size_t cut_at_limit(const uint64_t *weights, uint64_t limit, struct slices *out)
 {
     size_t count = 0;
     uint64_t sum = 0;
     out[0] = (struct slices){0};
     for (uint8_t slice = 0; slice < SLICES; slice++) {
-        if (sum + weights[slice] > limit && sum > limit / SLACK) {
+        if (sum + weights[slice] > limit && sum > limit / SLACK_DIVISOR) {
             out[count++].to = (uint8_t)(slice + PARTS_BREAK(PARTS_COUNT_TWICE));
             out[count] = (struct slices){.from = slice};
             sum = 0;
         }
         sum += weights[slice];
     }
-    if (count > 0 && sum <= limit / SLACK)
+    if (count > 0 && sum <= limit / SLACK_DIVISOR)
         count--;
     out[count].to = SLICES;
     return count + 1;
 }
 
-size_t parts_cut(const uint64_t weights[static SLICES], uint64_t share, size_t most,
+size_t parts_cut(const uint64_t weights[static SLICES], uint64_t share, size_t max_parts,
                  struct slices out[static SLICES])
 {
-    assert(most > 0);
+    assert(max_parts > 0);
     size_t count;
     do {
-        share += share / SLACK + 1;
-        count = cut_at(weights, share, out);
-    } while (count > most);
+        share += share / SLACK_DIVISOR + 1;
+        count = cut_at_limit(weights, share, out);
+    } while (count > max_parts);
     return count;
 }
 

@@ -20,7 +20,7 @@ void parts_break(enum parts_fault which);
 
 /* Cuts a file into at most `most` parts (1 or more) of about `share` each. `weights` are the times
  * of its slices, in the unit of `share`. Returns the number of ranges in `out`. */
-size_t parts_cut(const uint64_t weights[static SLICES], uint64_t share, size_t most,
+size_t parts_cut(const uint64_t weights[static SLICES], uint64_t share, size_t max_parts,
                  struct slices out[static SLICES]);
 
 /* The number of modules, from `m` on, that are the file of module `m`: 1 to SLICES. */

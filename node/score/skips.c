@@ -15,7 +15,7 @@ static_assert(SKIPS_REASONS_MAX * (sizeof "4294967295 \n" + REASON_MAX) < DOC_TE
               "a record holds all of its reasons");
 
 /* `counts` maps reasons to numbers of tests. The reason is the first line of `text`. */
-static void add(json_t *counts, const char *text, uint64_t count)
+static void count_reason(json_t *counts, const char *text, uint64_t count)
 {
     owned_buf reason = BUF_INIT;
     utf8_repair(text, strcspn(text, "\r\n"), REASON_MAX, &reason);
@@ -54,7 +54,7 @@ char *skips_of_tests(const struct buf *tests)
         owned_json *test = json_in_parse(at, len, NULL);
         const char *message = json_in_str(test, "message", "");
         if (strcmp(json_in_str(test, "outcome", ""), "skipped") == 0)
-            add(counts, message + strspn(message, " \t\r\n"), 1);
+            count_reason(counts, message + strspn(message, " \t\r\n"), 1);
     }
     owned_buf lines = BUF_INIT;
     const char *reason;
@@ -75,7 +75,7 @@ static void add_module(json_t *counts, const struct summary_module *module)
             char *end;
             uint64_t count = strtoull(at, &end, 10);
             if (*end == ' ' && count > 0 && count <= left) {
-                add(counts, end + 1, count);
+                count_reason(counts, end + 1, count);
                 left -= count;
             }
             at = strchrnul(end, '\n');

@@ -5,17 +5,17 @@
 
 #include <string.h>
 
-#define MODULES 32u /* the bits of `symptoms.blocked` */
+#define MODULE_BITS 32u /* the bits of `symptoms.blocked` */
 
-static uint32_t bit_of(uint32_t key) { return 1u << key % MODULES; }
+static uint32_t module_bit(uint32_t key) { return 1u << key % MODULE_BITS; }
 
 /* The index stores keys, so every release must compute the same. */
-static uint32_t key_of(uint32_t module, const char *line)
+static uint32_t import_key(uint32_t module, const char *line)
 {
-    return ((uint32_t)hash_u64(line, strcspn(line, " \n")) | 1) << 5 | module % MODULES;
+    return ((uint32_t)hash_u64(line, strcspn(line, " \n")) | 1) << 5 | module % MODULE_BITS;
 }
 
-static const char *first_line(const struct summary_module *module)
+static const char *first_missing_line(const struct summary_module *module)
 {
     return module->rec && module->rec->missing ? module->rec->missing : "";
 }
@@ -50,11 +50,11 @@ struct symptoms symptoms_of(const struct summary *summary, const struct summary_
         if (!module->is_given)
             continue;
         uint32_t index = doc_given_index(summary->grading, module->path);
-        const char *line = first_line(module);
+        const char *line = first_missing_line(module);
         for (; *line && count < SYMPTOMS_IMPORTS_MAX; line = next_line(line))
-            self.imports[count++] = key_of(index, line);
+            self.imports[count++] = import_key(index, line);
         if (*line || is_blocked(module))
-            self.blocked |= bit_of(index);
+            self.blocked |= module_bit(index);
     }
     return self;
 }
@@ -64,14 +64,14 @@ char *symptoms_find_import(const struct summary *summary, const struct summary_p
 {
     for (size_t i = 0; i < project->module_count; i++) {
         const struct summary_module *module = &summary->modules[project->first_module + i];
-        for (const char *line = first_line(module); *line; line = next_line(line))
-            if (key_of(doc_given_index(summary->grading, module->path), line) == key)
+        for (const char *line = first_missing_line(module); *line; line = next_line(line))
+            if (import_key(doc_given_index(summary->grading, module->path), line) == key)
                 return mem_strndup(line, strcspn(line, "\n"));
     }
     return NULL;
 }
 
-static bool lacks(const struct symptoms *self, uint32_t key)
+static bool has_failed_import(const struct symptoms *self, uint32_t key)
 {
     for (size_t i = 0; i < SYMPTOMS_IMPORTS_MAX; i++)
         if (self->imports[i] == key)
@@ -84,8 +84,8 @@ static size_t count_lacking(const struct symptoms *all, size_t count, size_t fir
 {
     size_t lacking = 0;
     for (size_t p = 0; p < count; p++) {
-        bool is_lacking = lacks(&all[p], key);
-        if (is_lacking ? p < first : all[p].is_known && !(all[p].blocked & bit_of(key)))
+        bool is_lacking = has_failed_import(&all[p], key);
+        if (is_lacking ? p < first : all[p].is_known && !(all[p].blocked & module_bit(key)))
             return 0;
         lacking += is_lacking;
     }

@@ -15,7 +15,7 @@
 #define OVERLAP_MS    50
 #define OVERLAP_OF_MS 2000
 
-static void gather(struct timeline *self)
+static void collect_bars(struct timeline *self)
 {
     size_t capacity = 0;
     for (uint32_t p = 0; p < self->doc->req->project_count; p++) {
@@ -48,7 +48,8 @@ static int compare_bars(const void *left, const void *right)
 }
 
 /* Sets the times of one node's bars, so that they lie between 0 and `end_ms`. */
-static void place(struct timeline *self, struct timeline_bar *bars, size_t count, uint64_t end_ms)
+static void set_bar_times(struct timeline *self, struct timeline_bar *bars, size_t count,
+                          uint64_t end_ms)
 {
     const struct doc_rec *last = bars[count - 1].rec;
     uint64_t created_ms = self->doc->req->created_ms;
@@ -66,7 +67,7 @@ static void place(struct timeline *self, struct timeline_bar *bars, size_t count
 }
 
 /* Puts each bar of one node into the first free lane, or else the lane that is free soonest. */
-static void pack(struct timeline_bar *bars, size_t count)
+static void assign_lanes(struct timeline_bar *bars, size_t count)
 {
     owned_mem uint64_t *free_ms = mem_new_array(count, sizeof *free_ms);
     size_t lanes = 1;
@@ -85,7 +86,7 @@ void timeline_init(struct timeline *out, const struct doc *doc)
     *out = (struct timeline){.doc = doc};
     if (!doc->req || doc->req->hand_in.assignment == doc->id)
         return;
-    gather(out);
+    collect_bars(out);
     if (out->count > 0)
         qsort(out->bars, out->count, sizeof *out->bars, compare_bars);
     uint64_t end_ms = UINT64_MAX;
@@ -93,8 +94,8 @@ void timeline_init(struct timeline *out, const struct doc *doc)
         end_ms = out->total_ms = doc->seal->at_ms - doc->req->created_ms;
     for (size_t first = 0, count; first < out->count; first += count) {
         count = timeline_node_count(out, first);
-        place(out, out->bars + first, count, end_ms);
-        pack(out->bars + first, count);
+        set_bar_times(out, out->bars + first, count, end_ms);
+        assign_lanes(out->bars + first, count);
     }
 }
 

@@ -15,20 +15,20 @@ static bool is_skip(char letter)
     return letter == DOC_CASE_SKIPPED || letter == DOC_CASE_XFAILED;
 }
 
-static uint64_t ran_of(const struct weights_row *row)
+static uint64_t count_ran(const struct weights_row *row)
 {
     return (uint64_t)row->of->good + row->of->bad;
 }
 
-static uint64_t size_of(const struct weights_row *row)
+static uint64_t count_cases(const struct weights_row *row)
 {
     size_t letters = row->of->cases ? strlen(row->of->cases) : 0;
-    return u64_max(letters, ran_of(row));
+    return u64_max(letters, count_ran(row));
 }
 
 /* ---- rows and functions ---------------------------------------------------------------------- */
 
-static int by_function(const void *a, const void *b)
+static int compare_rows(const void *a, const void *b)
 {
     const struct weights_row *left = a, *right = b;
     if (left->module != right->module)
@@ -55,11 +55,11 @@ static size_t collect_rows(struct weights *self)
             self->rows[count++] = (struct weights_row){index, module->p, &rec->functions[f], rec};
     }
     if (count > 0)
-        qsort(self->rows, count, sizeof *self->rows, by_function);
+        qsort(self->rows, count, sizeof *self->rows, compare_rows);
     return count;
 }
 
-static void collect(struct weights *self)
+static void collect_functions(struct weights *self)
 {
     size_t count = collect_rows(self), capacity = 0, students = self->summary->project_count;
     struct weights_function *function = NULL;
@@ -92,15 +92,15 @@ static uint32_t median_size(const struct weights_row *rows, size_t row_count)
     owned_mem uint64_t *sizes = mem_new_array(row_count + 1, sizeof *sizes);
     size_t count = 0;
     for (size_t i = 0; i < row_count; i++)
-        if (ran_of(&rows[i]) > 0 && !rows[i].of->is_missed)
-            sizes[count++] = size_of(&rows[i]);
+        if (count_ran(&rows[i]) > 0 && !rows[i].of->is_missed)
+            sizes[count++] = count_cases(&rows[i]);
     if (count == 0)
         return 0;
     qsort(sizes, count, sizeof *sizes, u64_compare_items);
     return sizes[(count - 1) / 2] < UINT32_MAX ? (uint32_t)sizes[(count - 1) / 2] : UINT32_MAX;
 }
 
-static int by_weight(const void *a, const void *b)
+static int compare_weights(const void *a, const void *b)
 {
     const struct doc_weight *left = a, *right = b;
     if (left->module != right->module)
@@ -114,23 +114,24 @@ static uint32_t kept_size(const struct doc_grading *grading,
     const struct doc_weight key = {.module = function->module, .id = function->id};
     const struct doc_weight *found =
         grading->weight_count > 0
-            ? bsearch(&key, grading->weights, grading->weight_count, sizeof key, by_weight)
+            ? bsearch(&key, grading->weights, grading->weight_count, sizeof key, compare_weights)
             : NULL;
     return found ? found->tests : 0;
 }
 
 /* Excuses the tests that all `rows` skip. Tests are told apart by their position, which only rows
  * of the reference's size have in common. */
-static void excuse(struct weights_function *self, const struct weights_row *rows, size_t count)
+static void excuse_common_skips(struct weights_function *self, const struct weights_row *rows,
+                                size_t count)
 {
     const struct weights_row *sample = NULL;
     for (size_t i = 0; i < count; i++) {
         const struct weights_row *row = &rows[i];
-        if (row->of->is_missed || ran_of(row) == 0)
+        if (row->of->is_missed || count_ran(row) == 0)
             continue;
-        if (ran_of(row) == size_of(row))
+        if (count_ran(row) == count_cases(row))
             return;
-        sample = size_of(row) == self->collected ? row : sample;
+        sample = count_cases(row) == self->collected ? row : sample;
     }
     if (!sample)
         return;
@@ -160,7 +161,7 @@ static void count_tests(const struct weights *self, struct weights_function *fun
         is_collected = is_collected || !rows[i].of->is_missed;
     function->tests = function->collected = kept ? kept : median_size(rows, count);
     if (function->collected > 0)
-        excuse(function, rows, count);
+        excuse_common_skips(function, rows, count);
     else if (!is_collected || !self->grading->seed)
         function->tests = 1;
 }
@@ -185,7 +186,7 @@ static bool has_weight_in_run(const struct weights *self, const struct weights_f
 static void count_without_reference(struct weights_function *function)
 {
     const struct weights_row *first = function->rows;
-    bool is_deselected = size_of(first) == 0 && first->rec->tally.deselected > 0;
+    bool is_deselected = count_cases(first) == 0 && first->rec->tally.deselected > 0;
     uint32_t size = median_size(function->rows, function->row_count);
     function->tests = function->collected = size > 0 ? size : !is_deselected;
 }
@@ -206,28 +207,28 @@ static void count_function(const struct weights *self, struct weights_function *
     } else if (function->row_count > 0) {
         count_tests(self, function, function->rows, function->row_count);
     } else if (!has_projects && empty) {
-        function->tests = size_of(empty) > 1 ? (uint32_t)size_of(empty) : 1;
+        function->tests = count_cases(empty) > 1 ? (uint32_t)count_cases(empty) : 1;
     }
 }
 
 /* ---- what a function is worth ---------------------------------------------------------------- */
 
 /* The solution decides whether the format tells a function's points; else the majority does. */
-static bool has_told_points(const struct weights_function *function)
+static bool has_reported_points(const struct weights_function *function)
 {
     const struct weights_row *solution = function->controls[DOC_CONTROL_SOLUTION];
-    size_t told = 0, collected = 0;
+    size_t reported = 0, collected = 0;
     if (solution && !solution->of->is_missed)
         return solution->of->credit.has_points;
     for (size_t i = 0; i < weights_rows_with_controls(function); i++) {
-        told += function->rows[i].of->credit.has_points;
+        reported += function->rows[i].of->credit.has_points;
         collected += !function->rows[i].of->is_missed;
     }
-    return told > 0 && 2 * told >= collected;
+    return reported > 0 && 2 * reported >= collected;
 }
 
 /* Sets the source of a function's points, and its worth before the module's points are shared. */
-static void take_own_points(const struct weights *self, struct weights_function *function)
+static void assign_own_points(const struct weights *self, struct weights_function *function)
 {
     const struct doc_grading *grading = self->grading;
     const struct weights_row *solution = function->controls[DOC_CONTROL_SOLUTION];
@@ -249,7 +250,7 @@ static void take_own_points(const struct weights *self, struct weights_function 
         function->tests == 0 &&
         (solution || (function->row_count > 0 && grading->control_count <= DOC_CONTROL_SOLUTION));
     if (function->source != WEIGHTS_BY_SETTINGS && function->worth == 0 && !is_skipped &&
-        has_told_points(function))
+        has_reported_points(function))
         function->source = WEIGHTS_BY_POOL;
     if (function->source == WEIGHTS_BY_TESTS)
         function->worth =
@@ -268,21 +269,21 @@ static void sum_pool(struct weights *self, struct weights_module *module, struct
         module->has_pool = true;
         for (size_t k = 0; k < weights_rows_with_controls(function); k++) {
             const struct weights_row *row = &function->rows[k];
-            const struct credit *told = &row->of->credit;
-            if (!told->has_points)
+            const struct credit *reported = &row->of->credit;
+            if (!reported->has_points)
                 continue;
-            sums[row->p].points = credit_clamp(sums[row->p].points + told->points);
-            sums[row->p].earned = credit_clamp(sums[row->p].earned + told->earned);
-            module->has_pool_scores = module->has_pool_scores || told->earned > 0;
+            sums[row->p].points = credit_clamp(sums[row->p].points + reported->points);
+            sums[row->p].earned = credit_clamp(sums[row->p].earned + reported->earned);
+            module->has_pool_scores = module->has_pool_scores || reported->earned > 0;
             if (row == function->controls[DOC_CONTROL_SOLUTION] ||
-                (uint64_t)told->points > function->worth)
-                function->worth = (uint64_t)told->points;
+                (uint64_t)reported->points > function->worth)
+                function->worth = (uint64_t)reported->points;
         }
     }
 }
 
 /* A project that does not compile is often told fewer tests, so the largest sum is the maximum. */
-static void find_pool(struct weights *self, struct weights_module *module)
+static void find_pool_maximum(struct weights *self, struct weights_module *module)
 {
     const struct summary *summary = self->summary;
     const struct summary_project *solution = summary_control(summary, DOC_CONTROL_SOLUTION);
@@ -335,7 +336,7 @@ struct group {
 };
 
 /* The row's points, less those of the fixed functions. */
-static uint64_t left_of(const struct weights *self, const struct group *group)
+static uint64_t remaining_points(const struct weights *self, const struct group *group)
 {
     uint64_t left = group->points->milli * MILLI;
     for (size_t m = 0; m < group->count; m++) {
@@ -351,44 +352,44 @@ static uint64_t left_of(const struct weights *self, const struct group *group)
 }
 
 /* The worth of the pools and the other functions. */
-static summary_wide sharing_of(const struct weights *self, const struct group *group)
+static summary_wide sum_scalable_worth(const struct weights *self, const struct group *group)
 {
-    summary_wide sharing = 0;
+    summary_wide scalable = 0;
     for (size_t m = 0; m < group->count; m++) {
-        sharing += group->modules[m]->pool_worth;
+        scalable += group->modules[m]->pool_worth;
         for (size_t i = 0; i < group->modules[m]->count; i++) {
             const struct weights_function *function =
                 &self->functions[group->modules[m]->first + i];
             if (!is_fixed(function, group->points) && !function->is_extra &&
                 function->source != WEIGHTS_BY_POOL)
-                sharing += function->worth;
+                scalable += function->worth;
         }
     }
-    return sharing;
+    return scalable;
 }
 
 /* Scales the pools and the other functions to the points that are left. Returns false if they are
  * worth nothing. */
-static bool share_out(struct weights *self, const struct group *group)
+static bool distribute_points(struct weights *self, const struct group *group)
 {
-    summary_wide left = left_of(self, group), sharing = sharing_of(self, group);
-    for (size_t m = 0; sharing > 0 && m < group->count; m++) {
+    summary_wide left = remaining_points(self, group), scalable = sum_scalable_worth(self, group);
+    for (size_t m = 0; scalable > 0 && m < group->count; m++) {
         struct weights_module *module = group->modules[m];
-        module->pool_worth = (uint64_t)(left * module->pool_worth / sharing);
+        module->pool_worth = (uint64_t)(left * module->pool_worth / scalable);
         for (size_t i = 0; i < module->count; i++) {
             struct weights_function *function = &self->functions[module->first + i];
             if (!is_fixed(function, group->points))
                 function->worth =
-                    (uint64_t)credit_clamp((credit_wide)(left * function->worth / sharing));
+                    (uint64_t)credit_clamp((credit_wide)(left * function->worth / scalable));
         }
     }
-    return sharing > 0;
+    return scalable > 0;
 }
 
-static void set_maximum(const struct weights *self, const struct group *group)
+static void set_pool_maximum(const struct weights *self, const struct group *group)
 {
     struct weights_module *module = group->modules[0];
-    module->pool_points = module->pool_worth = left_of(self, group);
+    module->pool_points = module->pool_worth = remaining_points(self, group);
     module->pool_setter = NULL;
 }
 
@@ -396,7 +397,8 @@ static void set_maximum(const struct weights *self, const struct group *group)
 static bool is_rounded_sum(const struct weights *self, const struct group *group)
 {
     return doc_has_real_runners(self->grading) &&
-           (group->modules[0]->pool_points + MILLI / 2) / MILLI * MILLI == left_of(self, group);
+           (group->modules[0]->pool_points + MILLI / 2) / MILLI * MILLI ==
+               remaining_points(self, group);
 }
 
 /* Weighs a module as if testmesh.ini gave it no points. */
@@ -409,15 +411,15 @@ static void weigh_functions(struct weights *self, uint32_t index)
         has_projects = has_projects || self->functions[module->first + i].row_count > 0;
     for (size_t i = 0; i < module->count; i++) {
         count_function(self, &self->functions[module->first + i], has_projects);
-        take_own_points(self, &self->functions[module->first + i]);
+        assign_own_points(self, &self->functions[module->first + i]);
     }
-    find_pool(self, module);
+    find_pool_maximum(self, module);
     if (self->maximum > 0 || group.points)
         module->pool_setter = NULL;
     if (group.points && !module->has_pool)
-        share_out(self, &group);
+        distribute_points(self, &group);
     else if (group.points && !is_rounded_sum(self, &group))
-        set_maximum(self, &group);
+        set_pool_maximum(self, &group);
 }
 
 static void apply_settings(struct weights *self, uint32_t index)
@@ -427,16 +429,16 @@ static void apply_settings(struct weights *self, uint32_t index)
     struct group group = {{&self->modules[index]}, 1, module_points(grading, index, false)};
     if (!group.points)
         return;
-    bool is_twin = str_starts_with(path, DOC_TWIN);
+    bool is_hidden_part = str_starts_with(path, DOC_TWIN);
     owned_mem char *other =
-        is_twin ? mem_strdup(path + strlen(DOC_TWIN)) : mem_printf(DOC_TWIN "%s", path);
+        is_hidden_part ? mem_strdup(path + strlen(DOC_TWIN)) : mem_printf(DOC_TWIN "%s", path);
     if (doc_has_format(grading) && doc_is_given(grading, other) &&
         module_points(grading, doc_given_index(grading, other), false) == group.points)
         group.modules[group.count++] = &self->modules[doc_given_index(grading, other)];
-    if (is_twin && group.count > 1)
+    if (is_hidden_part && group.count > 1)
         return;
-    if (!share_out(self, &group) && group.modules[0]->has_pool_scores)
-        set_maximum(self, &group);
+    if (!distribute_points(self, &group) && group.modules[0]->has_pool_scores)
+        set_pool_maximum(self, &group);
 }
 
 static void sum_module(struct weights *self, uint32_t index)
@@ -492,7 +494,7 @@ void weights_init(struct weights *out, const struct summary *summary)
         if (points->is_of_format && strcmp(points->what, WEIGHTS_ALL) == 0)
             out->maximum = points->milli * MILLI;
     }
-    collect(out);
+    collect_functions(out);
     find_unknown_modules(out);
     for (uint32_t m = 0; m < out->grading->module_count; m++)
         weigh_functions(out, m);
@@ -515,15 +517,15 @@ void weights_fini(struct weights *self)
 /* ---- what a project has of it ---------------------------------------------------------------- */
 
 static struct weights_share share_without_excused(const struct weights_function *function,
-                                                  const struct doc_function *of)
+                                                  const struct doc_function *result)
 {
     struct weights_share share = {.tests = function->tests};
-    bool has_letters = of->cases && strlen(of->cases) == function->collected;
+    bool has_letters = result->cases && strlen(result->cases) == function->collected;
     for (size_t k = 0; k < function->collected; k++) {
         if (function->excused[k])
             continue;
-        share.good += has_letters ? of->cases[k] == DOC_CASE_GOOD : of->bad == 0;
-        share.skipped += has_letters && is_skip(of->cases[k]);
+        share.good += has_letters ? result->cases[k] == DOC_CASE_GOOD : result->bad == 0;
+        share.skipped += has_letters && is_skip(result->cases[k]);
     }
     return share;
 }
@@ -532,14 +534,15 @@ struct weights_share weights_share(const struct weights *self,
                                    const struct weights_function *function,
                                    const struct weights_row *row)
 {
-    struct weights_share share = {row->of->good, size_of(row), size_of(row) - ran_of(row)};
+    struct weights_share share = {row->of->good, count_cases(row),
+                                  count_cases(row) - count_ran(row)};
     if (!self->grading->seed)
         return share;
     if (function->source == WEIGHTS_BY_POOL)
         return share;
     if (row->of->is_missed)
         return (struct weights_share){.tests = function->tests};
-    if (ran_of(row) == 0)
+    if (count_ran(row) == 0)
         return (struct weights_share){.tests = function->tests, .skipped = function->tests};
     if (!function->excused)
         return share;
@@ -560,15 +563,15 @@ int64_t weights_convert(const struct weights *self, const struct weights_functio
                         const struct weights_row *row, int64_t points)
 {
     const struct weights_module *module = &self->modules[function->module];
-    const struct credit *told = &row->of->credit;
+    const struct credit *reported = &row->of->credit;
     assert(weights_has_credit(function, row));
     if (function->source == WEIGHTS_BY_POOL)
         return module->pool_points == 0
                    ? points
                    : credit_clamp((credit_wide)points * module->pool_worth / module->pool_points);
     /* Where each test has one point, excused tests have none. */
-    credit_wide whole = told->has_points
-                            ? told->points
+    credit_wide whole = reported->has_points
+                            ? reported->points
                             : (credit_wide)weights_share(self, function, row).tests * CREDIT_POINT;
     return whole > 0 ? credit_clamp((credit_wide)points * function->worth / whole) : 0;
 }
@@ -576,20 +579,20 @@ int64_t weights_convert(const struct weights *self, const struct weights_functio
 int64_t weights_earned(const struct weights *self, const struct weights_function *function,
                        const struct weights_row *row)
 {
-    const struct credit *told = &row->of->credit;
+    const struct credit *reported = &row->of->credit;
     struct weights_share share = weights_share(self, function, row);
     if (!weights_has_credit(function, row))
         return share.tests > 0 ? (int64_t)((summary_wide)function->worth * share.good / share.tests)
                                : 0;
-    if (told->has_points)
-        return weights_convert(self, function, row, told->earned);
+    if (reported->has_points)
+        return weights_convert(self, function, row, reported->earned);
     if (function->source == WEIGHTS_BY_POOL)
         return 0;
     int64_t excused_passes = (int64_t)row->of->good - (int64_t)share.good;
-    return weights_convert(self, function, row, told->earned - excused_passes * CREDIT_POINT);
+    return weights_convert(self, function, row, reported->earned - excused_passes * CREDIT_POINT);
 }
 
-static int by_id(const void *key, const void *function)
+static int compare_function_id(const void *key, const void *function)
 {
     return u64_compare(*(const uint64_t *)key, ((const struct weights_function *)function)->id);
 }
@@ -599,18 +602,19 @@ const struct weights_function *weights_find(const struct weights *self, uint32_t
 {
     const struct weights_module *in = &self->modules[module];
     return in->count > 0 ? bsearch(&id, &self->functions[in->first], in->count,
-                                   sizeof *self->functions, by_id)
+                                   sizeof *self->functions, compare_function_id)
                          : NULL;
 }
 
-static int by_project(const void *key, const void *row)
+static int compare_row_project(const void *key, const void *row)
 {
     return u64_compare(*(const uint32_t *)key, ((const struct weights_row *)row)->p);
 }
 
 const struct weights_row *weights_row_of(const struct weights_function *function, uint32_t p)
 {
-    return bsearch(&p, function->rows, function->row_count, sizeof *function->rows, by_project);
+    return bsearch(&p, function->rows, function->row_count, sizeof *function->rows,
+                   compare_row_project);
 }
 
 void weights_put_excused(const struct weights_function *function, struct buf *out)
@@ -640,8 +644,9 @@ bool weights_lack_maximum(const struct weights *self)
     for (size_t i = 0; i < self->function_count; i++) {
         const struct weights_function *function = &self->functions[i];
         /* A test that nobody could import has not told its points yet. */
-        bool may_tell = has_weights && doc_run_of(grading, grading->modules[function->module]) != 0;
-        if (function->rule == 0 && (function->source == WEIGHTS_BY_POOL || may_tell) &&
+        bool may_report =
+            has_weights && doc_run_of(grading, grading->modules[function->module]) != 0;
+        if (function->rule == 0 && (function->source == WEIGHTS_BY_POOL || may_report) &&
             !module_points(grading, function->module, true))
             return true;
     }

@@ -15,12 +15,12 @@ struct reader {
     struct err *err;
     bool is_lenient; /* ini_read_all() */
     size_t value_max;
-    const char *wanted; /* the section at which the reading ends with 1; or NULL */
+    const char *wanted_section; /* the section at which the reading ends with 1; or NULL */
     struct buf section;
     struct buf key;
     struct buf value;
     struct buf text;
-    const struct ini_key *known; /* the row of `key` in the table */
+    const struct ini_key *key_spec; /* the row of `key` in the table */
     bool has_semicolon_comment;
     unsigned section_line;
     unsigned line;     /* at hand */
@@ -29,7 +29,7 @@ struct reader {
     size_t empty_lines; /* since the last line of the value */
 };
 
-static int refuse(const struct reader *self, const char *why)
+static int refuse_line(const struct reader *self, const char *why)
 {
     if (!self->is_lenient)
         return err_set(self->err, ERR_INVALID, "line %u: %s", self->line, why);
@@ -63,7 +63,7 @@ static bool is_marker(const char *text)
 
 /* A comment stands behind a blank, outside of the quotes that the value begins with. With
  * `has_markers`, `text` is the rest of a line. */
-static size_t without_comment(const char *text, size_t len, bool has_markers)
+static size_t length_before_comment(const char *text, size_t len, bool has_markers)
 {
     size_t at = 0;
     while (at < len && is_blank(text[at]))
@@ -78,7 +78,7 @@ static size_t without_comment(const char *text, size_t len, bool has_markers)
     return len;
 }
 
-static void keep(struct buf *to, const char *text, size_t len)
+static void append_unquoted(struct buf *to, const char *text, size_t len)
 {
     saved_unquote(&text, &len);
     buf_append(to, text, len);
@@ -88,7 +88,7 @@ void ini_value(const char *text, size_t len, struct buf *out)
 {
     saved_trim(&text, &len);
     if (len > 0 && !is_one_of(text[0], "#;"))
-        keep(out, text, without_comment(text, len, false));
+        append_unquoted(out, text, length_before_comment(text, len, false));
 }
 
 static bool is_quoted(const char *text, size_t len)
@@ -98,11 +98,11 @@ static bool is_quoted(const char *text, size_t len)
 }
 
 /* Appends the rest of a line to the value of the key at hand. */
-static void take_value(struct reader *self, const char *text, size_t len)
+static void parse_value(struct reader *self, const char *text, size_t len)
 {
-    assert(self->key_line > 0 && self->known);
-    size_t kept = without_comment(text, len, self->known->has_markers);
-    bool is_verbatim = self->known->kind == INI_SETUP && !is_quoted(text, kept);
+    assert(self->key_line > 0 && self->key_spec);
+    size_t kept = length_before_comment(text, len, self->key_spec->has_markers);
+    bool is_verbatim = self->key_spec->kind == INI_SETUP && !is_quoted(text, kept);
     if (is_verbatim) /* the shell reads its quotes, "#" and ";" */
         kept = len;
     self->has_semicolon_comment |= kept < len && text[kept] == ';';
@@ -114,7 +114,7 @@ static void take_value(struct reader *self, const char *text, size_t len)
     buf_append(&self->value, text, kept);
 }
 
-static int tell(struct reader *self)
+static int emit_row(struct reader *self)
 {
     if (self->key_line == 0)
         return 0;
@@ -124,23 +124,23 @@ static int tell(struct reader *self)
                           .text = buf_str(&self->text),
                           .line = self->key_line,
                           .section_line = self->section_line,
-                          .kind = self->known->kind,
+                          .kind = self->key_spec->kind,
                           .has_semicolon_comment = self->has_semicolon_comment};
     self->key_line = 0;
     return self->fn(self->arg, &row, self->err);
 }
 
-static int take_section(struct reader *self, const char *text, size_t len)
+static int parse_section(struct reader *self, const char *text, size_t len)
 {
     const char *end = memchr(text, ']', len);
     if (!end)
-        return refuse(self, "a section's name ends with ]");
+        return refuse_line(self, "a section's name ends with ]");
     if ((size_t)(end - text) > INI_NAME_MAX)
-        return refuse(self, "the section's name is too long");
+        return refuse_line(self, "the section's name is too long");
     self->section_line = self->line;
     buf_clear(&self->section);
-    keep(&self->section, text + 1, (size_t)(end - text) - 1);
-    return self->wanted && strcasecmp(buf_str(&self->section), self->wanted) == 0;
+    append_unquoted(&self->section, text + 1, (size_t)(end - text) - 1);
+    return self->wanted_section && strcasecmp(buf_str(&self->section), self->wanted_section) == 0;
 }
 
 /* A key ends at the first "=" or colon, or at a comment. The name of a test may contain colons and
@@ -153,14 +153,14 @@ static size_t key_length(const char *text, size_t len, enum ini_kind section)
     if (is_test && equals)
         return end;
     if (!is_test)
-        end = without_comment(text, end, false);
+        end = length_before_comment(text, end, false);
     for (size_t i = 1; i < end; i++)
         if (text[i] == ':' && (section == INI_ENV || (text[i - 1] != ':' && text[i + 1] != ':')))
             return i;
     return end;
 }
 
-static void keep_key(struct buf *to, const char *text, size_t len, enum ini_kind section)
+static void append_key(struct buf *to, const char *text, size_t len, enum ini_kind section)
 {
     saved_unquote(&text, &len);
     if (section == INI_ENV) {
@@ -174,29 +174,29 @@ static void keep_key(struct buf *to, const char *text, size_t len, enum ini_kind
     buf_append(to, text, len);
 }
 
-static int take_key(struct reader *self, const char *text, size_t len, size_t indent)
+static int parse_key(struct reader *self, const char *text, size_t len, size_t indent)
 {
     assert(self->key_line == 0 && len > 0);
     enum ini_kind section = ini_keys_find(buf_str(&self->section), "")->kind;
     size_t key_len = key_length(text, len, section);
     if (key_len > INI_NAME_MAX || len - key_len > self->value_max)
-        return refuse(self, "the line is too long");
+        return refuse_line(self, "the line is too long");
     buf_clear(&self->key);
     buf_clear(&self->value);
     buf_clear(&self->text);
-    keep_key(&self->key, text, key_len, section);
+    append_key(&self->key, text, key_len, section);
     if (self->key.len == 0)
-        return refuse(self, "the value has no key");
-    self->known = ini_keys_find(buf_str(&self->section), buf_str(&self->key));
+        return refuse_line(self, "the value has no key");
+    self->key_spec = ini_keys_find(buf_str(&self->section), buf_str(&self->key));
     self->has_semicolon_comment = false;
     self->key_line = self->line;
     self->key_indent = indent;
     size_t start = key_len < len && is_one_of(text[key_len], "=:") ? key_len + 1 : len;
-    take_value(self, text + start, len - start);
+    parse_value(self, text + start, len - start);
     return 0;
 }
 
-static int take_line(struct reader *self, const char *line, size_t len)
+static int parse_line(struct reader *self, const char *line, size_t len)
 {
     size_t indent = strspn(line, " \t");
     const char *text = line;
@@ -206,19 +206,19 @@ static int take_line(struct reader *self, const char *line, size_t len)
         return 0;
     if (self->key_line > 0 && indent > self->key_indent) {
         if (self->value.len + len > self->value_max)
-            return refuse(self, "the value is too long");
+            return refuse_line(self, "the value is too long");
         buf_putc(&self->value, '\n');
         for (size_t i = 0; i <= self->empty_lines; i++)
             buf_putc(&self->text, '\n');
-        take_value(self, text, len);
+        parse_value(self, text, len);
         return 0;
     }
-    int rc = tell(self);
+    int rc = emit_row(self);
     if (rc)
         return rc;
     if (text[0] == '[')
-        return take_section(self, text, len);
-    return take_key(self, text, len, indent);
+        return parse_section(self, text, len);
+    return parse_key(self, text, len, indent);
 }
 
 static int read_lines(struct reader self, const char *text)
@@ -227,11 +227,11 @@ static int read_lines(struct reader self, const char *text)
     while (*text && !rc) {
         size_t len = strcspn(text, "\n");
         self.line++;
-        rc = take_line(&self, text, len);
+        rc = parse_line(&self, text, len);
         text += len + (text[len] == '\n');
     }
     if (!rc)
-        rc = tell(&self);
+        rc = emit_row(&self);
     buf_fini(&self.section);
     buf_fini(&self.key);
     buf_fini(&self.value);
@@ -260,7 +260,8 @@ static int skip_row(void *arg, const struct ini_row *row, struct err *err)
 
 bool ini_has_section(const char *text, const char *name)
 {
-    struct reader reader = {skip_row, .is_lenient = true, .value_max = SIZE_MAX, .wanted = name};
+    struct reader reader = {skip_row, .is_lenient = true, .value_max = SIZE_MAX,
+                            .wanted_section = name};
     return read_lines(reader, text) != 0;
 }
 

@@ -50,13 +50,13 @@ const struct ini_key *ini_keys_find(const char *section, const char *name)
     return key;
 }
 
-char *ini_keys_explain(const char *name, const char *more)
+char *ini_keys_explain(const char *name, const char *extra_keys)
 {
     assert(ini_keys_find("", name)->kind == INI_UNKNOWN_KEY);
     owned_buf known = BUF_INIT;
     for (size_t i = 0; keys[i].name; i++)
         buf_printf(&known, "%s%s", i > 0 ? " " : "", keys[i].name);
-    buf_printf(&known, "%s ", more);
+    buf_printf(&known, "%s ", extra_keys);
     owned_mem char *word = mem_printf(" %s ", name);
     if (!strchr(name, ' ') && strcasestr(buf_str(&known), word))
         return NULL;

@@ -41,6 +41,6 @@ const struct ini_key *ini_keys_find(const char *section, const char *name);
 
 /* Returns the note, owned, for an unknown key of [testmesh], with the nearest known key. `more` has
  * further known keys, each with a space in front; if `name` is one of them, returns NULL. */
-char *ini_keys_explain(const char *name, const char *more);
+char *ini_keys_explain(const char *name, const char *extra_keys);
 
 #endif

@@ -1,6 +1,6 @@
 #include "proto/base/json.h"
 
-#include "proto/base/json_slip.h"
+#include "proto/base/json_diagnose.h"
 #include "proto/base/mem.h"
 #include "proto/base/saved.h"
 #include "proto/base/utf8.h"
@@ -17,7 +17,7 @@ json_t *json_in_parse(const char *text, size_t len, struct err *err)
     json_t *value = json_loadb(text, len, JSON_REJECT_DUPLICATES, &where);
     if (!value)
         err_refuse(err, ERR_INVALID, "bad-json", "line %d, column %d: %s", where.line, where.column,
-                   json_slip(text, len, &where));
+                   json_diagnose(text, len, &where));
     return value;
 }
 

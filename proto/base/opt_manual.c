@@ -7,7 +7,7 @@
 
 /* roff takes a stop or quote at the beginning of a line for a request, and sets a bare hyphen as a
  * dash that nobody can copy. */
-static void put_text(const char *text, struct buf *out)
+static void put_escaped(const char *text, struct buf *out)
 {
     if (*text == '.' || *text == '\'')
         buf_puts(out, "\\&");
@@ -24,24 +24,24 @@ static void put_text(const char *text, struct buf *out)
 static void put_option(const struct opt_row *row, struct buf *out)
 {
     owned_buf flag = BUF_INIT;
-    owned_buf words = BUF_INIT;
+    owned_buf description = BUF_INIT;
     opt_show_flag(row, &flag);
-    opt_describe(row, &words);
+    opt_describe(row, &description);
     buf_puts(out, ".TP\n.B ");
-    put_text(buf_str(&flag), out);
+    put_escaped(buf_str(&flag), out);
     buf_putc(out, '\n');
-    put_text(buf_str(&words), out);
+    put_escaped(buf_str(&description), out);
     buf_putc(out, '\n');
 }
 
-static void put_verb(const struct opt_table *table, struct buf *out)
+static void put_command(const struct opt_table *table, struct buf *out)
 {
     buf_puts(out, ".SS ");
-    put_text(table->program, out);
+    put_escaped(table->program, out);
     buf_putc(out, ' ');
-    put_text(table->usage, out);
+    put_escaped(table->usage, out);
     buf_putc(out, '\n');
-    put_text(table->about, out);
+    put_escaped(table->about, out);
     buf_putc(out, '\n');
     for (size_t i = 0; i < table->row_count; i++) {
         if (table->rows[i].section != NULL)
@@ -53,7 +53,7 @@ static void put_verb(const struct opt_table *table, struct buf *out)
     if (examples.len == 0)
         return;
     buf_puts(out, ".PP\nExamples:\n.nf\n");
-    put_text(buf_str(&examples), out);
+    put_escaped(buf_str(&examples), out);
     buf_puts(out, ".fi\n");
 }
 
@@ -61,8 +61,8 @@ void opt_manual(const struct opt_program *program, const char *version, struct b
 {
     buf_printf(out, ".TH %s 1 \"\" \"%s %s\" \"User Commands\"\n.SH NAME\n%s \\- ", program->name,
                program->name, version, program->name);
-    put_text(program->about, out);
+    put_escaped(program->about, out);
     buf_printf(out, "\n.SH SYNOPSIS\n.B %s\nCOMMAND [options] ...\n.SH COMMANDS\n", program->name);
     for (size_t i = 0; i < program->table_count; i++)
-        put_verb(program->tables[i], out);
+        put_command(program->tables[i], out);
 }

@@ -5,15 +5,15 @@
 
 #include <string.h>
 
-static const char *verb_of(const struct opt_table *table)
+static const char *command_name(const struct opt_table *table)
 {
-    const char *blank = strrchr(table->program, ' ');
-    return blank != NULL ? blank + 1 : table->program;
+    const char *space = strrchr(table->program, ' ');
+    return space != NULL ? space + 1 : table->program;
 }
 
 /* Appends text up to `end`, or to a stop at its end. `escaped` get a backslash, and a single quote
  * ends the shell's string for a moment. */
-static void put_until(const char *text, const char *end, const char *escaped, struct buf *out)
+static void put_escaped(const char *text, const char *end, const char *escaped, struct buf *out)
 {
     for (; *text != '\0' && text != end && strcmp(text, ".") != 0; text++) {
         if (*text == '\'')
@@ -26,7 +26,7 @@ static void put_until(const char *text, const char *end, const char *escaped, st
 
 static void put_help(const struct opt_row *row, const char *escaped, struct buf *out)
 {
-    put_until(row->help, strstr(row->help, ". "), escaped, out);
+    put_escaped(row->help, strstr(row->help, ". "), escaped, out);
 }
 
 /* What a verb does, without the details that follow a colon. */
@@ -35,7 +35,7 @@ static void put_about(const struct opt_table *table, const char *escaped, struct
     const char *end = table->about;
     while (*end != '\0' && !((*end == '.' || *end == ':') && (end[1] == ' ' || end[1] == '\n')))
         end++;
-    put_until(table->about, end, escaped, out);
+    put_escaped(table->about, end, escaped, out);
 }
 
 /* ---- bash ------------------------------------------------------------------------------------ */
@@ -49,11 +49,11 @@ void opt_bash(const struct opt_program *program, struct buf *out)
                "    if [ \"$COMP_CWORD\" -eq 1 ]; then\n        words=\"",
                name, name);
     for (size_t i = 0; i < program->table_count; i++)
-        buf_printf(out, "%s%s", i > 0 ? " " : "", verb_of(program->tables[i]));
+        buf_printf(out, "%s%s", i > 0 ? " " : "", command_name(program->tables[i]));
     buf_puts(out, "\"\n    elif [[ $word == -* ]]; then\n        case ${COMP_WORDS[1]} in\n");
     for (size_t i = 0; i < program->table_count; i++) {
         const struct opt_table *table = program->tables[i];
-        buf_printf(out, "        %s) words=\"", verb_of(table));
+        buf_printf(out, "        %s) words=\"", command_name(table));
         for (size_t j = 0; j < table->row_count; j++)
             buf_printf(out, "--%s%s ", opt_is_on(&table->rows[j]) ? "no-" : "",
                        table->rows[j].flag);
@@ -92,7 +92,7 @@ void opt_zsh(const struct opt_program *program, struct buf *out)
     const char *name = program->name;
     buf_printf(out, "#compdef %s\n_%s() {\n    local -a names=(\n", name, name);
     for (size_t i = 0; i < program->table_count; i++) {
-        buf_printf(out, "        '%s:", verb_of(program->tables[i]));
+        buf_printf(out, "        '%s:", command_name(program->tables[i]));
         put_about(program->tables[i], ":\\", out);
         buf_puts(out, "'\n");
     }
@@ -101,7 +101,7 @@ void opt_zsh(const struct opt_program *program, struct buf *out)
                   "    case $words[1] in\n");
     for (size_t i = 0; i < program->table_count; i++) {
         const struct opt_table *table = program->tables[i];
-        buf_printf(out, "    %s)\n        _arguments", verb_of(table));
+        buf_printf(out, "    %s)\n        _arguments", command_name(table));
         for (size_t j = 0; j < table->row_count; j++)
             put_zsh_option(&table->rows[j], out);
         buf_puts(out,
@@ -117,10 +117,10 @@ void opt_zsh(const struct opt_program *program, struct buf *out)
 
 /* ---- fish ------------------------------------------------------------------------------------ */
 
-static void put_fish_option(const char *name, const char *verb, const struct opt_row *row,
+static void put_fish_option(const char *name, const char *command, const struct opt_row *row,
                             struct buf *out)
 {
-    buf_printf(out, "complete -c %s -n '__fish_seen_subcommand_from %s' -l %s%s", name, verb,
+    buf_printf(out, "complete -c %s -n '__fish_seen_subcommand_from %s' -l %s%s", name, command,
                opt_is_on(row) ? "no-" : "", row->flag);
     if (row->short_flag != 0)
         buf_printf(out, " -s %c", row->short_flag);
@@ -139,10 +139,10 @@ void opt_fish(const struct opt_program *program, struct buf *out)
     for (size_t i = 0; i < program->table_count; i++) {
         const struct opt_table *table = program->tables[i];
         buf_printf(out, "complete -c %s -f -n __fish_use_subcommand -a %s -d '", program->name,
-                   verb_of(table));
+                   command_name(table));
         put_about(table, "\\", out);
         buf_puts(out, "'\n");
         for (size_t j = 0; j < table->row_count; j++)
-            put_fish_option(program->name, verb_of(table), &table->rows[j], out);
+            put_fish_option(program->name, command_name(table), &table->rows[j], out);
     }
 }

@@ -14,10 +14,10 @@ bool path_is_below(const char *path)
     }
 }
 
-bool path_is_in(const char *path, const char *place)
+bool path_is_in(const char *path, const char *prefix)
 {
-    size_t len = strlen(place);
-    return strncmp(path, place, len) == 0 && (path[len] == '/' || path[len] == '\0');
+    size_t len = strlen(prefix);
+    return strncmp(path, prefix, len) == 0 && (path[len] == '/' || path[len] == '\0');
 }
 
 const char *path_base_name(const char *path)

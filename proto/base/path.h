@@ -9,7 +9,7 @@
 bool path_is_below(const char *path);
 
 /* Is `path` the file or folder `place`, or in it? Both are as path_is_below() wants them. */
-bool path_is_in(const char *path, const char *place);
+bool path_is_in(const char *path, const char *prefix);
 
 /* Returns the part of `path` after its last slash, or all of it if it has none. Borrowed. */
 const char *path_base_name(const char *path);

@@ -34,7 +34,7 @@ static utf8proc_int32_t plain_apostrophe(utf8proc_int32_t c, void *unused)
     return c == 0x2019 ? '\'' : c;
 }
 
-static char *fold(const char *text, utf8proc_option_t more)
+static char *normalise_text(const char *text, utf8proc_option_t extra_options)
 {
     const char *at = text;
     while (*at && (unsigned char)*at < 0x80)
@@ -45,14 +45,14 @@ static char *fold(const char *text, utf8proc_option_t more)
     utf8proc_ssize_t len =
         utf8proc_map_custom((const utf8proc_uint8_t *)text, 0, &out,
                             UTF8PROC_NULLTERM | UTF8PROC_STABLE | UTF8PROC_DECOMPOSE |
-                                UTF8PROC_COMPAT | UTF8PROC_CASEFOLD | more,
+                                UTF8PROC_COMPAT | UTF8PROC_CASEFOLD | extra_options,
                             plain_apostrophe, NULL);
     return len >= 0 ? (char *)out : mem_strdup(text);
 }
 
-char *people_fold(const char *text) { return fold(text, UTF8PROC_STRIPMARK); }
+char *people_fold(const char *text) { return normalise_text(text, UTF8PROC_STRIPMARK); }
 
-char *people_spelling(const char *text) { return fold(text, UTF8PROC_IGNORE); }
+char *people_spelling(const char *text) { return normalise_text(text, UTF8PROC_IGNORE); }
 
 /* The marks that writers may leave out: those of Latin, Greek and Cyrillic, and the points of
  * Hebrew and Arabic. In the scripts after these, a mark is a part of its letter. */
@@ -132,10 +132,10 @@ static uint64_t key_words(const char *text, fold_fn *fold_text)
 /* The letters from `first` to `end`, followed by those before `first`. */
 static uint64_t key_letters(const char *text, size_t first, size_t end, fold_fn *fold_text)
 {
-    owned_mem char *turned = mem_new(end + 1);
-    memcpy(turned, text + first, end - first);
-    memcpy(turned + end - first, text, first);
-    owned_mem char *letters = keep_letters(fold_text(turned));
+    owned_mem char *rotated = mem_new(end + 1);
+    memcpy(rotated, text + first, end - first);
+    memcpy(rotated + end - first, text, first);
+    owned_mem char *letters = keep_letters(fold_text(rotated));
     return strlen(letters) > 1 ? key_exact(letters) : 0;
 }
 
@@ -180,7 +180,7 @@ static void index_add(struct index *self, struct key key, size_t person)
     array_append(self->entries, self->count, self->capacity, (struct entry){key, person});
 }
 
-static int by_key(const void *a, const void *b)
+static int compare_entries(const void *a, const void *b)
 {
     const struct entry *left = a, *right = b;
     return u64_compare(left->key.plain, right->key.plain);
@@ -189,14 +189,14 @@ static int by_key(const void *a, const void *b)
 static void index_sort(struct index *self)
 {
     if (self->count > 0)
-        qsort(self->entries, self->count, sizeof *self->entries, by_key);
+        qsort(self->entries, self->count, sizeof *self->entries, compare_entries);
 }
 
 /* Returns the position of the first entry whose key is not smaller. */
 static size_t index_find(const struct index *self, uint64_t key)
 {
     const struct entry wanted = {.key = plain_key(key)};
-    return array_lower_bound(&wanted, self->entries, self->count, sizeof wanted, by_key);
+    return array_lower_bound(&wanted, self->entries, self->count, sizeof wanted, compare_entries);
 }
 
 static bool index_has(const struct index *self, size_t at, uint64_t key)
@@ -218,7 +218,7 @@ struct list {
     size_t count;
 };
 
-static struct list list_of(const struct person *const *people, size_t count)
+static struct list make_candidates(const struct person *const *people, size_t count)
 {
     struct list out = {mem_new_array(count + 1, sizeof *out.items), count};
     struct index emails = {0};
@@ -243,22 +243,22 @@ static struct list list_of(const struct person *const *people, size_t count)
     return out;
 }
 
-static bool differ(uint64_t a, uint64_t b) { return a && b && a != b; }
+static bool are_conflicting(uint64_t a, uint64_t b) { return a && b && a != b; }
 
 static bool are_distinct(const struct candidate *a, const struct candidate *b)
 {
-    return (a->platform == b->platform && differ(a->id, b->id)) || differ(a->email, b->email) ||
-           differ(a->number, b->number);
+    return (a->platform == b->platform && are_conflicting(a->id, b->id)) ||
+           are_conflicting(a->email, b->email) || are_conflicting(a->number, b->number);
 }
 
-static struct key turned_key(const char *text, size_t first, size_t end)
+static struct key rotated_key(const char *text, size_t first, size_t end)
 {
     return (struct key){key_letters(text, first, end, without_accents),
                         key_letters(text, first, end, people_spelling)};
 }
 
 /* `text` is the candidate's name or an alias. */
-static struct key key_of(const struct candidate *self, const char *text, enum people_by round)
+static struct key round_key(const struct candidate *self, const char *text, enum people_by round)
 {
     switch (round) {
     case PEOPLE_BY_ID:
@@ -276,7 +276,7 @@ static struct key key_of(const struct candidate *self, const char *text, enum pe
     case PEOPLE_BY_LETTERS:
     case PEOPLE_ROUNDS:
     default:
-        return text ? turned_key(text, 0, strlen(text)) : plain_key(0);
+        return text ? rotated_key(text, 0, strlen(text)) : plain_key(0);
     }
 }
 
@@ -284,17 +284,17 @@ static struct key key_of(const struct candidate *self, const char *text, enum pe
 static void add_text(struct index *index, const struct list *known, size_t k, const char *text,
                      enum people_by round)
 {
-    index_add(index, key_of(&known->items[k], text, round), k);
+    index_add(index, round_key(&known->items[k], text, round), k);
     if (round != PEOPLE_BY_LETTERS || !text)
         return;
     const char *half = strchr(text, ',') ? strchr(text, ',') : strrchr(text, ' ');
     if (half)
-        index_add(index, turned_key(text, (size_t)(half - text), strlen(text)), k);
+        index_add(index, rotated_key(text, (size_t)(half - text), strlen(text)), k);
     if (strchr(text, '@'))
-        index_add(index, turned_key(text, 0, strcspn(text, "@")), k);
+        index_add(index, rotated_key(text, 0, strcspn(text, "@")), k);
 }
 
-static struct index index_of(const struct list *known, enum people_by round)
+static struct index build_index(const struct list *known, enum people_by round)
 {
     struct index index = {0};
     for (size_t k = 0; k < known->count; k++) {
@@ -329,10 +329,10 @@ static bool has_several_spellings(const struct index *index, const struct list *
 }
 
 /* Returns the only known person that fits, PEOPLE_NONE or SEVERAL. */
-static size_t look_up(const struct index *index, const struct list *known,
-                      const struct candidate *sought, const char *text, enum people_by round)
+static size_t find_person(const struct index *index, const struct list *known,
+                          const struct candidate *sought, const char *text, enum people_by round)
 {
-    struct key key = key_of(sought, text, round);
+    struct key key = round_key(sought, text, round);
     size_t found = PEOPLE_NONE, first = index_find(index, key.plain);
     if (index_has(index, first + SHARERS_MAX, key.plain))
         return PEOPLE_NONE;
@@ -349,15 +349,15 @@ static size_t look_up(const struct index *index, const struct list *known,
     return found != SEVERAL && needs_exact && !has_exact ? PEOPLE_NONE : found;
 }
 
-static size_t choose(const struct index *index, const struct list *known,
-                     const struct candidate *sought, enum people_by round)
+static size_t choose_match(const struct index *index, const struct list *known,
+                           const struct candidate *sought, enum people_by round)
 {
     if (!sought->person)
         return PEOPLE_NONE;
-    size_t found = look_up(index, known, sought, sought->person->name, round);
+    size_t found = find_person(index, known, sought, sought->person->name, round);
     const char *const *alias = round == PEOPLE_BY_LETTERS ? sought->person->aliases : NULL;
     for (; found == PEOPLE_NONE && alias && *alias; alias++)
-        found = look_up(index, known, sought, *alias, round);
+        found = find_person(index, known, sought, *alias, round);
     return found;
 }
 
@@ -365,12 +365,12 @@ static size_t choose(const struct index *index, const struct list *known,
 static size_t match_round(struct list *known, struct list *sought, enum people_by round,
                           struct people_match *matches)
 {
-    struct index index = index_of(known, round);
+    struct index index = build_index(known, round);
     owned_mem size_t *choices = mem_new_array(sought->count + 1, sizeof *choices);
     owned_mem size_t *claims = mem_new_array(known->count + 1, sizeof *claims);
     size_t left = 0;
     for (size_t s = 0; s < sought->count; s++) {
-        choices[s] = choose(&index, known, &sought->items[s], round);
+        choices[s] = choose_match(&index, known, &sought->items[s], round);
         if (choices[s] < SEVERAL)
             claims[choices[s]]++;
     }
@@ -394,14 +394,15 @@ static size_t match_round(struct list *known, struct list *sought, enum people_b
 struct people_match *people_match(const struct person *const *known, size_t known_count,
                                   const struct person *const *sought, size_t sought_count)
 {
-    struct list ours = list_of(known, known_count), theirs = list_of(sought, sought_count);
+    struct list known_list = make_candidates(known, known_count),
+                sought_list = make_candidates(sought, sought_count);
     struct people_match *matches = mem_new_array(sought_count + 1, sizeof *matches);
     for (size_t s = 0; s < sought_count; s++)
         matches[s] = (struct people_match){.known = PEOPLE_NONE, .by = PEOPLE_ROUNDS};
     for (enum people_by round = 0; round < PEOPLE_ROUNDS && known_count > 0; round++)
-        if (match_round(&ours, &theirs, round, matches) == 0)
+        if (match_round(&known_list, &sought_list, round, matches) == 0)
             break;
-    free(ours.items);
-    free(theirs.items);
+    free(known_list.items);
+    free(sought_list.items);
     return matches;
 }

@@ -7,12 +7,12 @@
 #include <string.h>
 
 /* 0x80 … 0x9f of Windows-1252; the rest is as in Latin-1. Bytes without a meaning are U+FFFD. */
-static const uint16_t high[32] = {0x20ac, 0xfffd, 0x201a, 0x0192, 0x201e, 0x2026, 0x2020, 0x2021,
-                                  0x02c6, 0x2030, 0x0160, 0x2039, 0x0152, 0xfffd, 0x017d, 0xfffd,
-                                  0xfffd, 0x2018, 0x2019, 0x201c, 0x201d, 0x2022, 0x2013, 0x2014,
-                                  0x02dc, 0x2122, 0x0161, 0x203a, 0x0153, 0xfffd, 0x017e, 0x0178};
+static const uint16_t windows_1252[32] = {
+    0x20ac, 0xfffd, 0x201a, 0x0192, 0x201e, 0x2026, 0x2020, 0x2021, 0x02c6, 0x2030, 0x0160,
+    0x2039, 0x0152, 0xfffd, 0x017d, 0xfffd, 0xfffd, 0x2018, 0x2019, 0x201c, 0x201d, 0x2022,
+    0x2013, 0x2014, 0x02dc, 0x2122, 0x0161, 0x203a, 0x0153, 0xfffd, 0x017e, 0x0178};
 
-static void put(struct buf *out, uint32_t point)
+static void put_code_point(struct buf *out, uint32_t point)
 {
     if (point == 0)
         return;
@@ -33,19 +33,19 @@ static void put(struct buf *out, uint32_t point)
 }
 
 /* Halves of a pair that are alone become U+FFFD. */
-static void put_utf16(const uint8_t *at, size_t len, bool big, struct buf *out)
+static void put_utf16(const uint8_t *at, size_t len, bool is_big_endian, struct buf *out)
 {
     for (size_t i = 0; i + 1 < len; i += 2) {
-        uint32_t unit = (uint32_t)at[i + !big] << 8 | at[i + big];
+        uint32_t unit = (uint32_t)at[i + !is_big_endian] << 8 | at[i + is_big_endian];
         if (unit >= 0xd800 && unit < 0xdc00 && i + 3 < len) {
-            uint32_t low = (uint32_t)at[i + 2 + !big] << 8 | at[i + 2 + big];
+            uint32_t low = (uint32_t)at[i + 2 + !is_big_endian] << 8 | at[i + 2 + is_big_endian];
             if (low >= 0xdc00 && low < 0xe000) {
-                put(out, 0x10000 + ((unit - 0xd800) << 10 | (low - 0xdc00)));
+                put_code_point(out, 0x10000 + ((unit - 0xd800) << 10 | (low - 0xdc00)));
                 i += 2;
                 continue;
             }
         }
-        put(out, unit >= 0xd800 && unit < 0xe000 ? 0xfffd : unit);
+        put_code_point(out, unit >= 0xd800 && unit < 0xe000 ? 0xfffd : unit);
     }
 }
 
@@ -56,7 +56,7 @@ static bool put_bytes(const uint8_t *at, size_t len, struct buf *out)
         if (is_utf8 && at[i])
             buf_putc(out, (char)at[i]);
         else if (!is_utf8)
-            put(out, at[i] >= 0x80 && at[i] < 0xa0 ? high[at[i] - 0x80] : at[i]);
+            put_code_point(out, at[i] >= 0x80 && at[i] < 0xa0 ? windows_1252[at[i] - 0x80] : at[i]);
     }
     return is_utf8;
 }
@@ -108,8 +108,8 @@ bool saved_decode(const void *bytes, size_t len, struct buf *out)
 static const struct {
     uint8_t len;
     char first[4], last[4]; /* as UTF-8 */
-    char plain;
-} unseen[] = {
+    char replacement;
+} special_spaces[] = {
     {1, "\v", "\f", ' '},                     /* pages and their parts */
     {2, "\xc2\xa0", "\xc2\xa0", ' '},         /* no-break space */
     {2, "\xc2\xad", "\xc2\xad", '\0'},        /* soft hyphen */
@@ -127,13 +127,13 @@ static const struct {
 };
 
 /* Returns how many bytes at `at` are one of them, else 0. */
-static size_t find_unseen(const char *at, size_t left, char *plain)
+static size_t find_special_space(const char *at, size_t left, char *replacement)
 {
-    for (size_t i = 0; i < countof(unseen); i++) {
-        size_t len = unseen[i].len;
-        if (len <= left && memcmp(at, unseen[i].first, len) >= 0 &&
-            memcmp(at, unseen[i].last, len) <= 0) {
-            *plain = unseen[i].plain;
+    for (size_t i = 0; i < countof(special_spaces); i++) {
+        size_t len = special_spaces[i].len;
+        if (len <= left && memcmp(at, special_spaces[i].first, len) >= 0 &&
+            memcmp(at, special_spaces[i].last, len) <= 0) {
+            *replacement = special_spaces[i].replacement;
             return len;
         }
     }
@@ -144,12 +144,14 @@ void saved_blanks(struct buf *text, size_t start)
 {
     size_t to = start;
     for (size_t from = start; from < text->len;) {
-        char plain = text->data[from];
-        bool is_letter = plain >= 0x20 && plain < 0x7f;
-        size_t len = is_letter ? 0 : find_unseen(text->data + from, text->len - from, &plain);
+        char replacement = text->data[from];
+        bool is_printable = replacement >= 0x20 && replacement < 0x7f;
+        size_t len = is_printable
+                         ? 0
+                         : find_special_space(text->data + from, text->len - from, &replacement);
         from += len ? len : 1;
-        if (plain)
-            text->data[to++] = plain;
+        if (replacement)
+            text->data[to++] = replacement;
     }
     if (text->data) {
         text->len = to;
@@ -189,15 +191,16 @@ static const char *const quotes[] = {"\"",
                                      "\xe2\x80\x9c",
                                      "\xe2\x80\x9d",
                                      "\xe2\x80\x9e"};
-#define STRAIGHT 3 /* of them: both ends have the same one. Word processors make pairs */
+#define STRAIGHT_QUOTES 3 /* of them: both ends have the same one. Word processors make pairs */
 
 /* Returns the number of the quote that the text begins with, or ends with, or countof(quotes). */
 static size_t find_quote(const char *text, size_t len, bool at_end)
 {
     size_t i = 0;
     for (; i < countof(quotes); i++) {
-        size_t one = strlen(quotes[i]);
-        if (one <= len && memcmp(at_end ? text + len - one : text, quotes[i], one) == 0)
+        size_t quote_len = strlen(quotes[i]);
+        if (quote_len <= len &&
+            memcmp(at_end ? text + len - quote_len : text, quotes[i], quote_len) == 0)
             break;
     }
     return i;
@@ -206,7 +209,7 @@ static size_t find_quote(const char *text, size_t len, bool at_end)
 static bool is_pair(size_t first, size_t last)
 {
     return first < countof(quotes) && last < countof(quotes) &&
-           (first == last || (first >= STRAIGHT && last >= STRAIGHT));
+           (first == last || (first >= STRAIGHT_QUOTES && last >= STRAIGHT_QUOTES));
 }
 
 size_t saved_quoted_length(const char *text, size_t len)
@@ -220,15 +223,15 @@ size_t saved_quoted_length(const char *text, size_t len)
     return 0;
 }
 
-static bool is_blank(char c) { return c == ' ' || c == '\t' || c == '\n' || c == '\r'; }
+static bool is_whitespace(char c) { return c == ' ' || c == '\t' || c == '\n' || c == '\r'; }
 
 void saved_trim(const char **text, size_t *len)
 {
-    while (*len > 0 && is_blank((*text)[0])) {
+    while (*len > 0 && is_whitespace((*text)[0])) {
         (*text)++;
         (*len)--;
     }
-    while (*len > 0 && is_blank((*text)[*len - 1]))
+    while (*len > 0 && is_whitespace((*text)[*len - 1]))
         (*len)--;
 }
 

@@ -3,7 +3,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/str.h"
 
-static void release(const char *text_owned)
+static void free_text(const char *text_owned)
 {
     union {
         const char *in;
@@ -23,9 +23,9 @@ struct student_facts student_facts_copy(const struct student_facts *from)
 
 void student_facts_fini(struct student_facts *self)
 {
-    release(self->platform);
-    release(self->id);
-    release(self->name);
-    release(self->group);
+    free_text(self->platform);
+    free_text(self->id);
+    free_text(self->name);
+    free_text(self->group);
     *self = (struct student_facts){0};
 }

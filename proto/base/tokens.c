@@ -14,7 +14,7 @@
 #define FILE_MAX ((size_t)1 << 20)
 #define READ_MAX 16384 /* that file_read() makes room for at once */
 
-static void skip(const char **text, size_t *len, size_t bytes)
+static void skip_bytes(const char **text, size_t *len, size_t bytes)
 {
     *text += bytes;
     *len -= bytes;
@@ -24,13 +24,13 @@ static void skip_word(const char **text, size_t *len, const char *word)
 {
     size_t bytes = strlen(word);
     if (*len > bytes && strncasecmp(*text, word, bytes) == 0 && strchr(" \t", (*text)[bytes]))
-        skip(text, len, bytes + 1);
+        skip_bytes(text, len, bytes + 1);
     saved_trim(text, len);
 }
 
 /* Whether the name is the word, or ends with it: "GITHUB_TOKEN" and "authToken", but no "monkey".
  */
-static bool is_named(const char *name, size_t len, const char *word)
+static bool ends_with_word(const char *name, size_t len, const char *word)
 {
     size_t start = len - strlen(word);
     if (strlen(word) > len || strncasecmp(name + start, word, strlen(word)) != 0)
@@ -55,7 +55,7 @@ static bool is_login(const char *text, size_t name, size_t len)
  * base64 has at its end. */
 static size_t name_length(const char *text, size_t len)
 {
-    static const char *const words[] = {"token", "key", "pat", "secret", "authorization"};
+    static const char *const suffixes[] = {"token", "key", "pat", "secret", "authorization"};
     size_t name = 0;
     while (name < len && text[name] && !strchr(" \t=:\"'", text[name]))
         name++;
@@ -65,8 +65,8 @@ static size_t name_length(const char *text, size_t len)
     if (at + 1 >= len || (text[at] != '=' && text[at] != ':') || text[at + 1] == '=' ||
         is_login(text, name, len))
         return 0;
-    for (size_t i = 0; i < countof(words); i++)
-        if (is_named(text, name, words[i]))
+    for (size_t i = 0; i < countof(suffixes); i++)
+        if (ends_with_word(text, name, suffixes[i]))
             return at + 1;
     return 0;
 }
@@ -75,7 +75,7 @@ void token_narrow(const char **text, size_t *len)
 {
     saved_unquote(text, len);
     skip_word(text, len, "export");
-    skip(text, len, name_length(*text, *len));
+    skip_bytes(text, len, name_length(*text, *len));
     saved_unquote(text, len);
     skip_word(text, len, "bearer");
     saved_unquote(text, len);
@@ -83,7 +83,7 @@ void token_narrow(const char **text, size_t *len)
 }
 
 /* Returns the bytes in front of a comment. */
-static size_t without_comment(const char *line, size_t len)
+static size_t length_before_comment(const char *line, size_t len)
 {
     for (size_t i = 0; i < len; i++)
         if (line[i] == '#' && (i == 0 || line[i - 1] == ' ' || line[i - 1] == '\t'))
@@ -91,18 +91,18 @@ static size_t without_comment(const char *line, size_t len)
     return len;
 }
 
-static int each_line(char *text, token_fn *fn, void *arg, struct err *err)
+static int parse_lines(char *text, token_fn *fn, void *arg, struct err *err)
 {
     int rc = 0;
     for (unsigned number = 1; *text && !rc; number++) {
-        size_t all = strcspn(text, "\n"), len = without_comment(text, all);
+        size_t line_len = strcspn(text, "\n"), len = length_before_comment(text, line_len);
         const char *token = text;
-        bool is_last = text[all] == '\0';
+        bool is_last = text[line_len] == '\0';
         token_narrow(&token, &len);
         text[(size_t)(token - text) + len] = '\0';
         if (len > 0 && (rc = fn(arg, token, err)))
             (void)err_wrap(err, "line %u", number);
-        text += all + !is_last;
+        text += line_len + !is_last;
     }
     return rc;
 }
@@ -112,7 +112,7 @@ int tokens_each(const void *bytes, size_t len, token_fn *fn, void *arg, struct e
     owned_buf text = BUF_INIT;
     buf_reserve(&text, 3 * len + 1); /* it never moves: no copy is left behind */
     saved_text(bytes, len, &text);
-    int rc = len > 0 ? each_line(text.data, fn, arg, err) : 0;
+    int rc = len > 0 ? parse_lines(text.data, fn, arg, err) : 0;
     explicit_bzero(text.data, text.capacity);
     return rc;
 }
@@ -123,7 +123,7 @@ struct counter {
     size_t count;
 };
 
-static int count(void *arg, const char *token, struct err *err)
+static int count_token(void *arg, const char *token, struct err *err)
 {
     struct counter *self = arg;
     self->count++;
@@ -142,7 +142,7 @@ int tokens_read(const char *path, token_fn *fn, void *arg, struct err *err)
     buf_reserve(&text, FILE_MAX + (size_t)2 * READ_MAX); /* it never moves either */
     if (file_read(path, FILE_MAX, &text, err))
         return err->code;
-    int rc = tokens_each(text.data, text.len, count, &counter, err);
+    int rc = tokens_each(text.data, text.len, count_token, &counter, err);
     explicit_bzero(text.data, text.capacity);
     if (rc)
         return err_wrap(err, "%.300s", path);

@@ -1,7 +1,7 @@
 /* What a client makes of a node's events: the events themselves, the document, the time left. */
 #include "cli/events.h"
-#include "cli/left.h"
 #include "cli/merge.h"
+#include "cli/time_left.h"
 #include "proto/base/mem.h"
 
 #include <setjmp.h>
@@ -115,7 +115,7 @@ static double left(const char *states, const double *times_s, const char *paths,
                            : states[i] == 'r' ? RESULT_RUNNING
                                               : RESULT_PENDING;
     }
-    return left_seconds(&result, age_s);
+    return time_left_seconds(&result, age_s);
 }
 
 static void the_time_left_comes_from_what_is_known(void **unused)

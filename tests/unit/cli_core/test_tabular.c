@@ -10,8 +10,8 @@
 
 static const struct tabular_column columns[] = {
     {.title = "name", .kind = TABULAR_NAME},
-    {.title = "mark", .kind = TABULAR_NUMBER, .least = 6},
-    {.title = "time", .kind = TABULAR_NUMBER, .drop = 1},
+    {.title = "mark", .kind = TABULAR_NUMBER, .min_width = 6},
+    {.title = "time", .kind = TABULAR_NUMBER, .drop_rank = 1},
     {.title = "note", .kind = TABULAR_NOTE},
 };
 

@@ -1,4 +1,4 @@
-#include "cli/own.h"
+#include "cli/temporary_node.h"
 
 #include "cli/cli.h"
 #include "cli/follow.h"
@@ -16,7 +16,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-static bool is_there(struct http_client *http)
+static bool is_node_reachable(struct http_client *http)
 {
     struct err err = ERR_INIT;
     owned_answer answer = {0};
@@ -25,7 +25,7 @@ static bool is_there(struct http_client *http)
 }
 
 /* A package may have created the folder; one that cannot be read may hold anything. */
-static bool is_used(const char *folder)
+static bool has_entries(const char *folder)
 {
     if (folder == NULL)
         return false;
@@ -36,88 +36,90 @@ static bool is_used(const char *folder)
 }
 
 /* While the user's own node is down, an export must not write the marks of another evaluation. */
-static bool means_stored(const struct own *self)
+static bool is_store_unambiguous(const struct temporary_node *self)
 {
-    return !self->is_named && !is_used(self->data_dir) && !is_used(getenv("TESTMESH_DATA"));
+    return !self->is_named && !has_entries(self->data_dir) && !has_entries(getenv("TESTMESH_DATA"));
 }
 
-static bool needs_stored(const struct own *self)
+static bool needs_stored(const struct temporary_node *self)
 {
-    return self->use == OWN_READS || self->use == OWN_RESUMES;
+    return self->use == TEMPORARY_NODE_READS || self->use == TEMPORARY_NODE_RESUMES;
 }
 
-static char *stored_folder(const struct own *self)
+static char *stored_folder(const struct temporary_node *self)
 {
     return self->data_dir != NULL ? mem_printf("%s-run", self->data_dir) : NULL;
 }
 
 /* Only one node can use the folder, so commands take turns. One that leaves no evaluation can do
  * without it, and does not wait. */
-static void take_turn(struct own *self)
+static void lock_data_folder(struct temporary_node *self)
 {
     struct err err = ERR_INIT;
     bool exists = file_make_dirs(self->data, 0700, &err) == 0; /* else the node fails, too */
     self->lock_fd = exists ? open(self->data, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
     if (self->lock_fd < 0 || flock(self->lock_fd, LOCK_EX | LOCK_NB) == 0 ||
-        self->use == OWN_CHECKS)
+        self->use == TEMPORARY_NODE_CHECKS)
         return;
     fprintf(stderr, "waiting for another command that uses the stored evaluations\n");
     (void)flock(self->lock_fd, LOCK_EX);
 }
 
-static int start(struct own *self, struct err *err)
+static int start_node(struct temporary_node *self, struct err *err)
 {
-    const struct opt_list more = {.items = (char *[]){"--no-tests"},
-                                  .count = self->use == OWN_READS};
+    const struct opt_list extra_args = {.items = (char *[]){"--no-tests"},
+                                        .count = self->use == TEMPORARY_NODE_READS};
     self->nodes.folder = self->folder;
     self->nodes.data = self->data;
     self->nodes.wanted = 1;
     follow_catch_signals();
-    if (nodes_start(&self->nodes, &more, err) == 0)
+    if (child_nodes_start(&self->nodes, &extra_args, err) == 0)
         return 0;
     if (err->code == ERR_CANCELLED || needs_stored(self))
         return err->code;
-    nodes_stop(&self->nodes);
+    child_nodes_stop(&self->nodes);
     self->nodes.data = NULL;
     *err = (struct err)ERR_INIT;
-    if (nodes_start(&self->nodes, NULL, err) != 0)
+    if (child_nodes_start(&self->nodes, NULL, err) != 0)
         return err->code; /* so the folder was not the cause */
-    if (self->use == OWN_STORES)
+    if (self->use == TEMPORARY_NODE_STORES)
         fprintf(stderr,
                 "warning: these results will not be stored: %s is in use or cannot be written\n",
                 self->data);
     return 0;
 }
 
-static struct own *running;
+static struct temporary_node *running;
 
 /* A closed pipe ends the program; the next command must find the folder free. */
 static void close_at_exit(void)
 {
     if (running != NULL)
-        own_close(running, CLI_CLUSTER);
+        temporary_node_close(running, CLI_CLUSTER);
 }
 
-struct http_client *own_open(struct own *self, const char *url, struct err *err)
+struct http_client *temporary_node_open(struct temporary_node *self, const char *url,
+                                        struct err *err)
 {
     struct http_client *http = http_open(url, err);
-    if (http == NULL || self->use == OWN_NEVER || strcmp(url, OWN_DEFAULT_URL) != 0 ||
+    if (http == NULL || self->use == TEMPORARY_NODE_NEVER || strcmp(url, DEFAULT_NODE_URL) != 0 ||
         self->data_dir == NULL)
         return http;
     owned_mem char *data = stored_folder(self);
-    if ((needs_stored(self) && (!means_stored(self) || !is_used(data))) || is_there(http))
+    if ((needs_stored(self) && (!is_store_unambiguous(self) || !has_entries(data))) ||
+        is_node_reachable(http))
         return http;
     http_close(http);
     self->data = mem_strdup(data);
-    take_turn(self);
-    self->folder = nodes_new_folder(err);
+    lock_data_folder(self);
+    self->folder = child_nodes_new_folder(err);
     if (self->folder == NULL)
         return NULL;
     if (!needs_stored(self))
         fprintf(stderr, "no node runs at %s: starting a temporary one\n", url);
-    if (start(self, err) != 0) {
-        nodes_show_log(&self->nodes);
-        nodes_stop(&self->nodes);
+    if (start_node(self, err) != 0) {
+        child_nodes_show_log(&self->nodes);
+        child_nodes_stop(&self->nodes);
         return NULL;
     }
     running = self;
@@ -126,19 +128,20 @@ struct http_client *own_open(struct own *self, const char *url, struct err *err)
     return http_open(self->nodes.list[0].address, err);
 }
 
-static void tell_results(const struct own *self, int code)
+static void print_results_hint(const struct temporary_node *self, int code)
 {
     bool is_unfinished = code == CLI_TIME || code == CLI_INTERRUPTED;
     owned_buf data = BUF_INIT;
     shell_put_word(self->data, &data);
-    if (self->use != OWN_STORES && !(self->use == OWN_RESUMES && is_unfinished))
+    if (self->use != TEMPORARY_NODE_STORES &&
+        !(self->use == TEMPORARY_NODE_RESUMES && is_unfinished))
         return;
     if (self->nodes.data == NULL)
         fprintf(stderr,
                 "warning: the results are not stored, so other commands will not find them:\n"
                 "  %s is in use or cannot be written\n",
                 buf_str(&data));
-    else if (!means_stored(self))
+    else if (!is_store_unambiguous(self))
         fprintf(stderr,
                 "the temporary node has ended. This shows its results again:\n"
                 "  testmesh node --data %s\n",
@@ -151,11 +154,11 @@ static void tell_results(const struct own *self, int code)
 }
 
 /* For a user who has both a node that is down, and evaluations of `run`. */
-static void tell_stored(const struct own *self)
+static void print_stored_hint(const struct temporary_node *self)
 {
     owned_mem char *folder = stored_folder(self);
     owned_buf data = BUF_INIT;
-    if (!is_used(folder))
+    if (!has_entries(folder))
         return;
     shell_put_word(folder, &data);
     fprintf(stderr,
@@ -164,18 +167,18 @@ static void tell_stored(const struct own *self)
             buf_str(&data));
 }
 
-void own_close(struct own *self, int code)
+void temporary_node_close(struct temporary_node *self, int code)
 {
     struct err err = ERR_INIT;
     if (self->data == NULL) {
         if (code == CLI_NO_NODE && needs_stored(self) && !self->is_named)
-            tell_stored(self);
+            print_stored_hint(self);
         return;
     }
     running = NULL;
     if (self->nodes.count > 0)
-        tell_results(self, code);
-    nodes_stop(&self->nodes);
+        print_results_hint(self, code);
+    child_nodes_stop(&self->nodes);
     if (self->lock_fd >= 0)
         close(self->lock_fd);
     if (self->folder != NULL && file_remove_tree(self->folder, &err) != 0)

@@ -1,7 +1,7 @@
-#include "cli/which.h"
+#include "cli/resolve.h"
 
 #include "cli/client.h"
-#include "cli/moment.h"
+#include "cli/datetime.h"
 #include "cli/student.h"
 #include "cli/text.h"
 #include "proto/base/id.h"
@@ -15,33 +15,33 @@
 #define TEXT_SHOWN 60
 
 /* How well an evaluation fits: what fits better hides what fits less. */
-enum fit { FIT_NONE, FIT_NAME_BEGINS, FIT_ID_BEGINS, FIT_NAME, FIT_ID };
+enum match { MATCH_NONE, MATCH_NAME_PREFIX, MATCH_ID_PREFIX, MATCH_NAME, MATCH_ID };
 
-static enum fit fit_of(const json_t *item, const char *text)
+static enum match rank_match(const json_t *item, const char *text)
 {
     const char *id = json_in_str(item, "id", "");
     const char *name = json_in_str(item, "name", "");
     size_t len = strlen(text);
     if (strcmp(id, text) == 0)
-        return FIT_ID;
+        return MATCH_ID;
     if (strcasecmp(name, text) == 0)
-        return FIT_NAME;
+        return MATCH_NAME;
     if (strncmp(id, text, len) == 0)
-        return FIT_ID_BEGINS;
-    return strncasecmp(name, text, len) == 0 ? FIT_NAME_BEGINS : FIT_NONE;
+        return MATCH_ID_PREFIX;
+    return strncasecmp(name, text, len) == 0 ? MATCH_NAME_PREFIX : MATCH_NONE;
 }
 
 /* Do two that fit equally well leave open which is meant? */
-static bool is_other(const json_t *a, const json_t *b, enum fit fit)
+static bool is_ambiguous(const json_t *a, const json_t *b, enum match match)
 {
-    const char *key = fit == FIT_ID_BEGINS ? "id" : "name";
+    const char *key = match == MATCH_ID_PREFIX ? "id" : "name";
     return strcasecmp(json_in_str(a, key, ""), json_in_str(b, key, "")) != 0;
 }
 
-static int refuse(const json_t *a, const json_t *b, enum fit fit, const char *shown,
-                  struct err *err)
+static int refuse_ambiguous(const json_t *a, const json_t *b, enum match match, const char *shown,
+                            struct err *err)
 {
-    const char *key = fit == FIT_ID_BEGINS ? "id" : "name";
+    const char *key = match == MATCH_ID_PREFIX ? "id" : "name";
     owned_buf first = BUF_INIT;
     owned_buf second = BUF_INIT;
     text_safe(json_in_str(a, key, ""), TEXT_SHOWN, &first);
@@ -50,11 +50,11 @@ static int refuse(const json_t *a, const json_t *b, enum fit fit, const char *sh
                    buf_str(&second));
 }
 
-const char *which_pick(const json_t *items, const char *text, struct err *err)
+const char *resolve_in_list(const json_t *items, const char *text, struct err *err)
 {
     const json_t *best = NULL;
     const json_t *other = NULL;
-    enum fit best_fit = FIT_NONE;
+    enum match best_match = MATCH_NONE;
     size_t i;
     json_t *item;
     if (text == NULL) {
@@ -65,13 +65,13 @@ const char *which_pick(const json_t *items, const char *text, struct err *err)
     }
     json_array_foreach(items, i, item)
     {
-        enum fit fit = fit_of(item, text);
-        if (fit > best_fit) {
+        enum match match = rank_match(item, text);
+        if (match > best_match) {
             best = item;
-            best_fit = fit;
+            best_match = match;
             other = NULL;
-        } else if (fit != FIT_NONE && fit == best_fit && other == NULL &&
-                   is_other(best, item, fit)) {
+        } else if (match != MATCH_NONE && match == best_match && other == NULL &&
+                   is_ambiguous(best, item, match)) {
             other = item;
         }
     }
@@ -81,7 +81,7 @@ const char *which_pick(const json_t *items, const char *text, struct err *err)
         err_set(err, ERR_NOT_FOUND,
                 "%s: no evaluation has such an id or name (`testmesh ls` lists them)",
                 buf_str(&shown));
-    else if (other != NULL && refuse(best, other, best_fit, buf_str(&shown), err) != 0)
+    else if (other != NULL && refuse_ambiguous(best, other, best_match, buf_str(&shown), err) != 0)
         return NULL;
     return json_in_str(best, "id", NULL);
 }
@@ -97,8 +97,8 @@ static int add_assignments(struct http_client *http, json_t *candidates, struct 
     return 0;
 }
 
-static char *pick_from(struct http_client *http, const char *path, const char *text, bool is_id,
-                       struct err *err)
+static char *pick_from_route(struct http_client *http, const char *path, const char *text,
+                             bool is_id, struct err *err)
 {
     owned_json *items = json_array();
     if (text != NULL && !is_id && add_assignments(http, items, err) != 0)
@@ -107,7 +107,7 @@ static char *pick_from(struct http_client *http, const char *path, const char *t
     json_array_extend(items, json_object_get(list, "items"));
     for (size_t i = 0; is_id && i < json_array_size(items); i++)
         json_object_del(json_array_get(items, i), "name");
-    const char *id = list != NULL ? which_pick(items, text, err) : NULL;
+    const char *id = list != NULL ? resolve_in_list(items, text, err) : NULL;
     return str_dup_or_null(id);
 }
 
@@ -118,17 +118,18 @@ static char *find_id(struct http_client *http, const char *text, struct err *err
     bool is_number = text != NULL && id_eval_parse(text, &number);
     if (is_number && strlen(text) >= ID_DIGITS)
         return mem_strdup(text);
-    char *id = pick_from(http, text != NULL ? "/evaluation?limit=1000" : "/evaluation?limit=1",
-                         text, false, err);
+    char *id = pick_from_route(
+        http, text != NULL ? "/evaluation?limit=1000" : "/evaluation?limit=1", text, false, err);
     if (id == NULL && is_number && err->code == ERR_NOT_FOUND)
-        id = pick_from(http, "/evaluation?limit=1000&all=1", text, true, err);
+        id = pick_from_route(http, "/evaluation?limit=1000&all=1", text, true, err);
     if (id == NULL && is_number && err->code == ERR_NOT_FOUND)
         id = mem_strdup(text); /* an old one, perhaps: the node knows */
     return id;
 }
 
 /* The user has not seen a node or a list, and might mean another evaluation. */
-static int announce(struct http_client *http, const char *id, const char *kind, struct err *err)
+static int announce_choice(struct http_client *http, const char *id, const char *kind,
+                           struct err *err)
 {
     owned_mem char *path = mem_printf("/evaluation/%s", id);
     owned_json *document = client_get_json(http, path, err);
@@ -137,29 +138,30 @@ static int announce(struct http_client *http, const char *id, const char *kind, 
     if (document == NULL)
         return err->code;
     text_safe(json_in_str(document, "name", id), TEXT_SHOWN, &name);
-    moment_put_local(json_object_get(document, "submitted_at"), false, &date);
+    datetime_put_local(json_object_get(document, "submitted_at"), false, &date);
     fprintf(stderr, "using the %s evaluation \"%s\"%s%s\n", kind, buf_str(&name),
             date.len > 0 ? " of " : "", buf_str(&date));
     return 0;
 }
 
-char *which_evaluation(struct http_client *http, const struct verb_shared *shared, const char *text,
-                       struct err *err)
+char *resolve_evaluation(struct http_client *http, const struct verb_shared *shared,
+                         const char *text, struct err *err)
 {
     if (http == NULL)
         return NULL;
     bool is_linked = text == NULL && shared->linked != NULL;
     char *id = is_linked ? mem_strdup(shared->linked) : find_id(http, text, err);
-    if (id != NULL && (is_linked || own_is_started(shared->own)) &&
-        announce(http, id, is_linked ? "linked" : "stored", err) != 0)
+    if (id != NULL && (is_linked || temporary_node_is_started(shared->own)) &&
+        announce_choice(http, id, is_linked ? "linked" : "stored", err) != 0)
         mem_free_at(&id);
     return id;
 }
 
-char *which_assignment(struct http_client *http, const char *text, struct err *err)
+char *resolve_assignment(struct http_client *http, const char *text, struct err *err)
 {
     owned_json *list = client_get_json(http, "/assignments", err);
-    const char *id = list != NULL ? which_pick(json_object_get(list, "items"), text, err) : NULL;
+    const char *id =
+        list != NULL ? resolve_in_list(json_object_get(list, "items"), text, err) : NULL;
     if (id == NULL && err->code == ERR_NOT_FOUND && list == NULL)
         err_set(err, ERR_INVALID, "%s has no assignments: it runs an older version of testmesh",
                 http_url(http));
@@ -170,7 +172,7 @@ char *which_assignment(struct http_client *http, const char *text, struct err *e
     return str_dup_or_null(id);
 }
 
-char *which_project(struct http_client *http, const char *id, const char *text, struct err *err)
+char *resolve_project(struct http_client *http, const char *id, const char *text, struct err *err)
 {
     if (id == NULL)
         return NULL;

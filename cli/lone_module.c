@@ -1,4 +1,4 @@
-#include "cli/stray.h"
+#include "cli/lone_module.h"
 
 #include "proto/base/dir.h"
 #include "proto/base/file.h"
@@ -12,7 +12,7 @@
 #include <string.h>
 
 /* Returns where "tests/…" or "test/…" begins in `path`, or NULL. */
-static const char *find_tests(const char *path)
+static const char *find_tests_folder(const char *path)
 {
     const char *found = NULL;
     for (const char *at = path; *at != '\0'; at++)
@@ -22,7 +22,7 @@ static const char *find_tests(const char *path)
     return found;
 }
 
-static bool has_neighbours(const char *folder)
+static bool has_several_python_files(const char *folder)
 {
     owned_dir DIR *dir = opendir(folder);
     size_t count = 0;
@@ -32,7 +32,7 @@ static bool has_neighbours(const char *folder)
 }
 
 /* Advice to send such a folder would upload all of the user's files. */
-static bool holds_home(const char *folder)
+static bool contains_home(const char *folder)
 {
     const char *variable = getenv("HOME");
     owned_mem char *home = variable != NULL ? realpath(variable, NULL) : NULL;
@@ -43,7 +43,7 @@ static bool holds_home(const char *folder)
     return strncmp(home, real, len) == 0 && (home[len] == '/' || home[len] == '\0');
 }
 
-int stray_check(const char *argument, struct err *err)
+int lone_module_check(const char *argument, struct err *err)
 {
     const char *test = strstr(argument, "::");
     owned_mem char *path =
@@ -52,10 +52,10 @@ int stray_check(const char *argument, struct err *err)
     if ((fnmatch("test_*.py", name, 0) != 0 && fnmatch("*_test.py", name, 0) != 0) ||
         !file_exists(path))
         return 0;
-    const char *tests = find_tests(path), *module = tests != NULL ? tests : name;
+    const char *tests = find_tests_folder(path), *module = tests != NULL ? tests : name;
     owned_mem char *root =
         module > path ? mem_strndup(path, (size_t)(module - path)) : mem_strdup(".");
-    if (holds_home(root) || (tests == NULL && test == NULL && !has_neighbours(root)))
+    if (contains_home(root) || (tests == NULL && test == NULL && !has_several_python_files(root)))
         return 0;
     owned_buf command = BUF_INIT;
     shell_put_word(root, &command);

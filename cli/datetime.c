@@ -1,4 +1,4 @@
-#include "cli/moment.h"
+#include "cli/datetime.h"
 
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
@@ -11,10 +11,10 @@
 #define DAY_S        86400
 #define YEAR_9999_MS 253370764800000.0
 
-static bool is_named(const char *zone) { return zone != NULL && *zone != '\0'; }
+static bool is_zone_given(const char *zone) { return zone != NULL && *zone != '\0'; }
 
 /* The C library would take an unknown zone for UTC. */
-static bool is_known(const char *zone)
+static bool is_zone_known(const char *zone)
 {
     const char *folder = getenv("TZDIR");
     owned_buf start = BUF_INIT;
@@ -23,9 +23,9 @@ static bool is_known(const char *zone)
                                         strncmp(buf_str(&start), "TZif", 4) == 0);
 }
 
-int moment_check_zone(const char *zone, struct err *err)
+int datetime_check_zone(const char *zone, struct err *err)
 {
-    if (!is_named(zone) || is_known(zone))
+    if (!is_zone_given(zone) || is_zone_known(zone))
         return 0;
     return err_set(err, ERR_INVALID,
                    "this machine knows no time zone \"%.60s\"; a name is like Europe/Lisbon", zone);
@@ -39,18 +39,18 @@ static void set_zone(const char *zone)
 }
 
 /* Returns the clock of `zone` at a moment. */
-static struct tm clock_in(const char *zone, time_t moment)
+static struct tm local_time_in(const char *zone, time_t timestamp)
 {
     struct tm tm = {0};
     owned_mem char *before = str_dup_or_null(getenv("TZ"));
-    set_zone(is_named(zone) ? zone : before);
-    (void)localtime_r(&moment, &tm);
+    set_zone(is_zone_given(zone) ? zone : before);
+    (void)localtime_r(&timestamp, &tm);
     set_zone(before);
     return tm;
 }
 
 /* Sets `clock` to the time as if it were in UTC. Returns the rest of the text, or NULL. */
-static const char *read_clock(const char *text, time_t *clock)
+static const char *parse_wall_time(const char *text, time_t *wall_time)
 {
     struct tm tm = {0};
     const char *rest = strptime(text, "%Y-%m-%d", &tm);
@@ -58,7 +58,7 @@ static const char *read_clock(const char *text, time_t *clock)
     rest = rest && *rest == ':' ? strptime(rest + 1, "%S", &tm) : rest;
     rest = rest && *rest == '.' ? rest + 1 + strspn(rest + 1, "0123456789") : rest;
     int day = tm.tm_mday;
-    *clock = timegm(&tm);
+    *wall_time = timegm(&tm);
     return tm.tm_mday == day && tm.tm_year >= 70 ? rest : NULL; /* 30 February has moved */
 }
 
@@ -71,13 +71,13 @@ static bool read_offset(const char *text, long *offset_s)
 }
 
 /* Only the offsets of the day before and the day after can apply. */
-static int find_offset(time_t clock, const char *zone, const char *text, long *offset_s,
+static int find_offset(time_t wall_time, const char *zone, const char *text, long *offset_s,
                        struct err *err)
 {
-    long before = clock_in(zone, clock - DAY_S).tm_gmtoff;
-    long after = clock_in(zone, clock + DAY_S).tm_gmtoff;
-    bool fits_before = clock_in(zone, clock - before).tm_gmtoff == before;
-    bool fits_after = after != before && clock_in(zone, clock - after).tm_gmtoff == after;
+    long before = local_time_in(zone, wall_time - DAY_S).tm_gmtoff;
+    long after = local_time_in(zone, wall_time + DAY_S).tm_gmtoff;
+    bool fits_before = local_time_in(zone, wall_time - before).tm_gmtoff == before;
+    bool fits_after = after != before && local_time_in(zone, wall_time - after).tm_gmtoff == after;
     *offset_s = fits_before ? before : after;
     if (fits_before != fits_after)
         return 0;
@@ -87,44 +87,45 @@ static int find_offset(time_t clock, const char *zone, const char *text, long *o
                    text, fits_before ? "occurs twice" : "does not occur");
 }
 
-int moment_read(const char *text, const char *zone, struct buf *out, struct err *err)
+int datetime_read(const char *text, const char *zone, struct buf *out, struct err *err)
 {
-    time_t clock = 0;
+    time_t wall_time = 0;
     long offset_s = 0;
-    const char *rest = read_clock(text, &clock);
+    const char *rest = parse_wall_time(text, &wall_time);
     if (rest == NULL || (*rest != '\0' && !read_offset(rest, &offset_s)))
         return err_set(err, ERR_INVALID,
                        "\"%.40s\" is not a date and a time such as \"2027-03-01 23:59\"", text);
-    if (*rest == '\0' && is_named(zone) && !is_known(zone))
+    if (*rest == '\0' && is_zone_given(zone) && !is_zone_known(zone))
         return err_set(err, ERR_INVALID,
                        "the time is read in \"%.60s\", but this machine has no time zone of that "
                        "name; add the UTC offset, as in \"%.40s+HH:MM\", or give another name of "
                        "the zone with --time-zone",
                        zone, text);
-    if (*rest == '\0' && find_offset(clock, zone, text, &offset_s, err) != 0)
+    if (*rest == '\0' && find_offset(wall_time, zone, text, &offset_s, err) != 0)
         return err->code;
-    char words[40] = "";
+    char formatted[40] = "";
     struct tm tm = {0};
-    (void)strftime(words, sizeof words, "%Y-%m-%dT%H:%M:%S", gmtime_r(&clock, &tm));
-    buf_printf(out, "%s%c%02ld:%02ld", words, offset_s < 0 ? '-' : '+', labs(offset_s) / 3600,
+    (void)strftime(formatted, sizeof formatted, "%Y-%m-%dT%H:%M:%S", gmtime_r(&wall_time, &tm));
+    buf_printf(out, "%s%c%02ld:%02ld", formatted, offset_s < 0 ? '-' : '+', labs(offset_s) / 3600,
                labs(offset_s) / 60 % 60);
     return 0;
 }
 
-void moment_put(const char *moment, const char *zone, struct buf *out)
+void datetime_put(const char *timestamp, const char *zone, struct buf *out)
 {
-    time_t clock = 0;
+    time_t wall_time = 0;
     long offset_s = 0;
-    char words[60] = "?";
-    const char *rest = read_clock(moment, &clock);
+    char formatted[60] = "?";
+    const char *rest = parse_wall_time(timestamp, &wall_time);
     if (rest != NULL && read_offset(rest, &offset_s)) {
-        struct tm tm = clock_in(!is_named(zone) || is_known(zone) ? zone : "UTC", clock - offset_s);
-        (void)strftime(words, sizeof words, "%Y-%m-%d %H:%M:%S %Z", &tm);
+        struct tm tm = local_time_in(!is_zone_given(zone) || is_zone_known(zone) ? zone : "UTC",
+                                     wall_time - offset_s);
+        (void)strftime(formatted, sizeof formatted, "%Y-%m-%d %H:%M:%S %Z", &tm);
     }
-    buf_puts(out, words);
+    buf_puts(out, formatted);
 }
 
-void moment_put_local(const json_t *value, bool with_seconds, struct buf *out)
+void datetime_put_local(const json_t *value, bool with_seconds, struct buf *out)
 {
     struct tm tm = {0};
     time_t seconds = -1;

@@ -1,4 +1,4 @@
-#include "proto/base/json_slip.h"
+#include "proto/base/json_diagnose.h"
 
 #include "proto/base/mem.h"
 #include "proto/base/str.h"
@@ -9,9 +9,9 @@
 /* What the library says that it expected, and what it met: "" for any. */
 static const struct {
     const char *expected;
-    const char *met;
-    const char *words;
-} slips[] = {
+    const char *found;
+    const char *message;
+} mistakes[] = {
     {"", "'", "JSON strings use double quotes (\"), not single quotes"},
     {"", "\xe2\x80", "JSON strings use straight quotes (\"), not typographic quotes"},
     {"", "\xc2\xab", "JSON strings use straight quotes (\"), not typographic quotes"},
@@ -33,7 +33,7 @@ static const struct {
 };
 
 /* Whether the bracket that it stopped at has a comma in front. */
-static bool is_behind_comma(const char *text, size_t at)
+static bool is_after_comma(const char *text, size_t at)
 {
     if (at == 0 || (text[at - 1] != '}' && text[at - 1] != ']'))
         return false;
@@ -50,10 +50,10 @@ static bool is_blank(const char *text, size_t len)
     return true;
 }
 
-const char *json_slip(const char *text, size_t len, const json_error_t *where)
+const char *json_diagnose(const char *text, size_t len, const json_error_t *where)
 {
     const char *near = strstr(where->text, " near '");
-    const char *met = near ? near + strlen(" near '") : "";
+    const char *found = near ? near + strlen(" near '") : "";
     size_t at = where->position > 0 ? (size_t)where->position : 0;
     switch ((int)json_error_code(where)) {
     case json_error_invalid_utf8:
@@ -75,10 +75,11 @@ const char *json_slip(const char *text, size_t len, const json_error_t *where)
     default:
         break;
     }
-    if (at <= len && is_behind_comma(text, at))
+    if (at <= len && is_after_comma(text, at))
         return "remove the comma before the closing bracket";
-    for (size_t i = 0; i < countof(slips); i++)
-        if (str_starts_with(where->text, slips[i].expected) && str_starts_with(met, slips[i].met))
-            return slips[i].words;
+    for (size_t i = 0; i < countof(mistakes); i++)
+        if (str_starts_with(where->text, mistakes[i].expected) &&
+            str_starts_with(found, mistakes[i].found))
+            return mistakes[i].message;
     return "this is not JSON";
 }

@@ -1,6 +1,6 @@
-/* moment: a date and a time as people type them, as an exact moment. */
-#ifndef CLI_MOMENT_H
-#define CLI_MOMENT_H
+/* datetime: a date and a time as people type them, as an exact moment. */
+#ifndef CLI_DATETIME_H
+#define CLI_DATETIME_H
 
 #include "proto/base/buf.h"
 #include "proto/base/err.h"
@@ -10,18 +10,18 @@
  * zone. The functions set TZ for a moment, so no other thread may run. */
 
 /* Errors: ERR_INVALID if this machine does not know the zone. */
-int moment_check_zone(const char *zone, struct err *err) ERR_CHECKED;
+int datetime_check_zone(const char *zone, struct err *err) ERR_CHECKED;
 
 /* Reads "2027-03-01 23:59", also with "T", seconds and an offset, and appends RFC 3339 with an
  * offset. Without one, it is the time in `zone`. Errors: ERR_INVALID, also for a time that a change
  * of the clocks skips or repeats. */
-int moment_read(const char *text, const char *zone, struct buf *out, struct err *err) ERR_CHECKED;
+int datetime_read(const char *text, const char *zone, struct buf *out, struct err *err) ERR_CHECKED;
 
 /* Appends a node's RFC 3339 as "2027-03-01 23:59:00 WET"; in UTC if the zone is unknown. */
-void moment_put(const char *moment, const char *zone, struct buf *out);
+void datetime_put(const char *timestamp, const char *zone, struct buf *out);
 
 /* Appends a node's RFC 3339 in UTC, or its milliseconds since 1970, as "2027-03-01 23:59" in this
  * machine's zone; nothing for any other value. */
-void moment_put_local(const json_t *value, bool with_seconds, struct buf *out);
+void datetime_put_local(const json_t *value, bool with_seconds, struct buf *out);
 
 #endif

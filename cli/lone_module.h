@@ -1,12 +1,12 @@
-/* stray: a test module that is named without its project, as pytest would take it. */
-#ifndef CLI_STRAY_H
-#define CLI_STRAY_H
+/* lone_module: a test module that is named without its project, as pytest would take it. */
+#ifndef CLI_LONE_MODULE_H
+#define CLI_LONE_MODULE_H
 
 #include "proto/base/err.h"
 
 /* Refuses "tests/test_a.py" and "test_a.py::test_b" if the module lies in a folder of tests or
  * beside other Python files: sent alone, it would lack the code that it tests. Errors: ERR_INVALID,
  * with the command that runs it. Any other argument passes. */
-int stray_check(const char *argument, struct err *err) ERR_CHECKED;
+int lone_module_check(const char *argument, struct err *err) ERR_CHECKED;
 
 #endif

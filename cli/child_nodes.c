@@ -1,4 +1,4 @@
-#include "cli/nodes.h"
+#include "cli/child_nodes.h"
 
 #include "cli/client.h"
 #include "cli/follow.h"
@@ -16,14 +16,14 @@
 #include <time.h>
 #include <unistd.h>
 
-#define START_MS  30000
-#define STOP_MS   5000
-#define AGAIN_MS  100 /* a second signal ends a node that waits for what it runs */
-#define LOG_MAX   (1 << 20)
-#define LOG_SHOWN 4000
+#define START_MS    30000
+#define STOP_MS     5000
+#define RESIGNAL_MS 100 /* a second signal ends a node that waits for what it runs */
+#define LOG_MAX     (1 << 20)
+#define LOG_SHOWN   4000
 
-#define UIDS_EACH 1024 /* of the numbers that the tests of one node run as */
-#define UID_FIRST 700000
+#define UIDS_PER_NODE 1024 /* of the numbers that the tests of one node run as */
+#define UID_FIRST     700000
 
 static void sleep_ms(unsigned ms)
 {
@@ -31,7 +31,7 @@ static void sleep_ms(unsigned ms)
     nanosleep(&time, NULL);
 }
 
-char *nodes_new_folder(struct err *err)
+char *child_nodes_new_folder(struct err *err)
 {
     const char *tmp = getenv("TMPDIR");
     char *folder = mem_printf("%s/testmesh-dev-XXXXXX", tmp != NULL && *tmp ? tmp : "/tmp");
@@ -44,7 +44,7 @@ char *nodes_new_folder(struct err *err)
 
 /* The child's side of the fork: its own group, so that Ctrl-C reaches only us and the node gets
  * one polite signal; and it does not outlive us, whatever happens. */
-static void become_node(const struct nodes_one *self, char **argv, pid_t parent)
+static void exec_node(const struct child_node *self, char **argv, pid_t parent)
 {
     setpgid(0, 0);
     prctl(PR_SET_PDEATHSIG, SIGTERM);
@@ -62,52 +62,52 @@ static void become_node(const struct nodes_one *self, char **argv, pid_t parent)
 }
 
 /* The machine is shared among them, and strangers of the same port's past are kept out. */
-static void add_mesh_options(const struct nodes *self, size_t number, struct opt_list *argv)
+static void add_mesh_options(const struct child_nodes *self, size_t number, struct opt_list *argv)
 {
     owned_mem char *name = mem_printf("dev-%zu", number + 1);
     owned_mem char *cluster = mem_printf("dev-%d", (int)getpid());
     owned_mem char *nodes = mem_printf("%zu", self->wanted);
-    owned_mem char *uids = mem_printf("%zu", UID_FIRST + number * UIDS_EACH);
-    const char *const words[] = {"--name",          name,  "--cluster",  cluster,
-                                 "--machine-nodes", nodes, "--uid-base", uids};
-    for (size_t i = 0; i < countof(words); i++)
-        opt_list_add(argv, words[i]);
+    owned_mem char *uids = mem_printf("%zu", UID_FIRST + number * UIDS_PER_NODE);
+    const char *const args[] = {"--name",          name,  "--cluster",  cluster,
+                                "--machine-nodes", nodes, "--uid-base", uids};
+    for (size_t i = 0; i < countof(args); i++)
+        opt_list_add(argv, args[i]);
     for (size_t i = 0; i < number; i++) {
         opt_list_add(argv, "--join");
         opt_list_add(argv, self->list[i].address);
     }
 }
 
-static int start_node(struct nodes *self, const struct opt_list *more, struct err *err)
+static int start_node(struct child_nodes *self, const struct opt_list *extra_args, struct err *err)
 {
     size_t number = self->count++;
-    struct nodes_one *node = &self->list[number];
+    struct child_node *node = &self->list[number];
     owned_mem char *data = self->data != NULL ? mem_strdup(self->data)
                                               : mem_printf("%s/data-%zu", self->folder, number + 1);
-    struct opt_list words = {0};
+    struct opt_list args = {0};
     const char *const first[] = {"testmesh", "node", "--listen", "127.0.0.1:0", "--data", data};
     node->log = mem_printf("%s/node-%zu.log", self->folder, number + 1);
     (void)unlink(node->log); /* of an earlier attempt */
     for (size_t i = 0; i < countof(first); i++)
-        opt_list_add(&words, first[i]);
+        opt_list_add(&args, first[i]);
     if (self->wanted > 1)
-        add_mesh_options(self, number, &words);
-    for (size_t i = 0; more != NULL && i < more->count; i++)
-        opt_list_add(&words, more->items[i]);
-    owned_mem char **argv = mem_new_array(words.count + 1, sizeof(*argv));
-    memcpy(argv, words.items, words.count * sizeof(*argv));
+        add_mesh_options(self, number, &args);
+    for (size_t i = 0; extra_args != NULL && i < extra_args->count; i++)
+        opt_list_add(&args, extra_args->items[i]);
+    owned_mem char **argv = mem_new_array(args.count + 1, sizeof(*argv));
+    memcpy(argv, args.items, args.count * sizeof(*argv));
     pid_t parent = getpid();
     node->pid = fork();
     if (node->pid == 0)
-        become_node(node, argv, parent);
-    opt_list_fini(&words);
+        exec_node(node, argv, parent);
+    opt_list_fini(&args);
     if (node->pid > 0)
         return 0;
     node->pid = 0;
     return err_set(err, ERR_IO, "fork: %m");
 }
 
-static bool node_is_gone(struct nodes_one *self)
+static bool has_exited(struct child_node *self)
 {
     if (self->pid == 0 || waitpid(self->pid, NULL, WNOHANG) != self->pid)
         return self->pid == 0;
@@ -115,37 +115,38 @@ static bool node_is_gone(struct nodes_one *self)
     return true;
 }
 
-bool nodes_are_gone(struct nodes *self)
+bool child_nodes_have_exited(struct child_nodes *self)
 {
     bool gone = true;
     for (size_t i = 0; i < self->count; i++)
-        gone = node_is_gone(&self->list[i]) && gone;
+        gone = has_exited(&self->list[i]) && gone;
     return gone;
 }
 
 /* The node tells where it listens, "http://HOST:PORT", once it does. */
-static bool read_address(struct nodes_one *self)
+static bool read_address(struct child_node *self)
 {
-    static const char mark[] = "http://";
+    static const char scheme[] = "http://";
     owned_buf text = BUF_INIT;
     if (file_read(self->log, LOG_MAX, &text, NULL) != 0)
         return false;
-    const char *at = strstr(buf_str(&text), mark);
+    const char *at = strstr(buf_str(&text), scheme);
     if (at == NULL)
         return false;
-    at += strlen(mark);
+    at += strlen(scheme);
     size_t len = strspn(at, "0123456789abcdefghijklmnopqrstuvwxyz.:[]-");
-    bool whole = at[len] != '\0' && len < sizeof(self->address) && memchr(at, ':', len) != NULL;
-    if (whole)
+    bool is_complete =
+        at[len] != '\0' && len < sizeof(self->address) && memchr(at, ':', len) != NULL;
+    if (is_complete)
         snprintf(self->address, sizeof(self->address), "%.*s", (int)len, at);
-    return whole;
+    return is_complete;
 }
 
-static int await_node(struct nodes_one *self, struct err *err)
+static int await_node(struct child_node *self, struct err *err)
 {
     uint64_t deadline_ms = clock_mono_ms() + START_MS;
     while (!read_address(self)) {
-        if (node_is_gone(self))
+        if (has_exited(self))
             return err_set(err, ERR_INTERNAL, "the node did not start");
         if (follow_interrupted())
             return err_set(err, ERR_CANCELLED, "interrupted");
@@ -157,7 +158,7 @@ static int await_node(struct nodes_one *self, struct err *err)
 }
 
 /* How many nodes the first one sees alive; 0 when it does not say. */
-static size_t count_members(const struct nodes *self)
+static size_t count_members(const struct child_nodes *self)
 {
     struct err err = ERR_INIT;
     owned_http *http = http_open(self->list[0].address, &err);
@@ -165,7 +166,7 @@ static size_t count_members(const struct nodes *self)
     return json_object_size(network);
 }
 
-static int await_mesh(struct nodes *self, struct err *err)
+static int await_mesh(struct child_nodes *self, struct err *err)
 {
     uint64_t deadline_ms = clock_mono_ms() + START_MS;
     while (self->wanted > 1 && count_members(self) < self->wanted) {
@@ -178,18 +179,18 @@ static int await_mesh(struct nodes *self, struct err *err)
     return 0;
 }
 
-int nodes_start(struct nodes *self, const struct opt_list *more, struct err *err)
+int child_nodes_start(struct child_nodes *self, const struct opt_list *extra_args, struct err *err)
 {
     int rc = 0;
     while (rc == 0 && self->count < self->wanted) { /* each knows the addresses of those before */
-        rc = start_node(self, more, err);
+        rc = start_node(self, extra_args, err);
         if (rc == 0)
             rc = await_node(&self->list[self->count - 1], err);
     }
     return rc == 0 ? await_mesh(self, err) : rc;
 }
 
-void nodes_show_log(const struct nodes *self)
+void child_nodes_show_log(const struct child_nodes *self)
 {
     owned_buf text = BUF_INIT;
     if (self->count == 0 || file_read(self->list[self->count - 1].log, LOG_MAX, &text, NULL) != 0)
@@ -198,20 +199,20 @@ void nodes_show_log(const struct nodes *self)
     fputs(buf_str(&text) + from, stderr);
 }
 
-static void signal_all(const struct nodes *self, int number)
+static void signal_all(const struct child_nodes *self, int number)
 {
     for (size_t i = 0; i < self->count; i++)
         if (self->list[i].pid != 0)
             kill(self->list[i].pid, number);
 }
 
-void nodes_stop(struct nodes *self)
+void child_nodes_stop(struct child_nodes *self)
 {
     uint64_t begin_ms = clock_mono_ms();
     signal_all(self, SIGTERM);
-    while (!nodes_are_gone(self) && clock_mono_ms() - begin_ms < STOP_MS) {
+    while (!child_nodes_have_exited(self) && clock_mono_ms() - begin_ms < STOP_MS) {
         sleep_ms(20);
-        if (clock_mono_ms() - begin_ms > AGAIN_MS)
+        if (clock_mono_ms() - begin_ms > RESIGNAL_MS)
             signal_all(self, SIGTERM);
     }
     signal_all(self, SIGKILL);
