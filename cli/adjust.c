@@ -1,4 +1,6 @@
-/* adjust: sets a project's mark by hand. */
+/* The command `testmesh adjust`, with which an instructor sets the mark of one project by hand, or
+ * removes such an adjustment. The node stores the adjustment beside the automatic mark, which is
+ * called "nota" in its JSON. */
 #include "cli/edit.h"
 #include "cli/resolve.h"
 #include "cli/text.h"
@@ -44,7 +46,8 @@ static const struct opt_table table = {
     .row_count = countof(rows),
 };
 
-/* Takes "15.5" and "15,5". A sign is refused: "+2" is probably not meant as the mark 2. */
+/* Appends the JSON body that sets a mark, which may be written "15.5" or "15,5". A sign is refused,
+ * because "+2" is probably not meant as the mark 2. */
 static int put_body(const char *mark, const char *comment, struct buf *out, struct err *err)
 {
     owned_mem char *number = mem_strdup(mark);

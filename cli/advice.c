@@ -1,3 +1,5 @@
+/* Rewrites the detail and the hint of a node's error response for users of the command line. Known
+ * error codes get a hint from the table below; other hints pass unless they speak of HTTP. */
 #include "cli/advice.h"
 
 #include "cli/text.h"
@@ -5,11 +7,12 @@
 
 #include <string.h>
 
-#define TEXT_BYTES_MAX 300 /* bytes of a detail or a hint; an error has room for both */
+/* The limit of a detail and of a hint, chosen so that both fit into a struct err. */
+#define TEXT_BYTES_MAX 300
 
 #define GIT_TOKEN "--git-token-file or GITHUB_TOKEN"
 
-/* By the codes of node/http/problems.tbl. */
+/* Hints that replace the node's own, by error code (node/http/problems.tbl). */
 static const struct {
     const char *code;
     const char *hint;
@@ -35,7 +38,7 @@ static const struct {
     {"node-too-slow", "`testmesh ls` shows whether an upload was accepted"},
 };
 
-/* Any other hint is passed on, unless only a user of the API can follow it. */
+/* Returns the node's hint, or NULL if only a user of the HTTP API could follow it. */
 static const char *filter_hint(const char *hint)
 {
     static const char *const api_terms[] = {"GET /",  "POST /",   "PUT /",    "curl ",
@@ -49,7 +52,8 @@ static const char *filter_hint(const char *hint)
     return hint;
 }
 
-/* A query parameter has the name of its flag, and stands first in a detail. */
+/* Appends the node's description of the error, with flags in place of API names. The detail of a
+ * "bad-query" error begins with the query parameter, which has the same name as its flag. */
 static void put_detail(const char *code, const char *detail, struct buf *out)
 {
     static const char field[] = "auth_token";
@@ -64,7 +68,8 @@ static void put_detail(const char *code, const char *detail, struct buf *out)
     text_safe(buf_str(&text), TEXT_BYTES_MAX, out);
 }
 
-/* A reverse proxy may refuse a token too, so the status counts, not the code. */
+/* Explains a missing or refused token, and returns false for any other error. A reverse proxy may
+ * refuse a token too, so the HTTP status decides rather than the node's error code. */
 static bool put_token_error(const struct advice_refusal *refusal, const char *code, struct buf *out)
 {
     bool is_forbidden = refusal->status == 403 && strcmp(code, "forbidden") == 0;

@@ -1,4 +1,9 @@
-/* assignment: creates and manages assignments (docs/instructors/assignments.md). */
+/* The command `testmesh assignment`, with which instructors create and manage assignments: tests, a
+ * deadline and a roster of students who hand in through personal links.
+ *
+ * The table `commands` at the end lists the subcommands with the operands and flags that each
+ * accepts. Most of them fetch the assignment, send one edit to a route below /assignments/ID, and
+ * print the marks that changed. With --dry-run, the same request goes to a preview route. */
 #include "cli/assignment_text.h"
 #include "cli/check.h"
 #include "cli/client.h"
@@ -29,7 +34,7 @@
 enum { COUNTS_DEFAULT, COUNTS_LAST, COUNTS_BEST };
 enum { GROUPS_AUTO, GROUPS_YES, GROUPS_NO };
 
-/* Zero means that an option is absent. */
+/* The options of all subcommands. A field is zero if its option was not given. */
 struct assignment_options {
     struct verb_shared shared;
     char *tests, *roster;
@@ -150,25 +155,29 @@ static const struct opt_table table = {
     .row_count = countof(rows),
 };
 
-/* One run of a command. */
+/* The state of one run of a subcommand. */
 struct invocation {
     const struct assignment_options *options;
     struct http_client *http;
-    char *const *operands; /* behind the command and the assignment */
-    json_t *assignment;    /* owned: as the node has last sent it; NULL for `ls` and before `new` */
-    int exit_code;         /* the exit code, if there is no error */
+    char *const *operands; /* the arguments after the subcommand and the assignment's name */
+    /* The assignment's JSON as the node last sent it; owned. NULL for `ls` and `rm`, and until
+     * `new` has created it. */
+    json_t *assignment;
+    int exit_code; /* used if the subcommand returns no error */
 };
 
 /* ---- requests -------------------------------------------------------------------------------- */
 
-/* Returns owned. */
+/* Returns "/assignments/ID" followed by `rest`, or "/assignments" if there is no assignment yet.
+ * The caller frees it. */
 static char *assignment_path(const struct invocation *self, const char *rest)
 {
     const char *id = json_in_str(self->assignment, "id", NULL);
     return id != NULL ? mem_printf("/assignments/%s%s", id, rest) : mem_strdup("/assignments");
 }
 
-/* Sends a request whose path begins below the assignment, and whose response is the assignment. */
+/* Sends a request whose path is relative to the assignment, and stores the response in
+ * `self->assignment`. */
 static int request_assignment(struct invocation *self, struct http_request request, struct err *err)
 {
     owned_mem char *path = assignment_path(self, request.path);
@@ -194,6 +203,7 @@ static void print_changes(const json_t *response)
                     stderr);
 }
 
+/* Sends an edit, or its dry run, and prints the effects. */
 static int send_edit(struct invocation *self, struct http_request request, struct err *err)
 {
     owned_buf out = BUF_INIT;
@@ -232,7 +242,7 @@ static const char *effective_zone(const struct invocation *self)
                                             : json_in_str(self->assignment, "time_zone", NULL);
 }
 
-/* Does nothing without a text. */
+/* Sets `key` to the string `text`. Does nothing if `text` is NULL. */
 static int set_text(json_t *object, const char *key, const char *text, struct err *err)
 {
     if (text == NULL || json_object_set_new(object, key, json_string(text)) == 0)
@@ -254,7 +264,8 @@ static int set_time(const struct invocation *self, json_t *object, const char *k
     return 0;
 }
 
-/* A node without "attempt_rules" would blame the request. */
+/* Refuses `feature` if the node is too old for it, which shows in the lack of the field
+ * "attempt_rules". That node's own error would blame the request. */
 static int require_node_feature(const struct invocation *self, const char *feature, struct err *err)
 {
     if (self->assignment == NULL || json_object_get(self->assignment, "attempt_rules") != NULL)
@@ -263,7 +274,8 @@ static int require_node_feature(const struct invocation *self, const char *featu
                    http_url(self->http), feature);
 }
 
-/* The node's clock says when "now" is. */
+/* Sets the time at which hand-ins close. "now" is sent as a word, so that the node's clock
+ * decides. */
 static int set_closes(const struct invocation *self, json_t *settings, const char *text,
                       struct err *err)
 {
@@ -275,7 +287,8 @@ static int set_closes(const struct invocation *self, json_t *settings, const cha
                                     : set_time(self, settings, "closes", text, err);
 }
 
-/* The node checks the value, and refuses a text where it wants a number. */
+/* Sets `key` to the number in `text`, which may end with "%". Any other text is sent as a string,
+ * for the node to accept or refuse. */
 static int set_number(json_t *object, const char *key, const char *text, struct err *err)
 {
     owned_json *number =
@@ -310,7 +323,8 @@ static int check_readable(const char *path, struct err *err)
     return access(path, R_OK) == 0 ? 0 : err_set(err, ERR_NOT_FOUND, "%.300s: %m", path);
 }
 
-/* Sends tests with `settings` and the roster of the options, and reports on the control runs. */
+/* Uploads tests with `settings` and the file of --roster. Then waits for the control runs, which
+ * try the tests on an empty project and on the model solution, and prints their report. */
 static int send_tests(struct invocation *self, const char *path, const char *tests,
                       json_t *settings, struct err *err)
 {
@@ -340,7 +354,8 @@ static int send_tests(struct invocation *self, const char *path, const char *tes
     if (options->is_dry_run)
         return 0;
     putchar('\n');
-    /* The notes on replaced tests include the remarks of their check. */
+    /* When tests are replaced, the notes printed above already include the remarks on the
+     * upload. */
     bool has_shown_remarks =
         *path != '\0' && json_array_size(json_object_get(self->assignment, "notes")) > 0;
     self->exit_code = check_follow(
@@ -349,7 +364,8 @@ static int send_tests(struct invocation *self, const char *path, const char *tes
     return 0;
 }
 
-/* Sets the exit code if the time limit or a signal ends the wait. */
+/* Polls the assignment until no attempt waits for a mark. Sets the exit code if the time limit or a
+ * signal ends the wait. */
 static int await_marks(struct invocation *self, struct err *err)
 {
     uint64_t limit_ms = self->options->shared.timeout_ms, start_ms = clock_mono_ms();
@@ -526,7 +542,8 @@ static const char *link_base_url(const struct invocation *self)
     return self->options->base != NULL ? self->options->base : http_url(self->http);
 }
 
-/* The file is as good as the students' passwords. */
+/* Writes the students' personal links. They work like passwords, so only the owner may read the
+ * file. */
 static int write_links(struct invocation *self, struct err *err)
 {
     owned_mem char *route = assignment_path(self, "/links.csv");
@@ -542,7 +559,7 @@ static int write_links(struct invocation *self, struct err *err)
                : file_replace(file, answer.body.data, answer.body.len, 0600, err);
 }
 
-/* Appends what an edit has done to `student`, which is the node's response. */
+/* Appends the effect of an edit to `line`. `student` is the node's response to the edit. */
 typedef void outcome_fn(const struct invocation *self, const json_t *student, struct buf *line);
 
 static int change_student(struct invocation *self, const json_t *change, outcome_fn *put_outcome,
@@ -657,7 +674,7 @@ static int revoke_link(struct invocation *self, struct err *err)
     return change_student(self, change, put_new_link, err);
 }
 
-/* Names are not taken, as with `testmesh rm`. */
+/* Deletes an assignment with its hand-ins. This cannot be undone, so it takes an id, not a name. */
 static int delete_assignment(struct invocation *self, struct err *err)
 {
     const char *id = self->operands[0];
@@ -682,9 +699,10 @@ static int delete_assignment(struct invocation *self, struct err *err)
 
 static const struct command {
     const char *name;
-    const char *usage; /* "A" at its start: the first operand names an assignment */
+    /* The operands, for messages. If they begin with "A" (ASSIGNMENT), run_command() fetches it. */
+    const char *usage;
     size_t operands;
-    const char *flags; /* that it takes besides --node, each between spaces */
+    const char *flags; /* the accepted flags besides --node, each between spaces */
     int (*run)(struct invocation *self, struct err *err);
 } commands[] = {
     {"new", "NAME", 1, " tests roster groups" TESTS_FLAGS RULES_FLAGS, create_assignment},
@@ -726,7 +744,7 @@ static int check_usage(const struct command *command, const struct assignment_op
         return err_set(err, ERR_INVALID, "%s\n  usage: testmesh assignment %s %s",
                        missing.len > 0 ? buf_str(&missing) : "too many arguments", command->name,
                        command->usage);
-    for (size_t i = 1; i < countof(rows); i++) { /* behind --node */
+    for (size_t i = 1; i < countof(rows); i++) { /* row 0 is --node, which is always allowed */
         owned_mem char *word = mem_printf(" %s ", rows[i].flag);
         if (is_given(options, &rows[i]) && strstr(command->flags, word) == NULL)
             return err_set(err, ERR_INVALID, "assignment %s takes no --%s", command->name,

@@ -1,3 +1,5 @@
+/* The summaries and tables that `testmesh assignment` prints. In the JSON of a student, "counted"
+ * is the attempt that makes the mark. The limits below cut long texts from the node. */
 #include "cli/assignment_text.h"
 
 #include "cli/datetime.h"
@@ -11,7 +13,7 @@
 #include <strings.h>
 
 #define FIELD_SHOWN 500  /* bytes */
-#define LINE_SHOWN  4000 /* likewise */
+#define LINE_SHOWN  4000 /* bytes */
 #define NAME_WIDTH  32   /* columns */
 
 static void put_field(const json_t *object, const char *key, struct buf *out)
@@ -75,7 +77,7 @@ void assignment_put_list(const json_t *items, size_t width, struct buf *out)
     tabular_put(&table, width, false, out);
 }
 
-/* An older node does not say whether hand-ins are open. */
+/* Appends whether hand-ins are open. Appends nothing for an older node, which does not say. */
 static void put_hand_in_state(const json_t *assignment, struct buf *out)
 {
     const json_t *is_open = json_object_get(assignment, "is_open");
@@ -142,7 +144,8 @@ void assignment_put_head(const json_t *assignment, struct buf *out)
     put_lines(json_object_get(assignment, "warnings"), "warning: ", out);
 }
 
-/* Each remark begins with "; ". */
+/* Appends the remarks for a student's row, such as lateness or an adjusted mark. Each begins with
+ * "; ". */
 static void put_remarks(const json_t *assignment, const json_t *student, struct buf *out)
 {
     const json_t *counted = json_object_get(student, "counted");

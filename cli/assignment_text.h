@@ -1,5 +1,6 @@
-/* assignment_text: a node's JSON about assignments, for people. Every argument is borrowed, and may
- * be any JSON value. `width` is that of the screen; 0: none. */
+/* assignment_text: formats a node's JSON about assignments for `testmesh assignment`. Every JSON
+ * argument is borrowed, and may be any value. `width` is the terminal's width in columns, or 0 if
+ * the output is not a terminal. */
 #ifndef CLI_ASSIGNMENT_TEXT_H
 #define CLI_ASSIGNMENT_TEXT_H
 
@@ -9,15 +10,16 @@
 /* Appends a line for each of `items` of GET /assignments. */
 void assignment_put_list(const json_t *items, size_t width, struct buf *out);
 
-/* The others take the JSON of one assignment. */
+/* The following functions take the JSON of one assignment. */
 
-/* Appends its name, rules, progress and warnings. */
+/* Appends the assignment's name, rules, progress and warnings. */
 void assignment_put_head(const json_t *assignment, struct buf *out);
 
 /* Appends a table of the students with their marks. */
 void assignment_put_students(const json_t *assignment, size_t width, struct buf *out);
 
-/* Appends a table of the attempts of its first student, as `?student=` lists them. */
+/* Appends a table of one student's attempts. `assignment` must have been requested with
+ * `?student=`, which lists that student with a history. */
 void assignment_put_attempts(const json_t *assignment, size_t width, struct buf *out);
 
 /* Appends the automatic marks that differ from those in `earlier`, and how many they are. */

@@ -1,4 +1,7 @@
-/* backup, restore, verify: work on the files of a node, which need not be running. */
+/* The commands `testmesh backup`, `restore` and `verify`. They work directly on the files of a
+ * node, which need not be running. The client does not depend on the node's store, so main() passes
+ * in the functions that do the work (struct cli_parts); this file adds options and a progress
+ * bar. */
 #include "cli/terminal.h"
 #include "cli/verb.h"
 #include "proto/base/mem.h"

@@ -1,4 +1,6 @@
-/* check: runs an instructor's tests on an empty project and on the solution, without students. */
+/* The command `testmesh check`, which tries an instructor's tests on an empty project and on the
+ * model solution. It submits an evaluation without students, prints the node's report on it, and
+ * deletes the evaluation again. */
 #include "cli/check.h"
 
 #include "cli/client.h"
@@ -66,7 +68,8 @@ void check_put_options(uint64_t test_timeout_ms, int64_t scale, const char *pyth
     json_out_close_object(&json);
 }
 
-/* The notes say, for example, which lines of the settings were not understood. */
+/* Fetches and prints the report, and returns the exit code. The evaluation's notes follow the
+ * report: they say, for example, which lines of testmesh.ini were not understood. */
 static int print_report(struct http_client *http, const struct result *result, bool is_json)
 {
     struct err err = ERR_INIT;
@@ -100,7 +103,7 @@ int check_follow(struct http_client *http, const char *id, const struct verb_sha
     const struct follow_options follow = {
         .id = id, .timeout_ms = shared->timeout_ms, .is_accepted = true, .json = true};
     int code = follow_wait(http, &follow, &result);
-    struct result shown = result; /* borrows */
+    struct result shown = result; /* a shallow copy, which must not be freed */
     shown.remarks.count = has_shown_remarks ? 0 : result.remarks.count;
     return code == CLI_PASSED ? print_report(http, &shown, shared->json) : code;
 }

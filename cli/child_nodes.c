@@ -1,3 +1,6 @@
+/* Starts and stops nodes as child processes. Each child executes this program as `testmesh node` on
+ * port 0, and the parent polls its log for the address that it got. Nodes start one after another,
+ * so that each can join the earlier ones. */
 #include "cli/child_nodes.h"
 
 #include "cli/client.h"
@@ -18,11 +21,11 @@
 
 #define START_MS    30000
 #define STOP_MS     5000
-#define RESIGNAL_MS 100 /* a second signal ends a node that waits for what it runs */
+#define RESIGNAL_MS 100 /* then a second SIGTERM stops a node that waits for its tests */
 #define LOG_MAX     (1 << 20)
 #define LOG_SHOWN   4000
 
-#define UIDS_PER_NODE 1024 /* of the numbers that the tests of one node run as */
+#define UIDS_PER_NODE 1024 /* the user ids under which one node runs tests */
 #define UID_FIRST     700000
 
 static void sleep_ms(unsigned ms)
@@ -42,8 +45,8 @@ char *child_nodes_new_folder(struct err *err)
     return NULL;
 }
 
-/* The child's side of the fork: its own group, so that Ctrl-C reaches only us and the node gets
- * one polite signal; and it does not outlive us, whatever happens. */
+/* Runs in the child after fork(). The node gets its own process group, so that Ctrl-C reaches only
+ * the client, which then stops it in order. PR_SET_PDEATHSIG ends the node if the client dies. */
 static void exec_node(const struct child_node *self, char **argv, pid_t parent)
 {
     setpgid(0, 0);
@@ -61,7 +64,8 @@ static void exec_node(const struct child_node *self, char **argv, pid_t parent)
     _exit(127);
 }
 
-/* The machine is shared among them, and strangers of the same port's past are kept out. */
+/* Adds the options for one of several nodes, which must share this machine and use separate user
+ * ids. A unique mesh name keeps out nodes that remember an earlier user of the same port. */
 static void add_mesh_options(const struct child_nodes *self, size_t number, struct opt_list *argv)
 {
     owned_mem char *name = mem_printf("dev-%zu", number + 1);
@@ -87,7 +91,7 @@ static int start_node(struct child_nodes *self, const struct opt_list *extra_arg
     struct opt_list args = {0};
     const char *const first[] = {"testmesh", "node", "--listen", "127.0.0.1:0", "--data", data};
     node->log = mem_printf("%s/node-%zu.log", self->folder, number + 1);
-    (void)unlink(node->log); /* of an earlier attempt */
+    (void)unlink(node->log); /* an earlier attempt may have left its log */
     for (size_t i = 0; i < countof(first); i++)
         opt_list_add(&args, first[i]);
     if (self->wanted > 1)
@@ -123,7 +127,8 @@ bool child_nodes_have_exited(struct child_nodes *self)
     return gone;
 }
 
-/* The node tells where it listens, "http://HOST:PORT", once it does. */
+/* Reads the node's address from its log, where "http://HOST:PORT" appears once it listens. Returns
+ * false if it is not there yet. */
 static bool read_address(struct child_node *self)
 {
     static const char scheme[] = "http://";
@@ -157,7 +162,7 @@ static int await_node(struct child_node *self, struct err *err)
     return 0;
 }
 
-/* How many nodes the first one sees alive; 0 when it does not say. */
+/* Returns the number of live nodes that the first node sees, or 0 if it does not respond. */
 static size_t count_members(const struct child_nodes *self)
 {
     struct err err = ERR_INIT;
@@ -182,7 +187,7 @@ static int await_mesh(struct child_nodes *self, struct err *err)
 int child_nodes_start(struct child_nodes *self, const struct opt_list *extra_args, struct err *err)
 {
     int rc = 0;
-    while (rc == 0 && self->count < self->wanted) { /* each knows the addresses of those before */
+    while (rc == 0 && self->count < self->wanted) { /* each node joins the earlier ones */
         rc = start_node(self, extra_args, err);
         if (rc == 0)
             rc = await_node(&self->list[self->count - 1], err);

@@ -1,4 +1,5 @@
-/* child_nodes: nodes of this machine that end with the client that starts them. */
+/* child_nodes: runs nodes as child processes that end with the client. `testmesh dev` uses it for a
+ * local mesh, and other commands for a temporary node. */
 #ifndef CLI_CHILD_NODES_H
 #define CLI_CHILD_NODES_H
 
@@ -12,35 +13,36 @@
 #define CHILD_NODES_MAX 16
 
 struct child_node {
-    pid_t pid; /* 0: none */
+    pid_t pid; /* 0 if the process is not running */
     char *log;
     char address[256]; /* HOST:PORT */
 };
 
+/* The caller sets `folder`, `data` and `wanted`, and zeroes the rest. */
 struct child_nodes {
-    const char *folder; /* for their logs and data; borrowed */
-    const char *data;   /* the data folder of a single one; NULL: below `folder` */
+    const char *folder; /* holds the nodes' logs and data; borrowed */
+    const char *data;   /* the data folder of a single node; NULL for one below `folder` */
     size_t wanted;      /* 1 to CHILD_NODES_MAX; more than one form a mesh */
     struct child_node list[CHILD_NODES_MAX];
-    size_t count; /* that were begun */
+    size_t count; /* the entries of `list` in use */
 };
 
-/* Makes a temporary folder for them. Returns its path, owned, or NULL. */
+/* Creates a temporary folder for the nodes. Returns its path, owned, or NULL with `err` set. */
 char *child_nodes_new_folder(struct err *err) ERR_CHECKED;
 
-/* Starts them on free ports of the loopback interface, with `more` options of `testmesh node` (may
- * be NULL), and waits until they answer and know each other. Call child_nodes_stop() also after an
- * error. follow_catch_signals() has been called: Ctrl-C ends the wait (ERR_CANCELLED). */
+/* Starts the nodes on free loopback ports, and waits until they listen and have formed a mesh.
+ * `extra_args` are further options of `testmesh node`, or NULL. Call follow_catch_signals() first,
+ * so that Ctrl-C ends the wait with ERR_CANCELLED. Call child_nodes_stop() even after an error. */
 int child_nodes_start(struct child_nodes *self, const struct opt_list *extra_args,
                       struct err *err) ERR_CHECKED;
 
-/* Are all gone, by themselves? */
+/* Reaps the nodes that have exited, and returns whether all have. */
 bool child_nodes_have_exited(struct child_nodes *self);
 
-/* Prints the end of the last one's log to standard error. */
+/* Prints the end of the log of the node that was started last to standard error. */
 void child_nodes_show_log(const struct child_nodes *self);
 
-/* Ends them. What they run is given up. */
+/* Terminates the nodes and waits for them. Their running tests are abandoned. */
 void child_nodes_stop(struct child_nodes *self);
 
 #endif

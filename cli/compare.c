@@ -1,3 +1,6 @@
+/* Compares an earlier evaluation (`a`) with a later one (`b`) by their grids, the tables of outcome
+ * letters. The tests are matched by name once; then the two sorted lists of projects are merged,
+ * and each common project is compared letter by letter. */
 #include "cli/compare.h"
 
 #include "cli/labels.h"
@@ -22,7 +25,8 @@ static int compare_names(const void *a, const void *b)
     return strcmp(((const struct named_index *)a)->name, ((const struct named_index *)b)->name);
 }
 
-/* Returns owned: for each test of `b` its index in `a`, or SIZE_MAX. */
+/* Returns an owned array that gives, for each test of `b`, its index in `a` or SIZE_MAX. Also
+ * counts the tests that only one side has. */
 static size_t *join_tests(struct compare *self)
 {
     const struct grid *a = self->a.grid, *b = self->b.grid;
@@ -44,13 +48,14 @@ static size_t *join_tests(struct compare *self)
     return earlier_index;
 }
 
+/* Returns -1 for a failure or an error, 1 for a pass, and 0 for any other outcome. */
 static int outcome_sign(char letter)
 {
     return grid_is_bad(letter) ? -1 : letter == '.' || letter == 'X' ? 1 : 0;
 }
 
-/* Fills in a change of points between two results of the same kind. Returns false if there is none.
- */
+/* Records the points that a test earned before and after, when its outcome sign is unchanged.
+ * Returns whether they differ. */
 static bool compare_credit(const struct compare *self, const char *project,
                            struct compare_change *change)
 {
@@ -59,7 +64,7 @@ static bool compare_credit(const struct compare *self, const char *project,
     bool has_value = grid_credit(self->b.grid, project, change->test, &now);
     if (!had_value && !has_value)
         return false;
-    double share = outcome_sign(change->after) > 0; /* of a result without partial credit */
+    double share = outcome_sign(change->after) > 0; /* without partial credit: all or nothing */
     if (!had_value)
         then = (struct grid_credit){share * now.points, now.points};
     if (!has_value)
@@ -121,7 +126,7 @@ static void add_unmatched(struct compare_side *side, const char *project)
     side->projects[side->project_count++] = project;
 }
 
-/* Both grids have their projects in byte order. */
+/* The merge relies on both grids having their projects in byte order. */
 void compare_init(struct compare *out, const struct grid *a, const struct result *a_result,
                   const struct grid *b, const struct result *b_result)
 {
@@ -170,7 +175,8 @@ static void put_mark(bool has_value, uint64_t hundredths, int width, struct buf 
     buf_printf(out, "%*s", width, has_value ? buf_str(&mark) : "-");
 }
 
-/* "passes now: test_mul[1-2], test_div". `wanted`: what kind_of() says of the tests now. */
+/* Appends a list such as "now pass: test_mul[1-2], test_div", of the changed tests whose new
+ * outcome_sign() is `wanted`. */
 static void put_tests(const struct compare *self, const struct compare_row *row, int wanted,
                       const char *title, struct buf *out)
 {
@@ -185,7 +191,7 @@ static void put_tests(const struct compare *self, const struct compare_row *row,
     grid_put_list(self->b.grid, tests, count, out);
 }
 
-/* "points: test_mul 2 -> 3". */
+/* Appends the changes of partial credit, such as "points: test_mul 2 -> 3". */
 static void put_credits(const struct compare *self, const struct compare_row *row, struct buf *out)
 {
     const char *prefix = "  points: ";

@@ -1,3 +1,6 @@
+/* Formats the report on an instructor's tests. A `control` is the JSON key of one of the two trial
+ * runs: "empty" for the empty project, which should fail every test, or "solution" for the model
+ * solution, which should pass them. "nota" is the API's name for a mark. */
 #include "cli/controls.h"
 
 #include "cli/cli.h"
@@ -22,7 +25,8 @@ static const json_t *control_mark(const json_t *report, const char *control)
     return json_is_number(mark) ? mark : NULL;
 }
 
-/* An outcome other than `expected` gets a colour. */
+/* Adds the cell with a test's outcome in one control run. Partial credit and any outcome other than
+ * `expected` are highlighted. */
 static void add_outcome(struct tabular *table, const json_t *test, const char *control,
                         const char *expected)
 {

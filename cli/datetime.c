@@ -1,3 +1,6 @@
+/* Parses and formats times in a named time zone. The C library converts only in the zone of the
+ * variable TZ, so each conversion sets TZ and restores it. A wall time is the reading of a local
+ * clock, stored in a time_t as if it were UTC. */
 #include "cli/datetime.h"
 
 #include "proto/base/file.h"
@@ -13,7 +16,7 @@
 
 static bool is_zone_given(const char *zone) { return zone != NULL && *zone != '\0'; }
 
-/* The C library would take an unknown zone for UTC. */
+/* Looks for the zone's file, because the C library would silently take an unknown zone for UTC. */
 static bool is_zone_known(const char *zone)
 {
     const char *folder = getenv("TZDIR");
@@ -31,14 +34,14 @@ int datetime_check_zone(const char *zone, struct err *err)
                    "this machine knows no time zone \"%.60s\"; a name is like Europe/Lisbon", zone);
 }
 
-/* NULL removes TZ. */
+/* Sets TZ, or unsets it if `zone` is NULL. */
 static void set_zone(const char *zone)
 {
     (void)(zone != NULL ? setenv("TZ", zone, 1) : unsetenv("TZ"));
     tzset();
 }
 
-/* Returns the clock of `zone` at a moment. */
+/* Returns the date and time in `zone` at `timestamp`. */
 static struct tm local_time_in(const char *zone, time_t timestamp)
 {
     struct tm tm = {0};
@@ -49,7 +52,8 @@ static struct tm local_time_in(const char *zone, time_t timestamp)
     return tm;
 }
 
-/* Sets `clock` to the time as if it were in UTC. Returns the rest of the text, or NULL. */
+/* Parses a date and a time without an offset. Returns the rest of the text, or NULL if they are
+ * invalid. */
 static const char *parse_wall_time(const char *text, time_t *wall_time)
 {
     struct tm tm = {0};
@@ -59,7 +63,8 @@ static const char *parse_wall_time(const char *text, time_t *wall_time)
     rest = rest && *rest == '.' ? rest + 1 + strspn(rest + 1, "0123456789") : rest;
     int day = tm.tm_mday;
     *wall_time = timegm(&tm);
-    return tm.tm_mday == day && tm.tm_year >= 70 ? rest : NULL; /* 30 February has moved */
+    /* timegm() moves a day that does not exist, such as 30 February. */
+    return tm.tm_mday == day && tm.tm_year >= 70 ? rest : NULL;
 }
 
 static bool read_offset(const char *text, long *offset_s)
@@ -70,7 +75,8 @@ static bool read_offset(const char *text, long *offset_s)
     return rest != NULL && *rest == '\0';
 }
 
-/* Only the offsets of the day before and the day after can apply. */
+/* Finds the UTC offset of a wall time in `zone`. Only the offsets of the day before and the day
+ * after can apply. If both or neither fit, a change of the clocks repeats or skips that time. */
 static int find_offset(time_t wall_time, const char *zone, const char *text, long *offset_s,
                        struct err *err)
 {

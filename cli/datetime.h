@@ -1,4 +1,5 @@
-/* datetime: a date and a time as people type them, as an exact moment. */
+/* datetime: converts between the local times that users type and read, such as an assignment's
+ * deadline, and the RFC 3339 timestamps of a node. */
 #ifndef CLI_DATETIME_H
 #define CLI_DATETIME_H
 
@@ -6,8 +7,8 @@
 #include "proto/base/err.h"
 #include "proto/base/json.h"
 
-/* `zone` is a name of the system's database, such as "Europe/Lisbon"; NULL or "": this machine's
- * zone. The functions set TZ for a moment, so no other thread may run. */
+/* `zone` is a name in the system's time zone database, such as "Europe/Lisbon"; NULL or "" means
+ * this machine's zone. The functions change TZ temporarily, so no other thread may run. */
 
 /* Errors: ERR_INVALID if this machine does not know the zone. */
 int datetime_check_zone(const char *zone, struct err *err) ERR_CHECKED;

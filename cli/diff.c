@@ -1,3 +1,5 @@
+/* The command `testmesh diff`, which fetches two evaluations and prints the marks and tests that
+ * changed between them. */
 #include "cli/client.h"
 #include "cli/compare.h"
 #include "cli/resolve.h"
@@ -28,7 +30,7 @@ static const struct opt_table table = {
     .row_count = countof(rows),
 };
 
-/* One evaluation: its marks, and the letters of its tests. */
+/* One of the two evaluations: its marks, and the outcome of each test in each project. */
 struct side {
     struct result result;
     struct grid grid;

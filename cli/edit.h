@@ -1,4 +1,5 @@
-/* edit: sends a staff edit of an assignment, or its dry run, and shows whose marks it changes. */
+/* edit: shows whose marks an edit of an assignment has changed, or would change with --dry-run.
+ * Used by `testmesh assignment` and `testmesh adjust`. */
 #ifndef CLI_EDIT_H
 #define CLI_EDIT_H
 
@@ -11,14 +12,14 @@
         .offset = offsetof(type_, is_dry_run)                                                      \
     }
 
-/* Sends `request`, whose path begins below the assignment `id`, to the route of its dry run, and
- * prints the notes and the changes. Errors: the edit's own errors; ERR_INVALID if the node is too
- * old. */
+/* Sends `request` as a dry run, and prints the changes and notes. The request's path is relative to
+ * the assignment `id`. Errors: those that the real edit would have; ERR_INVALID if the node is too
+ * old for dry runs. */
 int edit_preview(struct http_client *http, const char *id, struct http_request request,
                  struct err *err) ERR_CHECKED;
 
-/* Prints the changes and the notes of an edit that was made. `response` may be any JSON value; that
- * of an older node has no changes. */
+/* Prints the changed marks and the notes in the node's response to an edit. `response` may be any
+ * JSON value; an older node lists no changes. */
 void edit_print(const json_t *response);
 void edit_print_notes(const json_t *response);
 

@@ -1,7 +1,8 @@
-/* events: a stream of server-sent events, read as it comes. Pure.
+/* events: an incremental parser of server-sent events, with which the client follows a running
+ * evaluation. Does no I/O.
  *
- * Of the format (https://html.spec.whatwg.org, "Server-sent events") it knows what a node sends:
- * the fields event, id and data; comments and others are skipped. */
+ * It supports the part of the format (https://html.spec.whatwg.org, "Server-sent events") that a
+ * node sends: the fields event, id and data. Comments and other fields are skipped. */
 #ifndef CLI_EVENTS_H
 #define CLI_EVENTS_H
 
@@ -11,14 +12,14 @@
 #include <stddef.h>
 
 struct events {
-    struct buf line; /* that has not ended */
+    struct buf line; /* the incomplete current line */
     struct buf name, id, data;
     bool has_data;
     bool after_return;
 };
 
-/* `id` is that of the last event that had one, "" for none. Texts are borrowed for the call.
- * Returns false to end the reading. */
+/* Receives one event. `id` is the most recent event id in the stream, or "". The texts are valid
+ * only during the call. Returns false to stop parsing. */
 typedef bool events_fn(void *arg, const char *name, const char *id, const struct buf *data);
 
 /* Takes the next bytes of a stream (`self` is zeroed before the first) and calls `fn` for each

@@ -1,3 +1,6 @@
+/* The command `testmesh exec`. It sends a script and all of standard input to a node in one request
+ * (POST /execute). The response has the script's output and the files that it wrote, both of which
+ * are untrusted. */
 #include "cli/exec.h"
 
 #include "cli/text.h"
@@ -13,9 +16,9 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#define SOURCE_MAX ((size_t)1 << 20) /* a node takes less, and says how much */
+#define SOURCE_MAX ((size_t)1 << 20) /* the node enforces and reports a lower limit */
 #define INPUT_MAX  ((size_t)4 << 20)
-#define WAIT_MS    600000 /* for a slot, and for the script */
+#define WAIT_MS    600000 /* covers both queueing and running the script */
 
 static const struct opt_row rows[] = {EXEC_ROWS};
 
@@ -34,7 +37,8 @@ static const struct opt_table table = {
 
 /* ---- the request ----------------------------------------------------------------------------- */
 
-/* A terminal is not read: most scripts ask nothing, and would wait for ever. */
+/* Reads all of standard input, unless it is a terminal: most scripts need no input, and the command
+ * would wait for ever. */
 static int read_input(struct buf *out, struct err *err)
 {
     ssize_t got = isatty(STDIN_FILENO) ? 0 : 1;
@@ -91,9 +95,10 @@ static json_t *request_execution(const struct exec_options *options, const struc
     return result;
 }
 
-/* ---- its files ------------------------------------------------------------------------------- */
+/* ---- files that the script wrote ------------------------------------------------------------- */
 
-/* Opens a file below `folder` for writing, with the folders above it; follows no link there. */
+/* Opens the relative path `name` in `folder` for writing, and creates its parent folders. Follows
+ * no symbolic link. Returns the descriptor, or -1 with errno. */
 static int open_below(int folder, const char *name)
 {
     owned_fd int at = fcntl(folder, F_DUPFD_CLOEXEC, 3);
@@ -121,7 +126,7 @@ static int save_file(int folder, const json_t *file, struct err *err)
                                sodium_base64_VARIANT_ORIGINAL))
         return err_set(err, ERR_CORRUPT, "the node's response has a file that cannot be decoded");
     owned_mem char *shown = mem_strdup(name);
-    if (!path_is_below(name)) /* it comes from strangers */
+    if (!path_is_below(name)) /* untrusted code chose the name */
         return err_set(err, ERR_CORRUPT, "the node's response has a file outside of its folder");
     owned_fd int fd = open_below(folder, name);
     if (fd < 0)
@@ -146,9 +151,10 @@ static int save_files(const char *path, const json_t *files, struct err *err)
     return 0;
 }
 
-/* ---- what is shown --------------------------------------------------------------------------- */
+/* ---- output ---------------------------------------------------------------------------------- */
 
-/* A file gets the text as it was; a terminal gets nothing that it would obey. */
+/* Prints the script's output: unchanged to a file or pipe, but with control sequences made harmless
+ * for a terminal. */
 static void print_stream(FILE *stream, const json_t *text)
 {
     owned_buf safe = BUF_INIT;
@@ -194,7 +200,7 @@ int exec_source(const struct exec_options *options, const struct buf *source,
         verb_print_json(result);
     } else {
         print_stream(stdout, json_object_get(result, "output"));
-        if (json_string_length(errors) > 1) /* always with an end of line */
+        if (json_string_length(errors) > 1) /* more than the line break that always ends it */
             print_stream(stderr, errors);
         print_end_notes(options, result);
     }

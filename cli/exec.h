@@ -1,4 +1,5 @@
-/* exec: runs a script at a node, for the verbs that do. */
+/* exec: runs a Python script in a node's sandbox. These options and this function are shared by
+ * `testmesh exec` and `testmesh eval`. */
 #ifndef CLI_EXEC_H
 #define CLI_EXEC_H
 
@@ -7,7 +8,7 @@
 
 struct exec_options {
     struct verb_shared shared;
-    char *out; /* where the files go that it writes; NULL: nowhere */
+    char *out; /* the folder for the files that the script writes; NULL discards them */
     uint64_t limit_ms;
 };
 
@@ -28,8 +29,9 @@ struct exec_options {
          .offset = offsetof(struct exec_options, limit_ms)},                                       \
         VERB_JSON_ROW(struct exec_options, "Print the result as JSON")
 
-/* Sends `source` with what is on our standard input and `args`, prints what it prints, and returns
- * the exit code: CLI_PASSED, CLI_FAILED, or that of an error. */
+/* Runs `source` on a node with this process's standard input, and prints its output. The operands
+ * after the first become its arguments. Returns CLI_PASSED, CLI_FAILED, or the exit code for an
+ * error. */
 int exec_source(const struct exec_options *options, const struct buf *source,
                 const struct opt_list *operands);
 

@@ -1,3 +1,6 @@
+/* The command `testmesh export`, which saves an evaluation's marks, feedback or sources for other
+ * programs. The node produces each format; this file chooses the route and the output file. With
+ * --into it also fills in a worksheet, the table of students and marks from a learning platform. */
 #include "cli/client.h"
 #include "cli/resolve.h"
 #include "cli/sources.h"
@@ -11,7 +14,7 @@
 #include <strings.h>
 #include <sys/stat.h>
 
-/* In the order of the option's words. */
+/* The formats, in the order of the choices of --as. */
 enum {
     FORMAT_AUTO,
     FORMAT_CSV,
@@ -20,7 +23,7 @@ enum {
     FORMAT_GRADESCOPE,
     FORMAT_JUNIT,
     FORMAT_FEEDBACK,
-    FORMAT_SOURCES /* a folder, and not in `forms` */
+    FORMAT_SOURCES /* writes a folder, and has no row in `formats` */
 };
 
 struct export_options {
@@ -38,7 +41,7 @@ struct export_options {
 
 static const struct {
     const char *route;
-    const char *file; /* where it goes by default; NULL: standard output */
+    const char *file; /* the default output file; NULL for standard output */
 } formats[] = {
     [FORMAT_AUTO] = {"results.csv", NULL},
     [FORMAT_CSV] = {"results.csv", NULL},
@@ -122,8 +125,8 @@ static const struct opt_table table = {
 
 struct outputs {
     bool has_format;
-    const char *format;    /* NULL: standard output */
-    const char *worksheet; /* NULL: back to its file */
+    const char *format;    /* the file for the format of --as; NULL for standard output */
+    const char *worksheet; /* the file for the filled worksheet; NULL replaces the input */
 };
 
 static bool is_same_type(const char *file, const char *route)
@@ -132,7 +135,8 @@ static bool is_same_type(const char *file, const char *route)
     return type != NULL && strcasecmp(type, strrchr(route, '.')) == 0;
 }
 
-/* With a worksheet and a form, -o names the form only if it has a type that no worksheet has. */
+/* Decides which output -o names. With both --into and --as, it names the worksheet unless it has
+ * the format's extension, and that is one that no worksheet has. */
 static struct outputs choose_outputs(const struct export_options *self)
 {
     bool names_format =
@@ -186,7 +190,8 @@ static int export_format(struct http_client *http, const char *id,
     worksheet_add_query(&path, "project", project);
     worksheet_add_query(&path, "column", self->column);
     worksheet_add_query(&path, "tests", self->tests ? "1" : NULL);
-    /* Excel reads other letters than ASCII only with a mark; programs would take it for a part. */
+    /* Excel needs a byte-order mark to read non-ASCII letters. Programs that read standard output
+     * would take it for data. */
     bool needs_bom = self->format <= FORMAT_CSV && file != NULL && strcmp(file, "-") != 0;
     worksheet_add_query(&path, "bom", needs_bom ? "1" : NULL);
     int rc = http_expect(http, &(struct http_request){.path = buf_str(&path)}, &answer, err);
@@ -198,7 +203,8 @@ static int export_format(struct http_client *http, const char *id,
     return rc != 0 ? rc : worksheet_write(file, &answer.body, err);
 }
 
-/* The form gets the worksheet's maximum. */
+/* Fills in the worksheet, if any, and then exports the format with that worksheet's maximum
+ * mark. */
 static int export_all(struct http_client *http, const char *id, const struct export_options *self,
                       const json_t *document, struct err *err)
 {

@@ -1,14 +1,16 @@
-/* flaky: tests that passed and failed with the same files, for people. */
+/* flaky: fetches and formats an evaluation's flaky tests, which both passed and failed with the
+ * same files. They are shown after a run and by `testmesh tests`. */
 #ifndef CLI_FLAKY_H
 #define CLI_FLAKY_H
 
 #include "cli/http.h"
 #include "proto/base/json.h"
 
-/* Asks a node for those of an evaluation. Returns owned {"items": […]}, or NULL. */
+/* Fetches the flaky tests of evaluation `id`. Returns an owned {"items": […]}, or NULL with `err`
+ * set. */
 json_t *flaky_get(struct http_client *http, const char *id, struct err *err) ERR_CHECKED;
 
-/* Appends a line for each of the first `most` items, and how many more there are. */
+/* Appends a line for each of the first `max_items` tests, then the number of the others. */
 void flaky_put(const json_t *items, size_t max_items, struct buf *out);
 
 #endif

@@ -1,3 +1,5 @@
+/* Parses and validates a node's matrix of test outcomes (GET /evaluation/<id>/matrix). All strings
+ * of the resulting grid point into the parsed JSON, which the grid owns. */
 #include "cli/grid.h"
 
 #include "proto/base/mem.h"
@@ -9,7 +11,7 @@ static int reject_response(const char *problem, struct err *err)
     return err_set(err, ERR_CORRUPT, "unexpected response from the node: %s", problem);
 }
 
-/* Returns owned, or NULL where it is no list of texts. */
+/* Returns an owned array of borrowed strings, or NULL if `array` is not an array of strings. */
 static const char **read_strings(const json_t *array, size_t *count)
 {
     size_t i;

@@ -1,4 +1,6 @@
-/* The words and tables of a grid. */
+/* Formats a grid, the outcome of every test in every project, as a list of failures or as a table
+ * of letters. Tests have pytest's ids, "module.py::function[parameters]", which are abbreviated
+ * where possible. A table that is wider than the terminal is printed in several blocks. */
 #include "cli/grid.h"
 #include "cli/labels.h"
 #include "cli/text.h"
@@ -9,16 +11,16 @@
 
 #define NAME_SHOWN     300
 #define MESSAGE_SHOWN  300
-#define NAMES_WIDTH    100 /* of a line of projects, where no screen says otherwise */
-#define SHORT_MESSAGE  12  /* "assert False" */
+#define NAMES_WIDTH    100 /* the width of a list of projects without a usable terminal width */
+#define SHORT_MESSAGE  12  /* the length of "assert False" */
 #define PARAMETERS_MAX 4
-#define COLUMNS_MAX    100 /* tests that are shown although nobody fails them */
+#define COLUMNS_MAX    100 /* with more tests, only the failing ones get a column */
 #define PROJECT_WIDTH  40
 #define COUNT_WIDTH    6
 
 /* ---- names of tests -------------------------------------------------------------------------- */
 
-/* Where the name behind the module's path begins. */
+/* Returns the part of a test id after "module.py::". */
 static const char *skip_module_path(const char *test)
 {
     const char *colons = strstr(test, "::");
@@ -31,7 +33,7 @@ static size_t function_length(const char *test)
     return (size_t)(name - test) + strcspn(name, "[");
 }
 
-/* Whether all tests are of one module, so that its path says nothing. */
+/* Returns whether all tests belong to one module, whose path can then be omitted. */
 static bool is_one_module(const struct grid *self)
 {
     for (size_t i = 1; i < self->test_count; i++) {
@@ -43,7 +45,7 @@ static bool is_one_module(const struct grid *self)
     return true;
 }
 
-/* The parameters of a test, without brackets: "1-2" of "test_mul[1-2]". Returns their length. */
+/* Points `at` to a test's parameters, the "1-2" of "test_mul[1-2]", and returns their length. */
 static size_t find_parameters(const char *test, const char **at)
 {
     size_t function = function_length(test), len = strlen(test);
@@ -60,7 +62,8 @@ static bool has_numeric_parameter(const char *test, long *out)
     return len > 0 && len < 10 && end == at + len && *at >= '0' && *at <= '9';
 }
 
-/* "[1-3, 7, a]": numbers that follow each other are one range. */
+/* Appends the parameters of several tests, such as "[1-3, 7, a]". Consecutive numbers become a
+ * range. */
 static void put_parameters(const char *const *tests, size_t count, struct buf *out)
 {
     owned_buf list = BUF_INIT;
@@ -122,7 +125,8 @@ void grid_put_list(const struct grid *self, const char **tests, size_t count, st
 
 /* ---- failures -------------------------------------------------------------------------------- */
 
-/* The first line; "assert False" says nothing without the next one. */
+/* Appends the first line of a failure message. A line as short as "assert False" explains nothing,
+ * so pytest's following "where" line is added. */
 static void put_first_line(const char *message, struct buf *out)
 {
     static const char where[] = "+  where ";
@@ -139,7 +143,8 @@ static void put_first_line(const char *message, struct buf *out)
     text_safe(more, MESSAGE_SHOWN, out);
 }
 
-/* "Ana Silva, Rui Costa and 14 more". */
+/* Appends as many of a failure's projects as fit into `width`: "Ana Silva, Rui Costa and 14
+ * more". */
 static void put_names(const struct grid *self, const struct grid_failure *failure, size_t width,
                       struct buf *out)
 {
@@ -165,7 +170,8 @@ void grid_put_credit(struct grid_credit credit, struct buf *out)
     buf_puts(out, (credit.points > 0 ? credit.points : credit.earned) == 1 ? " point" : " points");
 }
 
-/* The points, if the failure is one test and all its projects have the same. */
+/* Mentions partial credit, if there is any. The points are given only if the failure is a single
+ * test for which all its projects earned the same. */
 static void put_partial(const struct grid *self, const struct grid_failure *failure,
                         struct buf *out)
 {
@@ -231,7 +237,7 @@ struct columns {
     size_t *tests;
     size_t *failed;
     size_t count;
-    size_t from, end;  /* those that have room beside each other */
+    size_t from, end;  /* the range of columns in the block that is being printed */
     size_t name_width; /* the width of the projects' names */
 };
 
@@ -274,7 +280,7 @@ static void put_legend(const struct grid *self, const struct columns *columns, b
     }
 }
 
-/* The columns' numbers, each written downwards. */
+/* Appends the column numbers, each written vertically. */
 static void put_numbers(const struct columns *columns, struct buf *out)
 {
     size_t unit = 1;

@@ -1,3 +1,6 @@
+/* The list of commands ("verbs"), grouped as `testmesh help` prints them. A new command must be
+ * added to `groups`. For an unknown command, the suggestion comes from a table of synonyms, else
+ * from a file of that name, else from the nearest spelling. */
 #include "cli/help.h"
 
 #include "cli/text.h"

@@ -1,11 +1,12 @@
-/* help: the list of commands, and what to say if the words of a command line fit none. */
+/* help: the list of all commands (struct cli_verb), and the messages for an unknown command or
+ * missing arguments. cli.c uses it when it dispatches a command line. */
 #ifndef CLI_HELP_H
 #define CLI_HELP_H
 
 #include "cli/verb.h"
 
-/* `testmesh node` has a place in the list, but neither a table nor a function: it starts in main().
- */
+/* The entry of `testmesh node` in the list. It has neither options nor a function, because main()
+ * starts a node itself. */
 extern const struct cli_verb node_verb;
 
 /* Returns the command of this name, or NULL. */

@@ -1,3 +1,6 @@
+/* Builds the two archives of an instructor's upload. The tests and the model solution may lie
+ * inside each other, so each archive omits the other's paths: the tests are copied into every
+ * student's project, and the solution must not be. */
 #include "cli/instructor.h"
 
 #include "cli/text.h"
@@ -16,7 +19,8 @@ static void add_real_path(struct opt_list *list, const char *path)
         opt_list_add(list, real);
 }
 
-/* A file of tests by its name; any other file is sent as an archive. */
+/* Returns whether the extension is that of a single file of tests. Any other file is sent as an
+ * archive. */
 static bool is_test_file(const char *path)
 {
     static const char *const extensions[] = {".py", ".ipynb", ".json", ".yml", ".yaml", ".txt"};
@@ -76,7 +80,7 @@ int instructor_pack(struct instructor *self, const char *tests, const struct opt
         return rc;
     self->announces_solution = solution->count == 0 && self->solution.form != SOLUTION_NOT_SENT;
     upload->names_solution = self->solution.named_by != NULL;
-    for (size_t i = 0; i < self->solution.paths.count; i++) { /* a link, and its target */
+    for (size_t i = 0; i < self->solution.paths.count; i++) { /* omit a symlink and its target */
         opt_list_add(&self->solution_paths, self->solution.paths.items[i]);
         add_real_path(&self->solution_paths, self->solution.paths.items[i]);
     }

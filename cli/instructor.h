@@ -1,4 +1,5 @@
-/* instructor: the instructor's tests and the model solution, packed for `run` and `check`. */
+/* instructor: zips an instructor's tests and model solution for upload, for the commands `run`,
+ * `check` and `assignment`. */
 #ifndef CLI_INSTRUCTOR_H
 #define CLI_INSTRUCTOR_H
 
@@ -6,7 +7,7 @@
 #include "cli/pack.h"
 #include "cli/solution.h"
 
-/* Options that both commands have. Each fills the field of its name in the struct `type_`. */
+/* Option rows that these commands share. Each fills a field of the options struct `type_`. */
 #define INSTRUCTOR_SOLUTION_ROW(type_)                                                             \
     {                                                                                              \
         .flag = "solution", .type = OPT_LIST, .metavar = "PATH",                                   \
@@ -45,20 +46,24 @@
 
 struct instructor {
     struct solution solution;
-    struct opt_list solution_paths; /* for `omit` of every other pack */
-    bool announces_solution;        /* by instructor_announce_solution() */
+    struct opt_list solution_paths; /* paths that all other archives must omit */
+    bool announces_solution;        /* the solution is sent because testmesh.ini names it */
     struct pack tests_pack, solution_pack;
 };
 
-/* Packs `tests` (NULL: none) and the solution (see solution_find()), each without the other, and
- * sets both fields of `upload`, which then borrows from `self` and from `tests`. The solution's
- * archive also leaves out the paths in `submissions`. `self` is zeroed before; call
- * instructor_fini() also after an error. Errors: those of solution_find() and pack_tests(). */
+/* Zips `tests` (may be NULL) and the solution, each without the other's files. `solution` has the
+ * paths of --solution; if it is empty, the tests' testmesh.ini decides. The solution's archive also
+ * omits the paths in `submissions`.
+ *
+ * Sets the tests and the solution of `upload`, which then borrows from `self` and `tests`. `self`
+ * must be zeroed, and needs instructor_fini() even after an error. Errors: those of solution_find()
+ * and pack_tests(). */
 int instructor_pack(struct instructor *self, const char *tests, const struct opt_list *solution,
                     const struct opt_list *submissions, struct client_upload *upload,
                     struct err *err) ERR_CHECKED;
 
-/* Prints a line with the paths that are sent because the tests' settings name them, if any. */
+/* Prints the solution's paths if they are sent because testmesh.ini names them, rather than
+ * --solution. */
 void instructor_announce_solution(const struct instructor *self);
 
 void instructor_fini(struct instructor *self);

@@ -1,8 +1,9 @@
-/* labels: the names under which people see projects. Pure.
+/* labels: chooses the name under which the client prints each project. Does no I/O.
  *
- * A project's label is its display name. If another project has that display name, or that name,
- * the label is the project's name instead. So labels are unique, and a node accepts each as input.
- * labels() in web/text.js follows the same rule. */
+ * A project has a unique name, such as "O_Brien", and may have a display name, such as "O'Brien".
+ * Its label is the display name, unless another project uses the same text as either name. So
+ * labels are unique, and a node accepts each as input. labels() in web/text.js follows the same
+ * rule. */
 #ifndef CLI_LABELS_H
 #define CLI_LABELS_H
 

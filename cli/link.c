@@ -5,7 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* "host.org/owner/name": a name with a dot in it, whose last part has letters only. */
+/* Returns whether `text` has the form "host.org/owner/name". The host must have a dot, and end with
+ * at least two letters. */
 static bool has_host(const char *text)
 {
     size_t len = strcspn(text, ":/");
@@ -31,10 +32,11 @@ bool link_is_repository(const char *text)
 
 struct host {
     char name[256];     /* in lower case; empty if there is none */
-    unsigned long port; /* of https; 0 if the link is for ssh, whose port says nothing about it */
+    unsigned long port; /* the web port; 0 for an ssh link, whose port does not reveal it */
 };
 
-/* Must find the same host as split() of runner/git/url.c, or none. */
+/* Extracts the host of a link. It must find the same host as the node's URL parser
+ * (runner/git/url.c), or none. */
 static struct host parse_host(const char *text)
 {
     struct host host = {.port = 0};

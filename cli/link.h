@@ -1,17 +1,17 @@
-/* link: whether a word is a link to a repository, or a path of this machine. Pure.
- *
- * What the link means, and whether it is taken, is the node's word. */
+/* link: distinguishes links to git repositories from local paths in the client's arguments. It
+ * looks only at the text; the node decides what a link means and whether it is allowed. */
 #ifndef CLI_LINK_H
 #define CLI_LINK_H
 
 #include <stdbool.h>
 #include <stddef.h>
 
-/* "https://…", "ssh://…", "git@host:…", and "host.org/owner/name" as browsers show it. */
+/* Returns true for "https://…", "ssh://…", "git@host:…" and the like, and for "host.org/owner/name"
+ * as browsers show it. */
 bool link_is_repository(const char *text);
 
-/* Whether its host is named "github.…" or "….ghe.com", or is one of `servers`. These are URLs,
- * HOST[:PORT] or NULL. */
+/* Returns whether the link's host is "github.…", "….ghe.com" or one of `servers`. Each item of
+ * `servers` is a URL, HOST[:PORT] or NULL. */
 bool link_is_of_github(const char *text, const char *const *servers, size_t count);
 
 #endif

@@ -1,3 +1,6 @@
+/* Extracts repository links from a list or a spreadsheet's table. The column separator is guessed
+ * once for the whole file. Each line is then split into cells and words, of which exactly one must
+ * be a link. */
 #include "cli/link_list.h"
 
 #include "cli/link.h"
@@ -9,7 +12,8 @@
 
 static const char whitespace[] = " \t";
 
-/* "https://host/owner/name/tree/a,b", and at most a comment behind it. */
+/* Returns whether the line is only a link to a branch, such as "https://host/owner/name/tree/a,b",
+ * with an optional comment. */
 static bool is_branch_url(const char *line)
 {
     size_t len = strcspn(line, " \t\n");
@@ -18,8 +22,8 @@ static bool is_branch_url(const char *line)
            (*rest == '#' || *rest == '\n' || *rest == '\0');
 }
 
-/* A branch may have a comma in its name. It separates columns where every line with a link has it,
- * and some line can be nothing but a table's. */
+/* Returns whether `separator` divides the columns of `text`. It may also be part of a branch name.
+ * So every line with a link must contain it, and some line must be more than a link to a branch. */
 static bool is_column_separator(const char *text, char separator)
 {
     bool is_table = false;
@@ -35,7 +39,7 @@ static bool is_column_separator(const char *text, char separator)
     return is_table;
 }
 
-/* Returns the bytes of the first cell; in quotes a separator is none. */
+/* Returns the length of the line's first cell. A separator in quotes does not end the cell. */
 static size_t cell_length(const char *line, char separator)
 {
     bool is_quoted = false;
@@ -45,7 +49,7 @@ static size_t cell_length(const char *line, char separator)
     return len;
 }
 
-/* Returns owned: a word without what lists have around a link. */
+/* Returns an owned copy of a word without trailing commas or semicolons, quotes and <…>. */
 static char *strip_punctuation(const char *word, size_t len)
 {
     while (len > 0 && strchr(",;", word[len - 1]))
@@ -58,12 +62,13 @@ static char *strip_punctuation(const char *word, size_t len)
     return mem_strndup(word, len);
 }
 
-/* What is found in a line. */
+/* The findings in one line. `has_surplus` means a second link, or text after the link in its
+ * cell. */
 struct line_scan {
     char *link; /* owned; NULL: none */
     bool has_surplus;
     bool has_comment;
-    bool has_text; /* not only lines and dots */
+    bool has_text; /* the line has letters or digits, not only punctuation */
     bool has_path; /* a word that may have been meant as a link */
 };
 
@@ -85,7 +90,7 @@ static void read_word(struct line_scan *self, const char *text, size_t len, bool
 
 static void read_cell(struct line_scan *self, const char *cell, size_t len)
 {
-    bool is_after_link = false; /* a blank in a link must not cut it short */
+    bool is_after_link = false; /* a link with a space is refused, not silently cut short */
     saved_unquote(&cell, &len);
     while (len > 0 && !self->has_comment) {
         size_t word = 0;
@@ -115,7 +120,7 @@ static int process_line(const char *line, char separator, bool *may_be_title, li
     struct line_scan line_scan = {0};
     int rc = 0;
     if (line[strspn(line, whitespace)] == '#' || strncasecmp(line, "sep=", 4) == 0)
-        return 0; /* the latter is for Excel */
+        return 0; /* a comment, or Excel's declaration of the separator */
     read_line(&line_scan, line, separator);
     if (line_scan.has_surplus)
         rc = err_set(err, ERR_INVALID, "one URL a line");

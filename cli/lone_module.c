@@ -1,3 +1,5 @@
+/* Refuses a test file that `testmesh run` was given without its project. It guesses the project's
+ * root folder, and suggests the command that uploads that folder and selects the file. */
 #include "cli/lone_module.h"
 
 #include "proto/base/dir.h"
@@ -11,7 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Returns where "tests/…" or "test/…" begins in `path`, or NULL. */
+/* Returns the last component "tests/" or "test/" in `path`, or NULL. */
 static const char *find_tests_folder(const char *path)
 {
     const char *found = NULL;
@@ -31,7 +33,8 @@ static bool has_several_python_files(const char *folder)
     return count > 1;
 }
 
-/* Advice to send such a folder would upload all of the user's files. */
+/* Returns whether `folder` is or contains the home folder. Advice to send it would upload all of
+ * the user's files. */
 static bool contains_home(const char *folder)
 {
     const char *variable = getenv("HOME");

@@ -1,4 +1,5 @@
-/* lone_module: a test module that is named without its project, as pytest would take it. */
+/* lone_module: catches a habit of pytest users, who give `testmesh run` a single test file instead
+ * of its project. */
 #ifndef CLI_LONE_MODULE_H
 #define CLI_LONE_MODULE_H
 

@@ -1,3 +1,5 @@
+/* The command `testmesh matrix`, which prints the outcome of every test in every project as a table
+ * of letters (a grid), followed by the failures that projects share. */
 #include "cli/client.h"
 #include "cli/grid.h"
 #include "cli/labels.h"

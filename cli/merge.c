@@ -1,15 +1,18 @@
+/* Merges a node's events into the JSON of an evaluation. A "change" event lists only the projects
+ * and modules that changed, and may omit "ignored" and "remarks"; its other fields are complete. So
+ * the event itself becomes the new document, once the missing parts are copied into it. */
 #include "cli/merge.h"
 
 #include <string.h>
 
-/* Members of `from` replace those of `to`. */
+/* Copies the fields of `from` into `to`, if both are objects. */
 static void update_fields(json_t *to, json_t *from)
 {
     if (json_is_object(to) && json_is_object(from))
         json_object_update(to, from);
 }
 
-/* The results of each project are an object of modules, which come one by one. */
+/* Merges "module_results", which maps projects to their modules, one module at a time. */
 static void update_modules(json_t *to, json_t *from)
 {
     const char *project;
@@ -24,8 +27,7 @@ static void update_modules(json_t *to, json_t *from)
     }
 }
 
-/* All that is not listed piece by piece is complete in every change, but for the fields kept here.
- */
+/* Copies the field `name` from the old document if the change lacks it. */
 static void keep_field(json_t *change, const json_t *document, const char *name)
 {
     json_t *known = json_object_get(document, name);

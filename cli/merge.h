@@ -1,12 +1,13 @@
-/* merge: an evaluation's document, kept up to date by the events of a node. Pure. */
+/* merge: keeps the JSON of an evaluation up to date from a node's event stream, while the client
+ * follows a run. Does no I/O. */
 #ifndef CLI_MERGE_H
 #define CLI_MERGE_H
 
 #include "proto/base/json.h"
 
-/* Takes an event's data (owned) into `document` (owned, or NULL at first) and returns what it is
- * then, owned. "state" replaces it, "change" has what is new in it; any other name changes nothing,
- * and so does a change without a document. */
+/* Applies one event to the document, which is NULL at first. Takes ownership of both JSON values,
+ * and returns the new document, owned. A "state" event replaces the document, and a "change" event
+ * is merged into it. Other events, and a change without a document, are ignored. */
 json_t *merge_event(json_t *document_owned, const char *name, json_t *data_owned);
 
 #endif

@@ -1,3 +1,6 @@
+/* Formats the notes of an evaluation. Many projects of a class get the same note, so notes are
+ * sorted by text, grouped, and printed once with their subjects (projects or files), the most
+ * common first. */
 #include "cli/notes.h"
 
 #include "cli/text.h"
@@ -26,7 +29,7 @@ struct list {
     size_t count, capacity;
 };
 
-/* Equal texts, beside each other in a sorted list. */
+/* A run of notes with the same text in a sorted list. */
 struct group {
     const struct note *first;
     size_t count;
@@ -46,7 +49,7 @@ static int compare_notes(const void *a, const void *b)
     return order != 0 ? order : (x->order > y->order) - (x->order < y->order);
 }
 
-/* What concerns most comes first, then what was said first. */
+/* Orders groups by size, largest first, and then by their first appearance. */
 static int compare_groups(const void *a, const void *b)
 {
     const struct group *x = a;
@@ -56,7 +59,7 @@ static int compare_groups(const void *a, const void *b)
     return (x->first->order > y->first->order) - (x->first->order < y->first->order);
 }
 
-/* Returns the groups, owned. */
+/* Sorts `list`, and returns an owned array of its groups in the order for printing. */
 static struct group *make_groups(struct list *list, size_t *count)
 {
     struct group *groups = mem_new_array(list->count + 1, sizeof(*groups));
@@ -81,7 +84,7 @@ static void put_names(const struct group *group, size_t count, struct buf *out)
     }
 }
 
-/* "ana, bea, eva and 9 more". Returns true when all are named. */
+/* Appends a group's subjects, such as "ana, bea, eva and 9 more". Returns whether all are named. */
 static bool put_subjects(const struct group *group, bool all, struct buf *out)
 {
     bool names_all = all || group->count <= NAMES_SHOWN + 1; /* "and 1 more" is as long as a name */
@@ -91,7 +94,7 @@ static bool put_subjects(const struct group *group, bool all, struct buf *out)
     return names_all;
 }
 
-/* A line a group: "ana, bea, eva and 9 more: what was noticed". */
+/* Appends one line for each group: "ana, bea, eva and 9 more: TEXT". */
 static void put_lines(struct list *list, const char *id, bool all, struct buf *out)
 {
     size_t count;
@@ -111,7 +114,8 @@ static void put_lines(struct list *list, const char *id, bool all, struct buf *o
         buf_printf(out, "  all names: testmesh show %s --notes\n", id);
 }
 
-/* All that was left out, in one line: "left out: 120 files (macOS metadata), a.txt (beside …)". */
+/* Appends one line with the files that the node ignored: "left out: 120 files (macOS metadata),
+ * a.txt (beside …)". */
 static void put_ignored(struct list *list, bool all, struct buf *out)
 {
     size_t count;
@@ -180,7 +184,7 @@ static void add_rows(struct list *self, const struct result_rows *rows)
 static void put_skips(const struct result *result, bool all, struct buf *out)
 {
     const json_t *projects = json_object_get(result->json, "projects");
-    owned_json *texts = json_array(); /* The list borrows them. */
+    owned_json *texts = json_array(); /* owns the strings that `list` borrows */
     struct list list = {0};
     for (size_t i = 0; i < result->project_count; i++) {
         const struct result_project *project = &result->projects[i];

@@ -1,23 +1,25 @@
-/* notes: what a node noticed about an upload and its projects, for people. Pure. */
+/* notes: formats a node's notes on an upload and its projects, such as files that were left out,
+ * for the report of an evaluation. Does no I/O. */
 #ifndef CLI_NOTES_H
 #define CLI_NOTES_H
 
 #include "cli/result.h"
 #include "proto/base/buf.h"
 
-/* Why a project has no tests, in the node's words, or NULL. Borrowed. */
+/* Returns the node's note on why a project has no tests, borrowed, or NULL. */
 const char *notes_no_tests(const struct result_project *project);
 
-/* The note on the date that the node chose for the packages, or NULL. Borrowed. */
+/* Returns the note "packages as of DATE", borrowed, if the node chose older packages for the
+ * project; else NULL. */
 const char *notes_date(const struct result_project *project);
 
 /* Returns a copy of a failure's `message`, owned. If its first line ends with "; " and a project's
  * note, the copy refers to the section of notes_put() instead, so that the note appears once. */
 char *notes_replace_quoted(const struct result *result, const char *message);
 
-/* Appends a section "Notes:", each note once with whom it is about; nothing where there is none.
- * Unless `all` it is short: large groups are counted, rare notes cut, and what the table of marks
- * says is left out. The section "Skipped tests:" precedes it in the same form. */
+/* Appends the sections "Skipped tests:" and "Notes:", unless they are empty. Each text appears
+ * once, with the projects or files that it concerns. Unless `all` is set, long lists of names are
+ * abbreviated, and rare notes and notes that the table of marks shows are omitted. */
 void notes_put(const struct result *result, bool all, struct buf *out);
 
 #endif

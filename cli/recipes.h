@@ -1,4 +1,5 @@
-/* recipes: how the projects of a result were set up, in one line. Pure. */
+/* recipes: prints the line of a report that says how the projects were set up for their tests. The
+ * node describes each project's setup in one line, its recipe. Does no I/O. */
 #ifndef CLI_RECIPES_H
 #define CLI_RECIPES_H
 

@@ -1,3 +1,9 @@
+/* The command `testmesh repro`, which creates a folder that runs one test module without a node:
+ *
+ *   project/      the project's files, with the instructor's tests laid over them
+ *   packages.txt  the versions of the packages that the node installed
+ *   formats.zip   testmesh's runner, if the instructor's tests need more than pytest
+ *   run.sh        installs the packages and runs the module */
 #include "cli/client.h"
 #include "cli/resolve.h"
 #include "cli/text.h"
@@ -43,8 +49,10 @@ struct repro {
     const char *project;
     const char *module;
     const char *folder;
-    char python[16];         /* "3.11"; "": not known */
-    const char *own_plugins; /* the value of that key; NULL if the module's rules lack it */
+    char python[16]; /* such as "3.11"; empty if unknown */
+    /* The setting own_plugins of the instructor's tests, "yes" or "no", which says whether a
+     * project's pytest plugins are loaded. NULL if the module is not run under that rule. */
+    const char *own_plugins;
     bool keeps_own_tests;
     const struct cli_parts *parts;
 };
@@ -58,7 +66,7 @@ static char *project_route(const struct repro *self, const char *target, const c
     return buf_steal(&path);
 }
 
-/* Appends the answer; nothing where there is none and `is_optional`. */
+/* Appends the response body of GET `path`. If `is_optional`, a missing resource is no error. */
 static int fetch_body(const struct repro *self, const char *path, bool is_optional, struct buf *out,
                       struct err *err)
 {
@@ -74,7 +82,8 @@ static int fetch_body(const struct repro *self, const char *path, bool is_option
     return rc;
 }
 
-/* A project's notes name its services. */
+/* Warns that run.sh does not start the project's services, such as a database. Their names are in
+ * the project's notes. */
 static void warn_of_services(const json_t *project)
 {
     const json_t *notes = json_object_get(project, "notes");
@@ -88,7 +97,8 @@ static void warn_of_services(const json_t *project)
     }
 }
 
-/* Says whether the module is an instructor's, or ERR_NOT_FOUND. */
+/* Looks up the module, reads the evaluation's settings into `self`, and reports whether the module
+ * is one of the instructor's tests. Errors: ERR_NOT_FOUND, and HTTP errors. */
 static int find_module(struct repro *self, bool *is_instructors, struct err *err)
 {
     owned_buf path = BUF_INIT;
@@ -97,7 +107,7 @@ static int find_module(struct repro *self, bool *is_instructors, struct err *err
     owned_json *document = client_get_json(self->http, buf_str(&path), err);
     if (document == NULL)
         return err->code;
-    /* The node answers with the project that the name means; an earlier release may not. */
+    /* The node resolves the name and returns only that project; an earlier release may not. */
     void *found = json_object_iter(json_object_get(document, "projects"));
     bool is_found = json_in_str(json_object_iter_value(found), "display_name", NULL) != NULL;
     warn_of_services(json_object_iter_value(found));
@@ -143,7 +153,8 @@ static int write_sources(const struct repro *self, bool is_instructors, struct e
                          is_instructors && !self->keeps_own_tests, self->own_plugins != NULL, err);
 }
 
-/* The list begins with "# Python 3.11.2". */
+/* Writes packages.txt from the node's list, and takes the Python version from its first line, such
+ * as "# Python 3.11.2". */
 static int write_packages(struct repro *self, struct err *err)
 {
     owned_mem char *path = project_route(self, "logs", "");
@@ -176,7 +187,8 @@ static void put_quoted(const char *text, struct buf *out)
     buf_putc(out, '\'');
 }
 
-/* Formats of course tests and the rule on plugins need our code (runner/formats/__main__.py). */
+/* Returns whether plain pytest is not enough. Tests in another grader's format, and the setting
+ * own_plugins, need testmesh's runner (runner/formats/__main__.py). */
 static bool needs_format_runner(const struct repro *self)
 {
     owned_mem char *formats_folder = mem_printf("%s/project/.testmesh-formats", self->folder);
@@ -190,7 +202,8 @@ static int write_formats(const struct repro *self, struct err *err)
     return file_replace(path, self->parts->describe_zip, self->parts->describe_zip_len, 0644, err);
 }
 
-/* The list is complete where the node knew it: then nothing else is installed. */
+/* Writes run.sh. A package list from the node is complete, so it is installed without
+ * dependencies. */
 static int write_script(const struct repro *self, bool is_instructors, struct err *err)
 {
     bool is_known = self->python[0] != '\0';
@@ -246,7 +259,7 @@ static int create_folder(struct repro *self, struct err *err)
     if (write_sources(self, is_instructors, err) == 0 && write_packages(self, err) == 0 &&
         write_script(self, is_instructors, err) == 0)
         return 0;
-    (void)!file_remove_tree(self->folder, NULL); /* a half is of no use */
+    (void)!file_remove_tree(self->folder, NULL); /* an incomplete folder is useless */
     return (int)err->code;
 }
 

@@ -1,3 +1,6 @@
+/* The command `testmesh rerun`, which starts a new evaluation from the files of an earlier one. It
+ * uploads only the late or corrected submissions, and then follows the evaluation as `testmesh run`
+ * does. */
 #include "cli/resolve.h"
 #include "cli/run.h"
 #include "cli/secrets.h"

@@ -1,3 +1,6 @@
+/* Resolves names and abbreviated ids against a node's lists of evaluations and assignments. Each
+ * candidate is ranked by how well it matches. The first candidate of the best rank wins, unless a
+ * different name or id has the same rank. */
 #include "cli/resolve.h"
 
 #include "cli/client.h"
@@ -11,10 +14,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#define ID_DIGITS  14 /* nearly no id is shorter */
+#define ID_DIGITS  14 /* a number with at least this many digits is taken as a complete id */
 #define TEXT_SHOWN 60
 
-/* How well an evaluation fits: what fits better hides what fits less. */
+/* How well an evaluation matches the user's text, from worst to best. */
 enum match { MATCH_NONE, MATCH_NAME_PREFIX, MATCH_ID_PREFIX, MATCH_NAME, MATCH_ID };
 
 static enum match rank_match(const json_t *item, const char *text)
@@ -31,7 +34,7 @@ static enum match rank_match(const json_t *item, const char *text)
     return strncasecmp(name, text, len) == 0 ? MATCH_NAME_PREFIX : MATCH_NONE;
 }
 
-/* Do two that fit equally well leave open which is meant? */
+/* Returns whether two equally good matches differ in the field that matched. */
 static bool is_ambiguous(const json_t *a, const json_t *b, enum match match)
 {
     const char *key = match == MATCH_ID_PREFIX ? "id" : "name";
@@ -86,7 +89,8 @@ const char *resolve_in_list(const json_t *items, const char *text, struct err *e
     return json_in_str(best, "id", NULL);
 }
 
-/* An earlier release has none, and not every token may list them. */
+/* Adds the node's assignments to `candidates`. A 4xx response is no error: an earlier release has
+ * no assignments, and not every token may list them. */
 static int add_assignments(struct http_client *http, json_t *candidates, struct err *err)
 {
     owned_answer answer = {0};
@@ -111,7 +115,8 @@ static char *pick_from_route(struct http_client *http, const char *path, const c
     return str_dup_or_null(id);
 }
 
-/* Without `all`, a node lists only the evaluations of the staff and of the caller. */
+/* Returns the owned id that `text` means, or NULL. A node lists only the evaluations of the staff
+ * and of the caller, so a number that matches none is tried again with `all=1`. */
 static char *find_id(struct http_client *http, const char *text, struct err *err)
 {
     uint64_t number;
@@ -123,11 +128,12 @@ static char *find_id(struct http_client *http, const char *text, struct err *err
     if (id == NULL && is_number && err->code == ERR_NOT_FOUND)
         id = pick_from_route(http, "/evaluation?limit=1000&all=1", text, true, err);
     if (id == NULL && is_number && err->code == ERR_NOT_FOUND)
-        id = mem_strdup(text); /* an old one, perhaps: the node knows */
+        id = mem_strdup(text); /* it may be too old for the list; the node decides */
     return id;
 }
 
-/* The user has not seen a node or a list, and might mean another evaluation. */
+/* Prints which evaluation was chosen. The user has not picked it from a list, and might mean
+ * another. */
 static int announce_choice(struct http_client *http, const char *id, const char *kind,
                            struct err *err)
 {

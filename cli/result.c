@@ -1,3 +1,6 @@
+/* Parses a node's JSON of an evaluation, and derives the exit code from it. Counts, states and
+ * marks ("nota") are checked strictly, and an error names the offending field. Texts that are only
+ * displayed are optional. */
 #include "cli/result.h"
 
 #include "cli/cli.h"
@@ -9,7 +12,7 @@
 
 #include <string.h>
 
-/* A member's place, for errors: "module_results.calc.tests/test_a.py". */
+/* The location of a JSON object, for errors: "module_results.calc.tests/test_a.py". */
 struct json_path {
     const char *section, *project, *module;
 };
@@ -123,7 +126,7 @@ static int read_modules(struct result *self, size_t project, const json_t *modul
     return 0;
 }
 
-/* What a node may say about a project in words; the first that is there. */
+/* Returns the node's main message about a project: the first of these fields that is not empty. */
 static const char *find_note(const json_t *object)
 {
     static const char *const keys[] = {"note", "message", "failure"};
@@ -163,7 +166,7 @@ bool result_is_fetching(const struct result_fetch *self)
            strcmp(self->phase, "failed") != 0;
 }
 
-/* Words for people: what is no text is left out. */
+/* Copies a project's notes. They are only displayed, so items that are not strings are skipped. */
 static void read_notes(struct result_project *out, const json_t *notes)
 {
     size_t i;
@@ -281,7 +284,7 @@ static int read_info(struct result *self, const json_t *root, struct err *err)
     self->has_mean_nota = json_is_number(json_object_get(info, "mean_nota"));
     self->mean_nota = json_in_real(info, "mean_nota", 0);
     self->eval_time_s = json_in_real(info, "eval_time", 0);
-    self->scale = json_in_real(info, "scale", RESULT_SCALE); /* nodes before it was there have 20 */
+    self->scale = json_in_real(info, "scale", RESULT_SCALE); /* older nodes send no scale */
     if (self->scale < 1 || self->scale > RESULT_SCALE_MAX)
         return reject_field(&location, "scale", "a maximum mark", err);
     return 0;
@@ -407,7 +410,8 @@ static bool has_project_without_tests(const struct result *self)
     return false;
 }
 
-/* Errors that are failed set-ups alone do not make the tests guilty. */
+/* Returns whether any test failed. Errors of modules that could not be set up do not count, since
+ * they have their own exit code. */
 static bool tests_failed(const struct result *self)
 {
     for (size_t i = 0; i < self->project_count; i++) {

@@ -1,4 +1,6 @@
-/* result: an evaluation as a node tells it (GET /evaluation/<id>), read strictly. Pure. */
+/* result: parses the JSON of an evaluation (GET /evaluation/<id>) into the structs from which the
+ * client prints reports and derives its exit code. A module is one file of tests, and "nota" is the
+ * API's name for the automatic mark. Does no I/O. */
 #ifndef CLI_RESULT_H
 #define CLI_RESULT_H
 
@@ -16,17 +18,17 @@ struct result_counts {
 };
 
 struct result_module {
-    size_t project; /* index */
+    size_t project; /* an index into `result.projects` */
     char *path;
     enum result_state state;
     char *outcome; /* "" until done */
-    char *blame;   /* "" for nobody */
-    char *message; /* why it ended so, "" where there is nothing to say */
+    char *blame;   /* the cause of a failure: "tests", "project" or "cluster"; "" if not stated */
+    char *message; /* explains the outcome; may be "" */
     struct result_counts counts;
     double time_s;
 };
 
-/* A repository that is being fetched, or was. */
+/* The progress of cloning a project's repository. */
 struct result_fetch {
     char *phase; /* "waiting", "receiving", "done", …; NULL: nothing is known of a fetch */
     uint64_t received_bytes, objects, tries;
@@ -36,18 +38,18 @@ struct result_fetch {
 
 struct result_project {
     char *name;
-    const char *label;     /* for people (cli/labels.h); owned by the result */
-    bool is_late;          /* the platform's flag */
+    const char *label;     /* the unique name to display; owned by the result */
+    bool is_late;          /* the learning platform flagged the submission as late */
     uint64_t failed_skips; /* skipped tests of the instructor's that count as failed */
-    bool has_nota;         /* false: the cluster's fault, or the marks are withheld */
+    bool has_nota;         /* false after a fault of the mesh, or if marks are withheld */
     double nota;           /* from 0 to the scale; above it with extra credit */
-    bool is_adjusted;      /* by hand: then `mark` counts */
+    bool is_adjusted;      /* the staff has set `mark` by hand, which replaces `nota` */
     double mark;
-    bool is_ungraded;      /* the instructor's tests could not grade it: no mark either */
-    double points, earned; /* of tests in a format; else 0 */
+    bool is_ungraded;      /* the instructor's tests could not grade it, so it has no mark */
+    double points, earned; /* for tests in another grader's format; otherwise 0 */
     double time_s;
-    char *note;   /* the node's own words about it, "" for none */
-    char **notes; /* what was noticed about it, as on its requirements */
+    char *note;   /* the node's main message about the project, or "" */
+    char **notes; /* further observations, for example on its requirements */
     size_t note_count;
     char **faults; /* errors that belong to no test: a line, then details */
     size_t fault_count;
@@ -57,9 +59,9 @@ struct result_project {
     size_t modules, modules_done;
 };
 
-/* A file or folder of the upload, and what was noticed. */
+/* A file or folder of the upload, with the node's remark on it. */
 struct result_row {
-    char *path; /* "" for a row that counts those behind it */
+    char *path; /* "" in a final row that counts the unlisted rows */
     char *why;
 };
 
@@ -68,7 +70,7 @@ struct result_rows {
     size_t count;
 };
 
-#define RESULT_SCALE     20 /* the best mark where nothing is said */
+#define RESULT_SCALE     20 /* the default maximum mark */
 #define RESULT_SCALE_MAX 1000000
 
 struct result {
@@ -76,44 +78,45 @@ struct result {
     char *status;
     bool final; /* done, cancelled or failed: nothing changes any more */
     bool incomplete;
-    json_t *json;         /* the document, for cli/warnings.h */
-    json_t *labels;       /* for labels_of() */
+    json_t *json;         /* the parsed response, which also has the warnings */
+    json_t *labels;       /* maps project names to the names to display */
     const char *withheld; /* why nobody has a mark, or NULL; part of `json` */
     bool has_mean_nota;
-    double nota; /* of all tests together, without their points */
+    double nota; /* the mark of all tests together, ignoring their points */
     double mean_nota, percent_passed, eval_time_s;
-    double scale;                          /* the best mark */
-    uint64_t executed, executing, pending; /* modules */
+    double scale;                          /* the maximum mark */
+    uint64_t executed, executing, pending; /* numbers of modules */
     struct result_counts counts;
     struct result_project *projects; /* by name, in byte order */
     size_t project_count;
     struct result_module *modules; /* by project, then in the node's order */
     size_t module_count;
-    struct result_rows ignored; /* what was left out of the upload */
-    struct result_rows remarks; /* how the rest was understood */
+    struct result_rows ignored; /* files that the node left out of the upload */
+    struct result_rows remarks; /* how the node interpreted the other files */
 };
 
 #define RESULT_PROJECTS_MAX 100000
 #define RESULT_MODULES_MAX  1000000
 
-/* Reads an answer's body into `out` (zeroed). A member of another type than the API says is an
- * error that names it. Errors: ERR_CORRUPT. On failure there is nothing to free. */
+/* Parses a response body into `out`, which must be zeroed. On failure there is nothing to free.
+ * Errors: ERR_CORRUPT, which names the field that is missing or has the wrong type. */
 int result_read_answer(struct result *out, const char *json, size_t len,
                        struct err *err) ERR_CHECKED;
 
-/* The same from JSON that was read before; keeps a reference to it. */
+/* Like result_read_answer(), for parsed JSON. Keeps a reference to `root`. */
 int result_read(struct result *out, const json_t *root, struct err *err) ERR_CHECKED;
 
 void result_fini(struct result *self);
 
-/* How a program that waited for this ends (enum cli_exit). `fail_under` is the least percentage of
- * passed tests that counts as success, below 0: all of them. Borrows. */
+/* Returns the exit code (enum cli_exit) of a command that waited for this evaluation. `fail_under`
+ * is the lowest percentage of passed tests that counts as success; if it is negative, all must
+ * pass. */
 int result_exit_code(const struct result *self, double fail_under);
 
 /* Returns the project with this name, borrowed, or NULL. Takes logarithmic time. */
 const struct result_project *result_find(const struct result *self, const char *name);
 
-/* Whether it is still to come, or on its way. */
+/* Returns whether the clone is still waiting or in progress. */
 bool result_is_fetching(const struct result_fetch *self);
 
 #define owned_result __attribute__((cleanup(result_fini))) struct result

@@ -1,4 +1,5 @@
-/* rm: deletes evaluations and searches from all nodes. */
+/* The command `testmesh rm`, which permanently deletes evaluations and stress tests from all
+ * nodes. */
 #include "cli/client.h"
 #include "cli/verb.h"
 #include "proto/base/id.h"
@@ -25,7 +26,7 @@ static const struct opt_table table = {
     .row_count = countof(rows),
 };
 
-/* Names are not taken: what cannot be undone is said in full. */
+/* Accepts only an id. Deletion cannot be undone, so names are not looked up. */
 static int check_id(const char *text, struct err *err)
 {
     uint64_t id;

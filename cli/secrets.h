@@ -1,4 +1,5 @@
-/* secrets: the variables of `--env NAME[=VALUE]`, as the form field `env` has them. */
+/* secrets: turns the options `--env NAME[=VALUE]`, the secret environment variables for tests, into
+ * the JSON object of an upload's form field "env". */
 #ifndef CLI_SECRETS_H
 #define CLI_SECRETS_H
 
@@ -13,8 +14,9 @@
         .offset = offsetof(options, env)                                                           \
     }
 
-/* Appends the JSON, or nothing for an empty list, and warns on standard error if it would travel to
- * `http` in plain text. Errors: ERR_INVALID for a name that is not set here. */
+/* Appends the JSON, or nothing for an empty list. Warns on standard error if `http` would send it
+ * to another machine unencrypted. Errors: ERR_INVALID for a NAME without a value that is not set in
+ * this process. */
 int secrets_put(const struct opt_list *variables, const struct http_client *http, struct buf *out,
                 struct err *err) ERR_CHECKED;
 

@@ -6,7 +6,8 @@
 #define SLOW_S        5
 #define NAME_SHOWN    512
 
-/* Puts a module where it belongs among the slowest so far, and drops the last of them. */
+/* Inserts a module into the sorted array of the slowest so far. If that is full, the fastest drops
+ * out. */
 static void insert_module(const struct result_module **slowest, const struct result_module *module)
 {
     for (size_t i = 0; i < MODULES_SHOWN; i++) {

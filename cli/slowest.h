@@ -1,13 +1,13 @@
-/* slowest: the modules that a long run waited for. Pure. */
+/* slowest: lists the slowest test modules in the report of an evaluation. Does no I/O. */
 #ifndef CLI_SLOWEST_H
 #define CLI_SLOWEST_H
 
 #include "cli/result.h"
 #include "proto/base/buf.h"
 
-/* Appends a section "Slowest modules:" with a line for each of the three that took longest, the
- * longest first. Nothing is slow that took less than 5 s, and nothing is compared where there are
- * not more than three. */
+/* Appends the section "Slowest modules:" with up to three modules, the slowest first. Modules that
+ * took less than 5 s are not listed. Appends nothing if the evaluation has at most three
+ * modules. */
 void slowest_put(const struct result *result, struct buf *out);
 
 #endif

@@ -1,3 +1,6 @@
+/* Locates the model solution, and decides how it is uploaded. If testmesh.ini names files within
+ * the tests, the node can usually extract them itself. Otherwise the client sends the solution as
+ * an archive of its own. */
 #include "cli/solution.h"
 
 #include "cli/pack.h"
@@ -40,7 +43,7 @@ static bool is_archive(const char *path)
     return false;
 }
 
-/* ---- the key --------------------------------------------------------------------------------- */
+/* ---- the key `solution` in testmesh.ini ------------------------------------------------------ */
 
 /* Returns the path, owned, of the testmesh.ini that the node will read: in `folder`, or else the
  * shortest path at most `levels` folders further down. NULL if there is none. */
@@ -67,8 +70,9 @@ static char *find_settings(const char *folder, unsigned levels)
     return best;
 }
 
-/* Adds the paths of the key to `paths`. Returns whether the node finds them all in the tests. It
- * cannot if one lies outside, or if packing moves the settings away from the files beside them. */
+/* Adds the paths that testmesh.ini names as the solution to `paths`. Returns whether the node will
+ * find them all in the uploaded tests. It cannot if one lies outside or is an archive, or if
+ * zipping moves testmesh.ini away from the files beside it. */
 static bool read_solution_key(struct solution *self, const char *tests, struct opt_list *paths)
 {
     struct err err = ERR_INIT;
@@ -131,7 +135,8 @@ static int add_paths(struct solution *self, const struct opt_list *paths, const 
     return 0;
 }
 
-/* A folder with the tests in it is a project, whatever else it has. */
+/* Classifies the solution's paths. A single folder is a whole project unless it is a Python
+ * package; a folder that contains the tests is always a project. */
 static enum solution_form find_form(const struct opt_list *paths, const char *tests)
 {
     const char *first = paths->items[0];

@@ -1,4 +1,5 @@
-/* sources: the students' own files in one folder each, as similarity checkers read them. */
+/* sources: implements `testmesh export --as sources`. It downloads each student's files into a
+ * folder of their own, which is the layout that similarity checkers read. */
 #ifndef CLI_SOURCES_H
 #define CLI_SOURCES_H
 

@@ -1,3 +1,6 @@
+/* The command `testmesh stress`, which searches for an input on which two programs disagree. It
+ * sends the programs and an input generator to a node (POST /stress), and long-polls for the
+ * result. */
 #include "cli/client.h"
 #include "cli/follow.h"
 #include "cli/text.h"
@@ -12,9 +15,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#define SOURCE_MAX (16u << 20) /* the node's limit is lower, and it says so */
-#define WAIT_S     20          /* of one request */
-#define MIB_SHIFT  20          /* bits */
+#define SOURCE_MAX (16u << 20) /* the node enforces and reports a lower limit */
+#define WAIT_S     20          /* how long the node may hold one poll */
+#define MIB_SHIFT  20          /* converts between MiB and bytes */
 
 struct stress_options {
     struct verb_shared shared;
@@ -85,7 +88,7 @@ static const struct opt_table table = {
     .row_count = countof(rows),
 };
 
-/* ---- what is sent ---------------------------------------------------------------------------- */
+/* ---- the request ----------------------------------------------------------------------------- */
 
 static int put_program(struct json_out *json, const char *name, const char *path, struct err *err)
 {
@@ -142,7 +145,7 @@ static int submit_request(struct http_client *http, const char *body, char **id,
     return 0;
 }
 
-/* ---- what comes back ------------------------------------------------------------------------- */
+/* ---- the result ------------------------------------------------------------------------------ */
 
 static bool is_final(const json_t *result)
 {
@@ -164,7 +167,7 @@ static int exit_code_of(const json_t *result)
 static void put_counterexample(const json_t *example, struct buf *out)
 {
     if (json_in_int(example, "size", 0) == 0)
-        return; /* of a program that does not compile */
+        return; /* there is no input, because a program did not compile */
     buf_printf(out, "seed %" PRId64, json_in_int(example, "seed", 0));
     if (json_in_int(example, "seed", 0) != json_in_int(example, "first_seed", 0))
         buf_printf(out, ", the shortest found; the first was %" PRId64,
@@ -175,7 +178,7 @@ static void put_counterexample(const json_t *example, struct buf *out)
                         "on their input.\n");
 }
 
-/* The programs' own texts are in it. */
+/* Prints the result. It quotes the programs' output, so the text is made safe for a terminal. */
 static void print_result(const json_t *result, const struct buf *answer, bool is_json)
 {
     owned_buf out = BUF_INIT;

@@ -1,3 +1,6 @@
+/* Looks up a student on an assignment's roster with people_match(), which tries ever looser
+ * comparisons in rounds. A row of the roster may be a group, which is found by its own name or by
+ * any member. */
 #include "cli/student.h"
 
 #include "cli/text.h"
@@ -8,9 +11,9 @@
 #include <strings.h>
 
 #define NAME_SHOWN 80  /* bytes */
-#define LIST_BYTES 220 /* after which candidates are only counted */
+#define LIST_BYTES 220 /* beyond this length, an error only counts further candidates */
 
-/* A person, or a group under its own name. */
+/* A person to match, or a group under its own name, with its row of the roster. */
 struct entry {
     struct person person;
     const char *aliases[4];
@@ -53,7 +56,8 @@ static void add_student(struct entries *self, const json_t *student)
     entry->aliases[2] = student_label(student);
 }
 
-/* Returns the student of all entries that fit by the round `by`. Lists them if they are several. */
+/* Handles several entries that match in round `by` or earlier. Returns their row of the roster if
+ * they share one; otherwise returns NULL and lists the candidates in `err`. */
 static const json_t *resolve_ambiguity(const struct entries *entries, const struct person *sought,
                                        enum people_by by, struct err *err)
 {

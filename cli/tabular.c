@@ -1,3 +1,6 @@
+/* Lays out a table in three steps: measure each column, fit the columns to the screen by dropping
+ * optional ones and shortening names, and print the rows. A note is the free text in the last
+ * column, which moves below its row if it does not fit. */
 #include "cli/tabular.h"
 
 #include "proto/base/mem.h"
@@ -39,7 +42,7 @@ void tabular_fini(struct tabular *self)
 /* ---- widths ---------------------------------------------------------------------------------- */
 
 struct layout {
-    size_t screen; /* 0: none */
+    size_t screen; /* the terminal's width; 0 if the output is not a terminal */
     bool colour;
     size_t widths[TABULAR_COLUMNS_MAX];
     bool is_dropped[TABULAR_COLUMNS_MAX];
@@ -50,7 +53,8 @@ static size_t gap_before(const struct tabular *self, size_t column)
     return column == 0 ? 0 : self->columns[column].is_close ? 1 : 2;
 }
 
-/* The widest cell of a column, among those of at most `most` columns; 0 if there is none. */
+/* Returns the width of a column's widest cell, ignoring cells wider than `max_width`; 0 if none is
+ * left. */
 static size_t widest_cell(const struct tabular *self, size_t column, size_t max_width)
 {
     size_t widest = 0;
@@ -113,7 +117,8 @@ static void put_note_below(const char *note, size_t screen, struct buf *out)
     text_fold(line, screen, 0, out);
 }
 
-/* `spaces` are due before the next text; a line does not end with any. */
+/* Appends one cell. Padding accumulates in `spaces` and is written only before the next text, so
+ * that no line ends with spaces. */
 static void put_cell(const struct tabular *self, const struct layout *layout, size_t at,
                      const struct tabular_cell *cell, size_t *spaces, struct buf *out)
 {
@@ -151,7 +156,8 @@ static void put_row(const struct tabular *self, const struct layout *layout,
     buf_putc(out, '\n');
 }
 
-/* On a screen, notes have a title only if one of them stands under it. */
+/* Appends the row of titles. On a screen, the column of notes has a title only if some note fits
+ * beside its row. */
 static void put_titles(const struct tabular *self, const struct layout *layout, struct buf *out)
 {
     owned_tabular titles = {0};

@@ -1,3 +1,7 @@
+/* Starts a node for one command when none is running. "Stored" evaluations are those that earlier
+ * temporary nodes have left in their common data folder, which commands lock with flock(). If the
+ * node cannot start with that folder, a command that needs no stored evaluation tries again with a
+ * throwaway folder. */
 #include "cli/temporary_node.h"
 
 #include "cli/cli.h"
@@ -24,7 +28,8 @@ static bool is_node_reachable(struct http_client *http)
     return http_send(http, &request, &answer, &err) == 0 || err.code != ERR_UNAVAILABLE;
 }
 
-/* A package may have created the folder; one that cannot be read may hold anything. */
+/* Returns whether a folder has content. Its existence is not enough, since a system package may
+ * have created it. A folder that cannot be read may hold anything, and counts as used. */
 static bool has_entries(const char *folder)
 {
     if (folder == NULL)
@@ -35,7 +40,8 @@ static bool has_entries(const char *folder)
     return dir_next_name(dir) != NULL;
 }
 
-/* While the user's own node is down, an export must not write the marks of another evaluation. */
+/* Returns whether the user can only mean the stored evaluations. While the user's regular node is
+ * down, an export must not write the marks of some other evaluation. */
 static bool is_store_unambiguous(const struct temporary_node *self)
 {
     return !self->is_named && !has_entries(self->data_dir) && !has_entries(getenv("TESTMESH_DATA"));
@@ -51,12 +57,13 @@ static char *stored_folder(const struct temporary_node *self)
     return self->data_dir != NULL ? mem_printf("%s-run", self->data_dir) : NULL;
 }
 
-/* Only one node can use the folder, so commands take turns. One that leaves no evaluation can do
- * without it, and does not wait. */
+/* Locks the data folder, which only one node can use, and waits for other commands if necessary. A
+ * check leaves no evaluation and can do without the folder, so it does not wait. */
 static void lock_data_folder(struct temporary_node *self)
 {
     struct err err = ERR_INIT;
-    bool exists = file_make_dirs(self->data, 0700, &err) == 0; /* else the node fails, too */
+    /* An error here needs no report, since the node's start then fails too. */
+    bool exists = file_make_dirs(self->data, 0700, &err) == 0;
     self->lock_fd = exists ? open(self->data, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
     if (self->lock_fd < 0 || flock(self->lock_fd, LOCK_EX | LOCK_NB) == 0 ||
         self->use == TEMPORARY_NODE_CHECKS)
@@ -81,7 +88,7 @@ static int start_node(struct temporary_node *self, struct err *err)
     self->nodes.data = NULL;
     *err = (struct err)ERR_INIT;
     if (child_nodes_start(&self->nodes, NULL, err) != 0)
-        return err->code; /* so the folder was not the cause */
+        return err->code; /* the data folder was not the cause */
     if (self->use == TEMPORARY_NODE_STORES)
         fprintf(stderr,
                 "warning: these results will not be stored: %s is in use or cannot be written\n",
@@ -91,7 +98,8 @@ static int start_node(struct temporary_node *self, struct err *err)
 
 static struct temporary_node *running;
 
-/* A closed pipe ends the program; the next command must find the folder free. */
+/* Stops the node if the program exits early, as after a closed pipe. The next command must find the
+ * data folder free. */
 static void close_at_exit(void)
 {
     if (running != NULL)
@@ -153,7 +161,7 @@ static void print_results_hint(const struct temporary_node *self, int code)
         fputs("the results are stored for other commands, such as `testmesh show`\n", stderr);
 }
 
-/* For a user who has both a node that is down, and evaluations of `run`. */
+/* Says how to see the stored evaluations, for a user whose regular node is down. */
 static void print_stored_hint(const struct temporary_node *self)
 {
     owned_mem char *folder = stored_folder(self);

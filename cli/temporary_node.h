@@ -1,7 +1,8 @@
-/* temporary_node: a node for one command, where none runs.
+/* temporary_node: starts a node for the duration of one command if none is running, so that
+ * `testmesh run` works without any setup.
  *
- * Its data folder is that of `testmesh node` with "-run" behind the name. It stays, so that later
- * commands find the evaluations and the environments. */
+ * The node's data folder is the default folder of `testmesh node` with the suffix "-run". The
+ * folder is kept, so that later commands find the evaluations and the installed packages. */
 #ifndef CLI_TEMPORARY_NODE_H
 #define CLI_TEMPORARY_NODE_H
 
@@ -20,22 +21,25 @@ enum temporary_node_use {
 };
 
 struct temporary_node {
-    /* Set by the caller, who zeroes the rest. */
+    /* The caller sets the first three fields, and zeroes the rest. */
     enum temporary_node_use use;
-    const char *data_dir; /* the default of `testmesh node`; borrowed; NULL: no node is started */
-    bool is_named;        /* the user has named a node */
+    /* The default data folder of `testmesh node`; borrowed. If it is NULL, no node is started. */
+    const char *data_dir;
+    bool is_named; /* the user has named a node */
 
     struct child_nodes nodes;
-    char *folder; /* temporary; NULL: no node was started */
+    char *folder; /* a temporary folder for the log; NULL if no node was started */
     char *data;
-    int lock_fd; /* of `data`; -1: none. Valid with `data` */
+    int lock_fd; /* locks the "-run" folder `data`, or is -1; valid once `data` is set */
 };
 
-/* Prepares for requests to `url`. If that is the default address and nobody answers there, a node
- * is started that ends in temporary_node_close(). TEMPORARY_NODE_READS and TEMPORARY_NODE_RESUMES
- * start one only if `run` has stored evaluations and the user cannot mean others: no node is named,
- * and none has used `data_dir`. All but TEMPORARY_NODE_CHECKS wait while another command uses the
- * folder. Returns owned, or NULL. Errors: those of http_open() and child_nodes_start(). */
+/* Returns an owned HTTP client for `url`, or NULL. If `url` is the default address and no node
+ * responds there, starts a temporary node and returns a client for that one.
+ *
+ * TEMPORARY_NODE_READS and _RESUMES start a node only if `testmesh run` has stored evaluations and
+ * the user cannot mean others: no node is named, and none has used `data_dir`. All uses but _CHECKS
+ * wait while another command has the folder. Errors: those of http_open() and
+ * child_nodes_start(). */
 struct http_client *temporary_node_open(struct temporary_node *self, const char *url,
                                         struct err *err) ERR_CHECKED;
 
@@ -44,8 +48,8 @@ static inline bool temporary_node_is_started(const struct temporary_node *self)
     return self->folder != NULL;
 }
 
-/* Ends the node, and says on standard error where its results are. `code` is the command's exit
- * code. Also after an error, and where no node was started. */
+/* Stops the node, and says on standard error where its results are. `code` is the command's exit
+ * code. Call it even after an error, or if no node was started. */
 void temporary_node_close(struct temporary_node *self, int code);
 
 #endif

@@ -1,3 +1,5 @@
+/* Estimates an evaluation's remaining time from its finished test modules. The projects of a class
+ * share their tests, so a module's time in one project predicts its time in the others. */
 #include "cli/time_left.h"
 
 #include "proto/base/mem.h"
@@ -5,7 +7,7 @@
 #include <string.h>
 
 struct timing {
-    const char *path; /* of modules in several projects */
+    const char *path; /* the module's path, which several projects may share */
     double sum_s;
     size_t count;
 };
@@ -15,7 +17,8 @@ static int compare_paths(const void *a, const void *b)
     return strcmp(((const struct timing *)a)->path, ((const struct timing *)b)->path);
 }
 
-/* Those that have ended, sorted, with one row for each path. Returns how many rows. */
+/* Fills `timings` with one row for each path of a finished module, sorted by path. Returns the
+ * number of rows. */
 static size_t sum_finished_modules(const struct result *result, struct timing *timings)
 {
     size_t done = 0, count = 0;

@@ -1,12 +1,14 @@
-/* time_left: how long an evaluation still takes, from what its modules have taken so far. Pure. */
+/* time_left: estimates how long a running evaluation will still take, for the progress line. Does
+ * no I/O. */
 #ifndef CLI_TIME_LEFT_H
 #define CLI_TIME_LEFT_H
 
 #include "cli/result.h"
 
-/* Seconds that are left, `age_s` after the result was told; below 0 where nothing is known. A
- * module takes as long as the same one took in other projects, else as the mean of all. What is
- * left is shared among as many as run now. */
+/* Returns the estimated seconds left, `age_s` seconds after `result` was received, or a negative
+ * number if no module has finished. A module is expected to take its mean time in other projects,
+ * or else the mean of all finished modules. The remaining work is divided by the number of modules
+ * that are running now. */
 double time_left_seconds(const struct result *result, double age_s);
 
 #endif

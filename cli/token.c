@@ -1,4 +1,5 @@
-/* token: makes a token, and adds it to a node's token file. */
+/* The command `testmesh token new`, which generates a random access token and appends it, with its
+ * scopes (rights), to a token file. It contacts no node: nodes read the file when they start. */
 #include "cli/verb.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
@@ -84,7 +85,7 @@ static int put_line(const struct token_options *self, const char *token, struct 
 }
 
 struct file_check {
-    const char *name; /* or NULL */
+    const char *name; /* the new token's name, or NULL */
     bool has_namesake;
 };
 
@@ -99,7 +100,8 @@ static int check_line(void *arg, const char *text, struct err *err)
     return 0;
 }
 
-/* Appends in place, so that the file keeps its owner. */
+/* Checks the token file's mode and lines, and appends `line`. It writes in place, so that the file
+ * keeps its owner. */
 static int append_to_file(const char *path, const struct buf *line, struct file_check *check,
                           struct err *err)
 {

@@ -1,3 +1,6 @@
+/* Unpacks uploads by running this program's helpers as child processes, as a node does. `--helper
+ * intake` splits an archive into projects and writes one compressed bundle for each. `--helper
+ * materialise` turns bundles back into files. */
 #include "cli/unpack.h"
 
 #include "cli/local.h"
@@ -13,11 +16,12 @@
 #include <strings.h>
 #include <sys/stat.h>
 
-#define HELPER_MS     120000 /* as in a node */
+#define HELPER_MS     120000 /* the same time limit as in a node */
 #define OUTPUT_MAX    ((size_t)16 << 20)
-#define SETTINGS_FILE ".testmesh-settings.json" /* INI_FILES_NAME */
+#define SETTINGS_FILE ".testmesh-settings.json" /* must equal the helper's INI_FILES_NAME */
 
-/* Returns the helper's answer, owned, or NULL with the error that it told. */
+/* Runs a helper, and returns its JSON output, owned. On failure returns NULL, with the helper's own
+ * error if it reported one. */
 static json_t *run_helper(const char *const *argv, struct err *err)
 {
     owned_buf out = BUF_INIT;
@@ -38,7 +42,7 @@ static json_t *run_helper(const char *const *argv, struct err *err)
     return NULL;
 }
 
-/* A project at the top of a zip is called after it. */
+/* Returns the base name without ".zip", owned. A project at the top of a zip gets this name. */
 static char *project_name_of(const char *path)
 {
     const char *base = path_base_name(path);
@@ -87,7 +91,7 @@ int unpack_find(struct unpack *self, const char *path, const struct unpack_spec 
         return run_intake(self, real, name, spec, err);
     owned_pack pack = {.omit = spec->omit};
     int rc = pack_folders(&pack, &real, 1, err);
-    if (rc == ERR_INVALID) { /* nothing in it is nothing wrong */
+    if (rc == ERR_INVALID) { /* an empty folder is no error; it has no projects */
         self->found = json_object();
         return 0;
     }
@@ -114,7 +118,7 @@ int unpack_project(struct unpack *self, const json_t *project, struct err *err)
     return done != NULL ? 0 : err->code;
 }
 
-/* A temporary file; owned, as is its path. */
+/* A bundle in a temporary file, which layer_fini() deletes. */
 struct layer {
     char *path;
     char hash[HASH_HEX];

@@ -1,4 +1,6 @@
-/* unpack: what a node would find in an upload, found here by the same program's helpers. */
+/* unpack: unpacks uploads on this machine exactly as a node would, by running the node's helper
+ * processes. Used by `testmesh inspect`, `repro` and `export`. A bundle is the compressed form in
+ * which a node stores all files of one project. */
 #ifndef CLI_UNPACK_H
 #define CLI_UNPACK_H
 
@@ -8,33 +10,33 @@
 #include "proto/base/opt.h"
 
 struct unpack {
-    char *folder;   /* temporary; everything below lies in it */
-    char *tree;     /* the last project's files */
-    char *settings; /* the file with its parsed testmesh.ini (runner/intake/ini_files.h), or NULL */
+    char *folder;   /* a temporary folder that contains the following paths */
+    char *tree;     /* the files of the project that was unpacked last */
+    char *settings; /* a JSON file with that project's parsed testmesh.ini, or NULL */
     json_t *found;
 };
 
 struct unpack_spec {
     const char *layout;          /* auto, one or class */
-    bool is_tests;               /* an instructor's tests, as pack_tests() makes them */
-    bool has_tests;              /* submissions that come with such tests */
-    const struct opt_list *omit; /* of a folder, as in struct pack */
+    bool is_tests;               /* the upload is an instructor's tests */
+    bool has_tests;              /* the upload is submissions that get an instructor's tests */
+    const struct opt_list *omit; /* paths to leave out when a folder is zipped */
 };
 
-/* Reads a zip, or a folder as it would be sent. On success `found` is what `--helper intake`
- * answers (runner/intake/manifest.h): "projects", "remarks" and "ignored". Errors: those of
- * packing, ERR_UNPROCESSABLE with what a node would refuse it for. To be ended by unpack_fini() in
- * any case.
- */
+/* Finds the projects in a zip, or in a folder as it would be uploaded. On success `self->found` has
+ * the fields "projects", "remarks" and "ignored" (runner/intake/manifest.h). Call unpack_fini()
+ * even after an error. Errors: those of zipping; ERR_UNPROCESSABLE with the reason for which a node
+ * would refuse the upload. */
 int unpack_find(struct unpack *self, const char *path, const struct unpack_spec *spec,
                 struct err *err) ERR_CHECKED;
 
-/* Puts the files of one of the projects into `tree`, in the place of those before. */
+/* Unpacks one of the found projects into `self->tree`, after deleting the previous one. */
 int unpack_project(struct unpack *self, const json_t *project, struct err *err) ERR_CHECKED;
 
-/* Puts the files of a bundle into `folder`, which must not exist, and over them an instructor's
- * tests (NULL: none), as a node does; `is_given`: these take the place of a folder of tests.
- * `reserves`: runner/intake/reserved.h applies. Errors: ERR_UNPROCESSABLE, ERR_IO. */
+/* Unpacks a bundle into `folder`, which must not exist, and lays an instructor's `tests` (may be
+ * NULL) over it. With `replaces_tests`, they replace the project's own folder of tests. With
+ * `reserves_names`, no upload may fill the folders that the test harness trusts
+ * (runner/intake/reserved.h). Errors: ERR_UNPROCESSABLE, ERR_IO. */
 int unpack_bundle(const char *folder, const struct buf *bundle, const struct buf *tests,
                   bool replaces_tests, bool reserves_names, struct err *err) ERR_CHECKED;
 

@@ -1,4 +1,5 @@
-/* warnings: the node's doubts about the marks of an evaluation, for people. */
+/* warnings: formats an evaluation's warnings, which are the node's reasons to doubt its marks or to
+ * withhold them. Does no I/O. */
 #ifndef CLI_WARNINGS_H
 #define CLI_WARNINGS_H
 
@@ -15,8 +16,8 @@ const char *warnings_withheld(const json_t *document);
  * the marks are withheld, then "warning: …". Returns the number of lines. */
 size_t warnings_put(const json_t *document, bool colour, struct buf *out);
 
-/* Says whether a warning already tells this remark about `path`.
- * A NULL `path` matches any. */
+/* Returns whether a warning about `path` contains the text `why`, so that the caller need not print
+ * it again. A NULL `path` matches any. */
 bool warnings_include(const json_t *document, const char *path, const char *why);
 
 #endif

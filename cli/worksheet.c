@@ -1,3 +1,6 @@
+/* Fills in a learning platform's table of students and marks. The node does the matching, and gets
+ * the worksheet twice: first for a report on the changes, then for the filled table. Nothing is
+ * written if the report shows that no mark would be filled in. */
 #include "cli/worksheet.h"
 
 #include "cli/client.h"
@@ -55,7 +58,8 @@ static void put_names(const json_t *report, const char *key, const char *title, 
     buf_putc(out, '\n');
 }
 
-/* One line for each student: "  TITLE: NAME: CELL BETWEEN MARK". */
+/* Appends a line for each student in the report's list `key`: the title, the name, the worksheet's
+ * old cell, `between` and the computed mark. */
 static void put_marks(const json_t *report, const char *key, const char *title, const char *between,
                       struct buf *out)
 {
@@ -121,7 +125,8 @@ static void print_warnings(const json_t *report, const json_t *document)
     }
 }
 
-/* A node of an earlier release ignores the options that it does not know. */
+/* Refuses options that a node of an earlier release would silently ignore. Such a node's report
+ * lacks "changed". */
 static int check_release(const struct worksheet_options *self, const json_t *report,
                          struct err *err)
 {
@@ -140,7 +145,7 @@ static int check_release(const struct worksheet_options *self, const json_t *rep
 
 /* The files are read once, so that the report, the result and the copy are of the same bytes. */
 struct inputs {
-    const char *id; /* of the evaluation */
+    const char *id; /* the evaluation's id */
     struct buf table;
     struct buf groups;
 };

@@ -1,4 +1,5 @@
-/* worksheet: fills in a course's own grading worksheet. */
+/* worksheet: implements `testmesh export --into`, which writes marks into a worksheet, the table of
+ * students from a learning platform. It also has two helpers for other downloads. */
 #ifndef CLI_WORKSHEET_H
 #define CLI_WORKSHEET_H
 
@@ -7,12 +8,12 @@
 
 struct worksheet_options {
     const char *file;   /* the worksheet */
-    const char *output; /* where the filled-in one goes; NULL: `file` */
-    const char *column; /* of the marks; NULL: the node finds it */
+    const char *output; /* the file for the result; NULL replaces `file` */
+    const char *column; /* the title of the column for marks; if NULL, the node finds it */
     const char *out_of; /* the maximum mark; NULL: the worksheet's */
     const char *groups; /* the file with Canvas's export of a group set; or NULL */
     bool keeps_marks;
-    const json_t *document; /* of the evaluation; the caller has printed its warnings */
+    const json_t *document; /* the evaluation's JSON; the caller has printed its warnings */
 };
 
 /* Has the node fill in the worksheet, writes it, and reports on standard error. Before `file` is
@@ -22,11 +23,12 @@ int worksheet_fill_in(struct http_client *http, const char *id,
                       const struct worksheet_options *self, struct buf *out_of,
                       struct err *err) ERR_CHECKED;
 
-/* Appends "?name=value", or "&…" behind the first; nothing for NULL. */
+/* Appends an escaped query parameter to `path`, after "?" or "&". Does nothing if `value` is
+ * NULL. */
 void worksheet_add_query(struct buf *path, const char *name, const char *value);
 
-/* Writes a whole file, or to standard output for NULL and "-". A file that is there keeps its
- * permissions. */
+/* Writes `body` to `file`, or to standard output for NULL and "-". An existing file keeps its
+ * permissions; a new one is private. */
 int worksheet_write(const char *file, const struct buf *body, struct err *err) ERR_CHECKED;
 
 #endif

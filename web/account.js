@@ -1,4 +1,5 @@
-// The user of this browser: log-in, sign-up, log-out, and the pages that the user's scopes allow.
+// Keeps the session of this browser's user: logging in, signing up and logging out. Pages ask it what the user's scopes
+// (rights) allow.
 import { button, byId, fill, isolated, make, quiet } from './text.js';
 import { ask } from './data.js';
 import { dialog, input } from './form.js';

@@ -1,4 +1,5 @@
-// A mark that the staff has changed by hand.
+// Lets the staff change a mark by hand, and shows such an adjustment. Used by a project's page and by the dialog about
+// a student.
 import { address, button, isolated, make, mark, moment, quiet } from './text.js';
 import { ask } from './data.js';
 import { may } from './account.js';

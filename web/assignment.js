@@ -1,4 +1,4 @@
-// The class of an assignment: the hand-ins, the marks, and the students that need attention.
+// The staff's page of one assignment. It shows the hand-ins, the marks, and the students who need attention.
 import {
   address,
   button,

@@ -1,4 +1,4 @@
-// The list of assignments, and the form for a new one.
+// The page that lists the assignments and has the form for a new one. Other pages reuse its table and its form fields.
 import { address, choice, fill, isolated, link, make, quiet, table, warningsOf } from './text.js';
 import { repeat } from './data.js';
 import { may } from './account.js';

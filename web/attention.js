@@ -1,4 +1,5 @@
-// Which results are unusual. A failed test is not: most students fail some.
+// Decides which results are unusual enough for the pages to point them out. A failed test is not unusual, since most
+// students fail some.
 
 export const finished = ({ status }) => ['done', 'failed', 'cancelled'].includes(status);
 const USUAL = ['passed', 'failed', 'skipped', 'no_tests'];

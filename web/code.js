@@ -1,4 +1,5 @@
-// The files of a project, with line numbers and the lines at which tests have failed.
+// The source viewer in a project's results. It shows the project's files with line numbers, and highlights the lines at
+// which tests failed.
 import { button, fill, isolated, make, plural, quiet, size } from './text.js';
 import { ask, latest } from './data.js';
 import { explain } from './form.js';

@@ -1,4 +1,5 @@
-// Syntax colours by Prism (prism/). Only its tokens are used, so source code never becomes markup.
+// Highlights syntax for the source viewer, with the Prism library (prism/). Only Prism's tokens are used, so source
+// code never becomes markup.
 import { make } from './text.js';
 
 const COLOURED_MAX = 200_000; // characters

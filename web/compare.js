@@ -1,4 +1,4 @@
-// What changed since an earlier run.
+// The section of a run's page that shows what changed since an earlier run.
 import { address, isolated, labels, link, make, mark, moment, plural, table } from './text.js';
 import { ask } from './data.js';
 

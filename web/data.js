@@ -1,4 +1,5 @@
-// What the node says.
+// The HTTP client of all pages. It sends requests and uploads to the node, throws error responses as a Refusal, and
+// keeps pages up to date as results change.
 import { byId, state } from './text.js';
 import { logIn } from './account.js';
 

@@ -1,4 +1,5 @@
-// Times in the time zone of an assignment, which need not be the browser's.
+// Converts and formats times for the pages about an assignment. They use the assignment's time zone, which need not be
+// the browser's.
 
 export const ownZone = Intl.DateTimeFormat().resolvedOptions().timeZone;
 

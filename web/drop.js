@@ -1,4 +1,5 @@
-// A drop area for an archive, a folder or loose files. They are packed as cli/pack.c packs them.
+// The drop area of the upload forms, which accepts an archive, a folder or loose files. Folders and files are zipped in
+// the browser, as the command-line client zips them (cli/pack.c).
 import { button, fill, isolated, make, plural, quiet, size } from './text.js';
 import { errorOf } from './form.js';
 import { zip } from './zip.js';

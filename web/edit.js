@@ -1,4 +1,5 @@
-// The staff's edits of an assignment. Each one is a dry run first, and is sent once the user has seen its changes.
+// Sends the staff's edits of an assignment. Each edit goes to the node as a dry run first, and is applied once the user
+// has seen its effects.
 import { address, byName, isolated, joined, make, mark, plural, quiet, table } from './text.js';
 import { ask } from './data.js';
 import { dialog, explain } from './form.js';

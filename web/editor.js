@@ -1,4 +1,5 @@
-// A text area for source code, with line numbers. The browser keeps its text.
+// The source code editor of the pages for scripts and stress tests: a text area with line numbers. The browser saves
+// its text between visits.
 import { make } from './text.js';
 
 export function editor(name, title, sample, rows) {

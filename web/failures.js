@@ -1,4 +1,4 @@
-// The failed tests of a project as cards. Tests with the same error share one.
+// Shows the failed tests in a project's results as cards. Tests with the same error share one card.
 import {
   button,
   copied,

@@ -1,4 +1,5 @@
-// Forms and dialogs. An error of the node appears at the field that it names.
+// The building blocks of all forms and dialogs. When the node refuses a form, its error appears at the field that it
+// names.
 import { button, make } from './text.js';
 import { Refusal, upload } from './data.js';
 

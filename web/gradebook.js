@@ -1,5 +1,5 @@
-// Marks and feedback for a learning platform: the downloads, and filling in a worksheet. `base` is the path of an
-// evaluation.
+// Exports marks and feedback for a learning platform: as downloads, or by filling in the platform's worksheet (its
+// table of students). `base` is the URL path of an evaluation.
 import { button, fill, folded, isolated, joined, make, mark, plural, warning } from './text.js';
 import { ask } from './data.js';
 import { dialog, formData, input, sides } from './form.js';

@@ -1,4 +1,5 @@
-// A student's page. The secret of the personal link is the fragment of the address, which browsers never send.
+// The page on which a student hands in work and reads the results. The secret of the personal link is in the URL's
+// fragment, which browsers never send to a server.
 import {
   address,
   button,

@@ -1,4 +1,6 @@
-// Which page this is: all are page.html.
+// The entry point of the web interface. Every page is served as page.html; this script chooses the page's module from
+// the URL, asks the user to log in if necessary, and calls the function that is named after the module. It also sets
+// the theme, and shows the errors that no page handles.
 import { byId, fill, link, make, quiet } from './text.js';
 import { Refusal } from './data.js';
 import { logIn, readSession, session } from './account.js';

@@ -1,4 +1,5 @@
-// The commands for a run as a whole: downloads, stop, rerun, late submissions, renaming and deletion.
+// The commands that act on a whole run (an evaluation): downloads, stopping, rerunning, adding late submissions,
+// renaming and deletion.
 import { address, button, fill, isolated, make, quiet } from './text.js';
 import { ask } from './data.js';
 import { may } from './account.js';

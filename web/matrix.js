@@ -1,4 +1,4 @@
-// The table of a run: a row for each project, a letter for each test.
+// The table on a run's page, with a row for each project and a letter for the outcome of each test.
 import { address, button, counted, fill, isolated, joined, link, make, mark, phrase, points, pre } from './text.js';
 
 const words = {

@@ -1,4 +1,4 @@
-// The nodes, as the one behind this page sees them.
+// The page that shows the nodes of the mesh, as seen by the node that serves it.
 import {
   address,
   byName,

@@ -1,4 +1,4 @@
-// One project of a run: its mark, its results and its files.
+// The page of one project in a run, with its mark, its results and its files.
 import {
   address,
   byName,

@@ -1,4 +1,5 @@
-// The results of one project: its failures beside its files, the passed tests, the feedback and the output.
+// Shows one project's results, on the project's page and on a student's hand-in page: the failures beside the files,
+// the passed tests, the feedback and the output.
 import {
   address,
   coloured,

@@ -1,4 +1,5 @@
-// The rules of an assignment: in words, and as the fields of a form.
+// Presents an assignment's rules, such as its deadline and number of attempts: as sentences for students and staff, and
+// as form fields for editing.
 import { choice, folded, joined, make, mark, plural, state } from './text.js';
 import { field, input, sides } from './form.js';
 import { fromWallClock, knownZone, wallClock, writer } from './deadline.js';

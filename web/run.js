@@ -1,4 +1,5 @@
-// A run: how far it is, marks, and who fails what.
+// The page of one run (an evaluation). It shows the progress, the marks, and which projects fail which tests, and
+// updates itself until the run ends.
 import {
   address,
   button,

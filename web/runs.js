@@ -1,4 +1,5 @@
-// The start page: running assignments, the form for a new run and the list of runs, as far as the scopes allow them.
+// The start page. It shows the running assignments, the form for a new run and the list of runs, as far as the user's
+// rights allow.
 import { address, fill, isolated, link, make, mark, moment, plain, plural, quiet, state, table } from './text.js';
 import { repeat } from './data.js';
 import { may, userName } from './account.js';

@@ -1,4 +1,4 @@
-// Runs one script in a sandbox.
+// The page on which a user writes a Python script, runs it in a node's sandbox and reads its output.
 import { duration, fill, make, pre, quiet, state, warningsOf } from './text.js';
 import { ask } from './data.js';
 import { Form, formData } from './form.js';

@@ -1,4 +1,5 @@
-// The staff's commands for an assignment as a whole.
+// The staff's commands on an assignment's page that act on the whole assignment. Commands for one student are in
+// student.js.
 import { button, isolated, make, quiet } from './text.js';
 import { ask } from './data.js';
 import { dialog, input, valuesOf } from './form.js';

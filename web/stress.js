@@ -1,4 +1,4 @@
-// Searches for an input for which two programs disagree.
+// The page for stress tests, which search for an input on which two programs disagree.
 import {
   address,
   button,

@@ -1,4 +1,5 @@
-// The staff's dialog about one student of an assignment: attempts, an extension and the personal link.
+// The dialog on an assignment's page in which the staff manages one student's attempts, deadline extension and personal
+// link.
 import { address, button, copied, fill, isolated, link, make, mark, quiet, table } from './text.js';
 import { ask } from './data.js';
 import { may } from './account.js';

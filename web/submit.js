@@ -1,4 +1,4 @@
-// The form for a new run, and what the node makes of the chosen files.
+// The start page's form for a new run. It also shows how the node interprets the chosen files.
 import { address, choice, fill, folded, labels, make, notes, plural, quiet, warning } from './text.js';
 import { ask, latest, upload } from './data.js';
 import { field, Form, formData, input, sides, words } from './form.js';

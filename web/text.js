@@ -1,4 +1,5 @@
-// Elements and words. What strangers wrote becomes text, never markup.
+// Helpers with which all pages build DOM elements and format marks, times and names. Untrusted strings always become
+// text, never markup.
 
 export const byId = id => document.getElementById(id);
 

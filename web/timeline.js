@@ -1,4 +1,5 @@
-// The timeline of an evaluation. All bars of a node with the same look are one SVG path, so thousands draw quickly.
+// Draws an evaluation's timeline, a chart of when each test module ran on which node. All bars of a node that have the
+// same style form one SVG path, so that thousands draw quickly.
 import { address, byName, duration, fill, isolated, joined, labels, make, phrase, plural, quiet } from './text.js';
 import { ask, Refusal } from './data.js';
 import { may } from './account.js';

@@ -1,4 +1,5 @@
-// Writes an uncompressed zip, which has room for more files than a form, and for their modes.
+// Writes an uncompressed zip archive of the files in a drop area. A zip can hold more files than a multipart form, and
+// keeps their modes.
 
 const FILES_MAX = 0xfffe;
 const BYTES_MAX = 2 ** 31;

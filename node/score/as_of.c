@@ -1,3 +1,6 @@
+/* Decides from error messages whether a project would work with older packages (--as-of DATE). A
+ * date is suggested only if more than half of the project's test modules fail to import, and never
+ * with an instructor's tests. */
 #include "node/score/as_of.h"
 
 #include "proto/base/mem.h"
@@ -26,7 +29,7 @@ void as_of_put(const struct summary_project *project, struct buf *out)
         buf_printf(out, "; with today's: %s", project->todays_error);
 }
 
-/* Says whether the message is about a name that a library has lost. */
+/* Returns whether the message is about a name or submodule that a library no longer has. */
 static bool is_removed_name_error(const char *message)
 {
     static const char no_module[] = "ModuleNotFoundError: No module named '";
@@ -79,7 +82,9 @@ bool as_of_chooses_python(const struct doc_req *req)
     return req->pythons.count > 1 && !req->options.python;
 }
 
-/* The project is blamed for the error of a module only if none of its tests has run. */
+/* Returns whether the module could not be imported. An error is blamed on the project only if none
+ * of the module's tests has run. Unless the commit `is_old`, the error must be about a removed
+ * name. */
 static bool has_failed_import(const struct summary_module *module, bool is_old)
 {
     return module->outcome == OUTCOME_ERROR && module->blame == BLAME_PROJECT && module->rec &&

@@ -1,5 +1,6 @@
-/* as_of: the date of the packages that suits an old commit, and the texts about such dates. Pure.
- */
+/* as_of: chooses and explains a package date. An old project may fail with today's packages, so it
+ * can be installed with the versions that existed on a given day (--as-of). Preparation uses this
+ * module to choose that day, and the summary to report or suggest it. Does no I/O. */
 #ifndef NODE_SCORE_AS_OF_H
 #define NODE_SCORE_AS_OF_H
 
@@ -13,14 +14,16 @@ bool as_of_commit(uint32_t committed_s, uint64_t now_ms, char out[static DOC_DAT
  * date. The project must have a date. */
 void as_of_put(const struct summary_project *project, struct buf *out);
 
-/* Says whether a date could cure an import that failed with `message`. With a lock file it changes
- * only the Python. */
+/* Returns whether older packages could cure an import that failed with `message`. If the project
+ * has a lock file (`is_locked`), a date changes only the version of Python. */
 bool as_of_could_help(const char *message, bool is_locked);
 
-/* Says whether a date may choose among several Pythons. */
+/* Returns whether a date may affect the version of Python: several are available, and the request
+ * names none. */
 bool as_of_chooses_python(const struct doc_req *req);
 
-/* Sets the fields of `project` that concern the date. `modules` are the project's. */
+/* Sets the package date that `project` was installed with. If it had none and most of its `modules`
+ * failed to import, may set a suggested date instead. */
 void as_of_fill(struct summary_project *project, const struct summary_module *modules,
                 const struct doc *doc);
 

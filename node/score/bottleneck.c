@@ -1,3 +1,8 @@
+/* Finds the bottleneck in a timeline, which has one bar for each run of a test module. A sweep over
+ * the bars' starts and ends measures idle time and concurrency. The first explanation that fits is
+ * then chosen: one module or serial suite took two thirds of the run; nothing ran for half of it;
+ * modules queued for half of it; or the last module took a third. `p` is a project's index, and
+ * `rec` a module's stored result. */
 #include "node/score/bottleneck.h"
 
 #include "node/score/summary.h"
@@ -10,11 +15,11 @@
 
 /* The measures of a timeline that the sentence is chosen by. */
 struct stats {
-    const struct timeline_bar *longest, *last; /* the last to end */
-    uint64_t serial_ms;     /* of the longest project whose modules must share one process */
-    uint64_t last_start_ms; /* of a module that another slot could have run */
-    uint64_t idle_ms;       /* without any bar */
-    uint64_t queued_ms;     /* the sum of all bars up to `last_start_ms` */
+    const struct timeline_bar *longest, *last; /* `last` is the last bar to end */
+    uint64_t serial_ms;     /* the longest time of a project whose modules share one process */
+    uint64_t last_start_ms; /* the latest start of work that could have run elsewhere */
+    uint64_t idle_ms;       /* the time in which no module ran */
+    uint64_t queued_ms;     /* the total time of all bars up to `last_start_ms` */
     size_t concurrency;     /* the most bars that ran at once for a tenth of the time */
 };
 
@@ -53,7 +58,8 @@ static void measure_bars(const struct timeline *timeline, struct stats *stats)
     }
 }
 
-/* An edge is twice its time, plus 1 for an end, so that no bar ends before its start. */
+/* Sweeps over the starts and ends (edges) of all bars in order of time. An edge is encoded as twice
+ * its time, plus 1 for an end, so that no bar ends before its start. */
 static void measure_overlap(const struct timeline *timeline, struct stats *stats)
 {
     size_t count = timeline->count, running = 0;
@@ -85,7 +91,8 @@ static void put_share(const struct timeline *timeline, const char *before, uint6
                (double)timeline->total_ms / 1e3, after);
 }
 
-/* Says whether dividing is possible (node/eval/divide.c), and was not in force. */
+/* Returns whether the module could be divided into parallel parts (node/eval/divide.c), but was
+ * not. */
 static bool may_divide(const struct doc *doc, const struct doc_rec *rec)
 {
     const struct doc_req *req = doc->req;

@@ -1,12 +1,14 @@
-/* bottleneck: one sentence on what limited an evaluation, and what would help. Pure.
+/* bottleneck: explains in one sentence what limited an evaluation's speed and what would help, for
+ * the timing report. Does no I/O.
  *
- * Results show neither idle slots nor preparations nor other evaluations. A sentence therefore
- * gives measured times, and names no cause for the time outside of the modules. */
+ * Results do not show idle capacity, installations or other evaluations. The sentence therefore
+ * gives measured times, and names no cause for the time outside of the test modules. */
 #ifndef NODE_SCORE_BOTTLENECK_H
 #define NODE_SCORE_BOTTLENECK_H
 
 #include "node/score/timeline.h"
 
+/* The suggested remedy: none, more nodes, or dividing a long module. */
 enum bottleneck_help { BOTTLENECK_NOTHING, BOTTLENECK_NODES, BOTTLENECK_DIVIDE };
 
 struct bottleneck {
@@ -14,7 +16,8 @@ struct bottleneck {
     const char *module; /* the path that begins the sentence, or NULL; borrowed from the document */
 };
 
-/* Appends the sentence to `text`; nothing unless the evaluation is done and has a bar. */
+/* Appends the sentence to `text`. Appends nothing unless the evaluation is done and has a timed
+ * module. */
 struct bottleneck bottleneck_find(const struct timeline *timeline, struct buf *text);
 
 #endif

@@ -1,3 +1,5 @@
+/* Derives the caveats, the warnings about how the mesh reached a result, from an evaluation's
+ * document. */
 #include "node/score/caveats.h"
 
 #include <assert.h>
@@ -22,6 +24,8 @@ static const struct {
          "may show another result. Send the work again, with a new Idempotency-Key."},
 };
 
+/* Returns whether a result that counts comes from a real run at isolation tier 0, which means no
+ * sandbox. */
 static bool ran_without_sandbox(const struct doc *doc)
 {
     for (uint32_t p = 0; doc->req != NULL && p < doc->req->project_count; p++) {
@@ -63,7 +67,7 @@ static bool is_caveat(const struct summary_warning *warning)
     return false;
 }
 
-/* doubts_find_caveats() adds them in a row. */
+/* The caveats are adjacent among the warnings, because doubts_find_caveats() adds them together. */
 struct summary_warning *caveats_find(const struct summary *summary, size_t *count)
 {
     size_t first = 0;

@@ -1,3 +1,13 @@
+/* Checks whether an instructor's tests give marks that can be trusted. Most checks read the
+ * controls: the run on an empty project, which should earn nothing, and the run on the model
+ * solution, which should pass and which sets the weights.
+ *
+ * A check may warn, withhold all marks, or leave the summary undecided, which hides the marks until
+ * more results arrive. The first reason to withhold is the one reported, so the order in
+ * doubts_find() matters.
+ *
+ * "Given" modules are the instructor's, and `nota` is a mark. A row is one test function's result
+ * (`of`) in one project. A pool is a module's tests that report their own points as they run. */
 #include "node/score/doubts.h"
 
 #include "node/score/caveats.h"
@@ -8,7 +18,7 @@
 #include <string.h>
 
 #define WARNINGS_MAX 256
-#define NAMES_MAX    40 /* of tests in one warning */
+#define NAMES_MAX    40 /* the most tests that one warning names */
 
 static void append_warning(struct doubts *self, const char *kind, const char *path, char *why_owned)
 {
@@ -107,7 +117,8 @@ static void check_controls_ran(struct doubts *self)
     }
 }
 
-/* The instructor's own requirements, say, cannot be installed. */
+/* Returns whether setup failed for every project, as when the instructor's own requirements cannot
+ * be installed. */
 static bool is_nothing_set_up(const struct summary *summary)
 {
     for (size_t p = 0; p < summary->project_count + summary->control_count; p++)
@@ -159,7 +170,8 @@ static void check_worth(struct doubts *self)
             mem_printf("Nobody gets a mark, because %s.", why_no_worth(self, has_tests)));
 }
 
-/* The upload of tests has only other files, so the projects' own tests count. */
+/* Handles an instructor's upload that has no test module. The projects' own tests then make the
+ * marks. */
 static void check_without_modules(struct doubts *self)
 {
     static const char reason[] =
@@ -192,7 +204,8 @@ static bool passes_empty(const struct weights *weights, const struct weights_fun
     return row && function->worth > 0 && weights_share(weights, function, row).good > 0;
 }
 
-/* Scores without points of their own are bonuses, or make up the whole result. */
+/* Returns whether a project earned more than the function's points. Scores without points of their
+ * own are exempt: they are bonuses, or make up the whole result. */
 static bool exceeds_points(const struct weights *weights, const struct weights_function *function)
 {
     (void)weights;
@@ -211,7 +224,8 @@ static bool fails_solution(const struct weights *weights, const struct weights_f
     return row && row->of->bad > 0;
 }
 
-/* Tests that the request deselects need no warning. */
+/* Returns whether some of the function's tests count for nobody, because the solution (or else
+ * every project) skips them. Tests that the request deselects need no warning. */
 static bool is_excused(const struct weights *weights, const struct weights_function *function)
 {
     const struct weights_row *row = function->controls[DOC_CONTROL_SOLUTION];
@@ -262,6 +276,7 @@ static void add_function(const struct weights *weights, const struct weights_fun
     } while (*line);
 }
 
+/* Adds one warning that lists the test functions that `filter` accepts, if there are any. */
 static void warn_of_tests(struct doubts *self, const char *kind, filter_fn *filter,
                           const char *heading)
 {
@@ -348,7 +363,8 @@ static bool is_ungraded(const struct summary_module *module)
     return false;
 }
 
-/* An empty project often cannot be graded, and sets no weights. */
+/* Removes the mark of each project that the tests could not grade, and withholds all marks if that
+ * is the solution. The empty project is exempt: it often cannot be graded, and sets no weights. */
 static void check_ungraded(struct doubts *self)
 {
     struct summary *summary = self->summary;
@@ -410,7 +426,7 @@ void doubts_find(struct summary *summary, const struct doc *doc, const struct we
     } else {
         check_syntax(&self);
         bool is_broken =
-            summary->withheld != NULL; /* then the other findings only follow from it */
+            summary->withheld != NULL; /* then findings on single tests would be noise */
         doubts_check_files(&self);
         check_controls_ran(&self);
         check_ungraded(&self);

@@ -1,57 +1,63 @@
-/* doubts: checks the instructor's tests against the controls and the class, and finds the reasons
- * to doubt the marks, or to give none. Pure. */
+/* doubts: finds reasons to distrust the marks of an evaluation, while its summary is built. Each
+ * doubt becomes a warning, and a serious one withholds all marks. The evidence is the results of
+ * the class and of the controls, which are runs of the instructor's tests on an empty project and
+ * on the model solution. Does no I/O. */
 #ifndef NODE_SCORE_DOUBTS_H
 #define NODE_SCORE_DOUBTS_H
 
 #include "node/score/weights.h"
 
-/* Fills the warnings, `withheld` and `is_undecided` of `summary`, takes the marks away where either
- * is set, and widens its `grading` where a row of hidden tests names no test. `summary` has its
- * marks but no sums yet. Does nothing under the first rules. */
+/* Fills the warnings, `withheld` and `is_undecided` of `summary`, and removes the marks if either
+ * is set. If a line of [hidden] in testmesh.ini matches no test, extends `summary->grading` to hide
+ * whole modules. Call it after the projects are marked, and before they are summed. Does nothing
+ * for evaluations under the first rules of marking, which have no `grading->seed`. */
 void doubts_find(struct summary *summary, const struct doc *doc, const struct weights *weights);
 
 /* Adds a warning for each module whose failures count although the machine disturbed its last run.
  */
 void doubts_find_disturbed(struct summary *summary);
 
-/* Adds the warnings of caveats.h that apply, however many others there are. */
+/* Adds the warnings about how the mesh reached the result (caveats.h). The limit on the number of
+ * warnings does not apply to them. */
 void doubts_find_caveats(struct summary *summary, const struct doc *doc);
 
-/* Takes the mark from the complete summary of an attempt whose class has its marks withheld. */
+/* Removes the mark from the complete summary of a student's attempt, because the marks of its
+ * assignment are withheld. */
 void doubts_withhold_attempt(struct summary *summary);
 
-/* ---- for the parts of this module ------------------------------------------------------------ */
+/* ---- internal to the doubts*.c files --------------------------------------------------------- */
 
 struct doubts {
     struct summary *summary;
     const struct doc *doc;
     const struct weights *weights;
     size_t capacity;
-    bool is_over; /* no result is to come */
+    bool is_over; /* all projects and controls have finished */
 };
 
-/* `kind` is static; `path` is copied. */
+/* Adds a warning, and takes ownership of its text. `kind` must be static; `path` is copied. */
 void doubts_warn(struct doubts *self, const char *kind, const char *path, char *why_owned);
 
-/* The same, and nobody gets a mark. */
+/* Like doubts_warn(), and also withholds all marks. */
 void doubts_withhold(struct doubts *self, const char *kind, const char *path, char *why_owned);
 
-/* Withholds the marks, or only warns if the tests are trusted. `finding` follows "because", and
- * `advice` is whole sentences. Copies all texts but `kind`. */
+/* Withholds all marks, or only warns if the instructor passed --trust-tests. `finding` is a clause
+ * to follow "because", and `advice` is whole sentences. Copies all texts but `kind`. */
 void doubts_distrust(struct doubts *self, const char *kind, const char *path, const char *finding,
                      const char *advice);
 
-/* doubts_class.c: the symptoms of symptoms.h, and the packages that the solution lacks. */
+/* Checks for packages that the solution or the whole class lacks, and for tests that any project
+ * passes (doubts_class.c). */
 void doubts_check_class(struct doubts *self);
 
-/* doubts_files.c: the instructor's files that replace submitted ones. */
+/* Checks for files of the instructor that replace submitted ones (doubts_files.c). */
 void doubts_check_files(struct doubts *self);
 
-/* doubts_runs.c: complete runs that are not complete, second runs that disagree or are lost, and
- * submitted files that could not be imported. */
+/* Checks for runs of only a part of the tests, for runs without the hidden tests that disagree or
+ * are lost, and for submitted files that could not be imported (doubts_runs.c). */
 void doubts_check_runs(struct doubts *self);
 
-/* doubts_lines.c: rows of testmesh.ini that name no function. */
+/* Checks for lines of testmesh.ini that are unknown or match no test function (doubts_lines.c). */
 void doubts_check_lines(struct doubts *self);
 
 #endif

@@ -1,4 +1,7 @@
-/* Symptoms that the whole class shares: the tests lack a package, or any project passes them. */
+/* Withholds the marks if the whole class shows that the instructor's tests are at fault. Either an
+ * import fails for the model solution (without one, for every project that reaches it), so the
+ * tests probably lack a package. Or every project gets full marks, even an empty one ("free
+ * marks"). While results are outstanding, such a suspicion only leaves the marks undecided. */
 #include "node/score/doubts.h"
 
 #include "node/score/lacking.h"
@@ -8,7 +11,8 @@
 #include <assert.h>
 #include <string.h>
 
-/* One of the projects from `first` on has the import `key`. */
+/* Reports a missing package. `key` identifies an import that failed in `first` or in a later
+ * project. */
 static void report_failed_import(struct doubts *self, const struct summary_project *first,
                                  uint32_t key, const char *affected, const char *other_cause)
 {
@@ -26,8 +30,9 @@ static void report_failed_import(struct doubts *self, const struct summary_proje
     doubts_distrust(self, "missing-package", "", finding, advice);
 }
 
-/* Returns the package for lack of which the solution loses points in `module`. Owned; or NULL. The
- * failed cells of an imported notebook are in the notes. */
+/* Returns the name of a missing Python module that costs the solution points in `module`; owned, or
+ * NULL. The result's notes are searched too, since they hold the failed cells of an imported
+ * notebook. */
 static char *find_missing_package(const struct weights *weights,
                                   const struct summary_module *module)
 {
@@ -93,7 +98,7 @@ void doubts_check_class(struct doubts *self)
         all[p] = symptoms_of(summary, &summary->projects[p]);
     struct symptoms_shared shared = symptoms_share(all, summary->project_count);
     size_t lacking = solution ? 0 : shared.lacking;
-    /* An assignment is never complete, so its marked attempts decide, as in its ledger. */
+    /* An assignment can always get more hand-ins, so the attempts marked so far decide. */
     bool is_assignment = summary->hand_in.assignment != 0;
     if (!self->is_over && !is_assignment) {
         summary->is_undecided |=

@@ -1,5 +1,11 @@
-/* A solution or a starter file beside the tests takes the place of each student's file. Then the
- * tests never see the students' code in that file. */
+/* Detects clashes: files of the instructor that replace submitted ones. A solution or starter file
+ * left beside the tests overwrites each student's file, whose code the tests then never see.
+ *
+ * The clashes are sorted and tallied by file. Marks are withheld if at least half of the projects
+ * are affected and all of those end exactly as an empty project does. Unless the tests are trusted,
+ * they are also withheld if the file replaces a module of the solution, or one that the students
+ * seem to have written. Any other clash is a warning. `unplanned` counts the projects whose files
+ * have not been examined yet. */
 #include "node/score/doubts.h"
 
 #include "proto/base/array.h"
@@ -14,16 +20,18 @@
 
 struct clash {
     const char *file;
-    const char *version; /* as in `doc_plan.replaced` */
+    const char *version; /* identifies the replaced Python module's content; else "" */
     uint32_t p;
 };
 
-/* Of the projects in which one file replaces another. */
+/* Counts of the projects in which one file of the instructor replaces another. */
 struct tally {
     size_t students;
-    size_t like_empty, different; /* of them those that ran, once the empty project has */
-    size_t modules;               /* of them those that lose a Python module */
-    size_t most_shared;           /* the largest number of these that have one version of it */
+    /* students whose outcomes equal, or differ from, the empty project's; counted once both have
+     * run */
+    size_t like_empty, different;
+    size_t modules;     /* students whose replaced file is a Python module */
+    size_t most_shared; /* the most students who have the same version of that module */
     bool has_solution;
     bool has_solution_module;
 };
@@ -35,6 +43,7 @@ static int compare_clashes(const void *a, const void *b)
     return order ? order : strcmp(left->version, right->version);
 }
 
+/* Hashes a project's results in the instructor's tests, independently of their order. */
 static uint64_t hash_outcomes(const struct summary *summary, const struct summary_project *project)
 {
     uint64_t sum = 0;
@@ -99,7 +108,7 @@ static void report_clash(struct doubts *self, const char *file, const struct tal
         doubts_warn(self, "replaces", file, mem_printf("T%s.", finding + 1));
 }
 
-/* Returns an owned list, in order of the files and versions. */
+/* Returns an owned array of all clashes, sorted by file and version, or NULL if there are none. */
 static struct clash *list_clashes(const struct doubts *self, size_t *count, size_t *unplanned)
 {
     const struct summary *summary = self->summary;
@@ -121,7 +130,8 @@ static struct clash *list_clashes(const struct doubts *self, size_t *count, size
 
 enum likeness { NOT_KNOWN, LIKE_EMPTY, DIFFERENT };
 
-/* Returns an owned list with an item for each student. */
+/* Returns an owned array that says, for each student, whether the outcomes equal the empty
+ * project's. */
 static enum likeness *compare_with_empty(const struct doubts *self)
 {
     const struct summary *summary = self->summary;

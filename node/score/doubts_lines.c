@@ -1,5 +1,8 @@
-/* Which functions the tests have is certain only from the records, so rows of testmesh.ini that
- * name functions are checked here. Rows that name no file were refused with the upload. */
+/* Warns of lines in the sections [points] and [hidden] of testmesh.ini that match no test function.
+ * Only the results show which functions exist, so this cannot be checked at upload, when lines that
+ * match no file are refused. A mistyped line of [hidden] would reveal a test, so its whole file is
+ * hidden instead. In the parsed lines, `what` is the pattern, and `is_of_format` marks a line that
+ * came from another grader's files. */
 #include "node/score/doubts.h"
 
 #include "proto/base/mem.h"
@@ -11,7 +14,7 @@ static void warn_of_unused_line(struct doubts *self, uint32_t line, const char *
 {
     const struct summary *summary = self->summary;
     const char *path = summary->grading->settings_path ? summary->grading->settings_path : "";
-    /* Otherwise the function may be in a module that was not read. */
+    /* In a partial or unfinished run, the function may be in a module that was not read. */
     if (self->is_over && self->doc->req->options.path_count == 0 && !self->doc->cancel)
         doubts_warn(self, "unused-line", path,
                     mem_printf("%s, line %u: %s matches no test function, so %s.", path, line,
@@ -38,8 +41,9 @@ static void check_points(struct doubts *self)
                 "it has no effect (another line may match the same functions more closely)");
 }
 
-/* The source decides only until a project has collected the module: a decorator may give the tests
- * of a function other names, which the row would not hide. */
+/* Returns whether `pattern` matches a function of module `m`. The names found in the source
+ * (`listed`) count only until a project has collected the module: a decorator may give a function's
+ * tests other names, which the line would not hide. */
 static bool names_a_function_in(const struct weights *weights, const char *pattern, size_t m)
 {
     const struct doc_grading *grading = weights->grading;
@@ -72,6 +76,7 @@ static bool names_a_function(const struct weights *weights, const char *pattern)
 /* How much of a module is hidden because of rows that name no function. */
 enum hiding { HIDE_NOTHING, HIDE_MESSAGES, HIDE_NAMES };
 
+/* Replaces the summary's grading rules by a copy that also hides modules as `hidings` says. */
 static void hide_whole_modules(struct summary *summary, const enum hiding *hidings)
 {
     const struct doc_grading *from = summary->grading;
@@ -115,7 +120,8 @@ static void check_hidden(struct doubts *self)
         hide_whole_modules(self->summary, hidings);
 }
 
-/* A mistyped key or section may have been meant to hide a test, or to give it points. */
+/* Turns the upload's remarks on testmesh.ini into warnings. A mistyped key or section may have been
+ * meant to hide a test, or to give it points. */
 static void check_unknown_keys(struct doubts *self)
 {
     const struct doc_req *req = self->doc->req;

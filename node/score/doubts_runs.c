@@ -1,14 +1,18 @@
-/* Warnings about how the tests ran: complete runs (node/doc/doc_runs.h), and imports. */
+/* Warnings about how the instructor's ("given") tests ran. Some tests need a complete run, in which
+ * several modules share one process. If that includes hidden tests, a second run without them
+ * supplies the messages that students see. This file warns if the two runs disagree, if the second
+ * is lost, or if only a part of a complete run was selected. It also warns of submitted files that
+ * a standard module shadows. */
 #include "node/doc/doc_runs.h"
 #include "node/score/doubts.h"
 #include "proto/base/mem.h"
 
 #include <string.h>
 
-/* In a note of runner/harness/standard_names.py, behind the files. */
+/* This text follows the file names in a note from runner/harness/standard_names.py. */
 #define NOT_IMPORTED ": not imported, because "
 
-#define NAMES_MAX 5 /* of tests, and of projects, in one warning */
+#define NAMES_MAX 5 /* the most tests, or projects, that one warning names */
 
 struct names {
     struct buf text;
@@ -21,7 +25,8 @@ static void add_name(struct names *self, const char *name)
         buf_printf(&self->text, "%s%s", self->count > 1 ? ", " : "", name);
 }
 
-/* Frees `self`. Returns owned. */
+/* Ends the list with the number of omitted names, and hands its text to the caller, who frees
+ * it. */
 static char *finish_names(struct names *self)
 {
     if (self->count > NAMES_MAX)
@@ -37,7 +42,8 @@ static const char *project_label(const struct summary *summary, uint32_t p)
     return project->student.name ? project->student.name : project->name;
 }
 
-/* Both runs usually list the same functions, so the search begins at the same place. */
+/* Returns whether `function` has the same result in the second run. Both runs usually list the same
+ * functions, so the search begins at `at`, its index in the first. */
 static bool has_equal_result(const struct doc_rec *second, const struct doc_function *function,
                              size_t at)
 {
@@ -49,8 +55,8 @@ static bool has_equal_result(const struct doc_rec *second, const struct doc_func
     return function->good == 0 && function->credit.earned == 0;
 }
 
-/* Sets the flags in `differs`, one for each function of the weights, of the tests with points whose
- * runs disagree in this module. Returns whether it has any. */
+/* Finds the module's functions that carry points and whose two runs disagree, and returns whether
+ * there are any. Sets their flags in `differs`, which is parallel to `weights->functions`. */
 static bool compare_runs(const struct weights *weights, const struct summary_module *module,
                          uint32_t index, bool *differs)
 {
@@ -135,7 +141,7 @@ static void check_imports(struct doubts *self)
 {
     const struct summary *summary = self->summary;
     struct names files = {0};
-    uint32_t last_project = UINT32_MAX; /* the last project */
+    uint32_t last_project = UINT32_MAX; /* each project is listed only once */
     for (size_t i = 0; i < summary->module_count + summary->control_module_count; i++) {
         const struct summary_module *module = &summary->modules[i];
         const char *notes = module->rec ? module->rec->notes : NULL;
@@ -158,7 +164,8 @@ static void check_imports(struct doubts *self)
                            name_list));
 }
 
-/* Otherwise a deselected test is one that the tests themselves leave out, as load_tests() may. */
+/* Returns whether the request has options or variables that could deselect tests. Otherwise the
+ * tests themselves have left out any deselected test, as load_tests() may. */
 static bool may_select(const struct doc_req *req)
 {
     return req->options.pytest_arg_count > 0 || req->grading->has_settings ||

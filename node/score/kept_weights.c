@@ -1,3 +1,5 @@
+/* Freezes the number of tests of each test function for a rerun, so that added projects change no
+ * weights. */
 #include "node/score/kept_weights.h"
 
 #include "node/score/weights.h"
@@ -11,7 +13,8 @@ const struct doc_grading *kept_weights_init(struct kept_weights *self, const str
     if (!grading)
         return NULL;
     self->grading = *grading;
-    /* A solution decides the weights alone, and the first rules keep none. */
+    /* Weights are kept only if the empty project is the sole control run. A model solution decides
+     * the weights alone, and the oldest evaluations, which have no control runs, keep none. */
     if (grading->control_count != DOC_CONTROL_EMPTY + 1)
         return &self->grading;
     self->grading.weight_count = 0;

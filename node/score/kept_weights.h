@@ -1,5 +1,6 @@
-/* kept_weights: the rules of a rerun. One that keeps results keeps the weights of the test
- * functions, so that a late submission changes no other mark. Pure. */
+/* kept_weights: builds the grading rules for a rerun of an evaluation. Without a model solution,
+ * the weight of a test function depends on the whole class. A rerun that keeps earlier results
+ * therefore freezes the weights, so that a late submission changes no other mark. Does no I/O. */
 #ifndef NODE_SCORE_KEPT_WEIGHTS_H
 #define NODE_SCORE_KEPT_WEIGHTS_H
 
@@ -10,8 +11,8 @@ struct kept_weights {
     struct doc_weight *weights;
 };
 
-/* Returns the grading for a rerun of `earlier`, which is `self->grading`; NULL if that has none.
- * It borrows from `earlier` and from `self`, which kept_weights_fini() ends in any case. */
+/* Returns the grading rules for a rerun of `earlier`, or NULL if `earlier` has none. They borrow
+ * from `earlier` and `self`. Call kept_weights_fini() in either case. */
 const struct doc_grading *kept_weights_init(struct kept_weights *self, const struct doc *earlier,
                                             bool keeps_results);
 void kept_weights_fini(struct kept_weights *self);

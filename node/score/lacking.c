@@ -1,3 +1,4 @@
+/* Extracts the names of missing Python modules from the messages of failed tests. */
 #include "node/score/lacking.h"
 
 #include "proto/base/json.h"
@@ -5,7 +6,7 @@
 
 #include <string.h>
 
-/* It follows the exception's name, "cannot be imported", or the path of `python -m`. */
+/* This text follows the exception's name, "cannot be imported", or the path of `python -m`. */
 #define NO_MODULE ": No module named "
 
 char *lacking_find(const char *text)

@@ -1,18 +1,21 @@
-/* lineage: under which names the durations of a module are remembered. Pure. */
+/* lineage: the keys under which a node remembers how long test modules take, so that it can
+ * schedule later evaluations of the same code. `p` is a project's index in `doc`. Implemented in
+ * identity.c; does no I/O. */
 #ifndef NODE_SCORE_LINEAGE_H
 #define NODE_SCORE_LINEAGE_H
 
 #include "node/doc/doc.h"
 
-/* The same for all versions of a project: its repository without the commit, branch or pull
- * request, or the name of its folder without a trailing commit id or version. Returns owned. */
+/* Returns an owned name that all versions of a project share: its repository without the commit,
+ * branch or pull request, or its folder's name without a trailing commit id or version. */
 char *lineage_of(const struct doc *doc, uint32_t p);
 
-/* Not 0 for a module of the instructor's: the same in all projects that get the same tests, but
- * for the empty control, whose tests fail at once. */
+/* Returns a key that an instructor's module shares in all projects that get the same tests, or 0
+ * for any other module. The control run on an empty project does not share it, because its tests
+ * fail at once. */
 uint64_t lineage_kin(const struct doc *doc, uint32_t p, const char *path);
 
-/* Does the time of this record say how long its module takes? */
+/* Returns whether this result's time is representative of its module. */
 bool lineage_is_typical(const struct doc_rec *rec);
 
 #endif

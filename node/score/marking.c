@@ -1,3 +1,7 @@
+/* Derives the state of a student's hand-in from its evaluation, and converts it to and from an
+ * entry of the store's index. `of` names the assignment and the student, and `nota_e5` is the mark
+ * times 100,000. The take_*() functions read JSON fields and record any error in a struct take,
+ * which is checked once at the end. */
 #include "node/score/marking.h"
 
 #include "node/doc/put.h"

@@ -1,5 +1,6 @@
-/* marking: the state of one run of a student's attempt. Derived from its document, and kept in the
- * store's index, so that a class is listed without reading a file. Pure. */
+/* marking: the state and mark of one run of an attempt, which is a student's hand-in to an
+ * assignment. It is derived from the run's evaluation and kept in the store's index, so that a
+ * class can be listed without reading any evaluation. Does no I/O. */
 #ifndef NODE_SCORE_MARKING_H
 #define NODE_SCORE_MARKING_H
 
@@ -12,31 +13,33 @@ enum marking_state {
     MARKING_UNMARKED, /* the instructor's tests could not give a mark */
     MARKING_NO_FILES, /* the repository cannot be cloned, and the student can correct that */
     MARKING_RUNNING,
-    MARKING_FAULT,      /* of the mesh */
+    MARKING_FAULT,      /* the mesh failed to run the tests */
     MARKING_WITHDRAWN,  /* cancelled: the mesh refused the hand-in, or staff discarded it */
-    MARKING_NOT_CLONED, /* by a fault of the mesh */
-    MARKING_STALLED,    /* only of an attempt (ledger.h): too many of its runs were faults */
+    MARKING_NOT_CLONED, /* a fault of the mesh prevented the clone */
+    MARKING_STALLED,    /* of a whole attempt, never of a run: too many of its runs were faults */
     MARKING_STATES
 };
 
 /* All zero for an evaluation that belongs to no assignment. */
 struct marking {
-    uint64_t id; /* of the evaluation */
+    uint64_t id; /* the evaluation's id */
     uint64_t created_ms;
     struct doc_hand_in of;
-    bool has_hidden;          /* tests, which a mark would reveal */
-    enum marking_state state; /* this and the next fields need `of.student` */
-    uint32_t nota_e5;         /* if MARKING_MARKED; without a deduction */
+    bool has_hidden;          /* there are hidden tests, whose results a mark would reveal */
+    enum marking_state state; /* this and the following fields are set only if `of.student` is */
+    uint32_t nota_e5;         /* the mark times 100,000, before any deduction; 0 unless marked */
     uint32_t scale;
-    unsigned caveats;         /* as in caveats.h, without CAVEAT_NO_SANDBOX */
-    struct hash tree;         /* of the student's files; none while they are not cloned */
-    struct symptoms symptoms; /* if MARKING_MARKED, and the tests are not trusted */
+    unsigned caveats; /* warnings on the result (CAVEAT_BIT), without CAVEAT_NO_SANDBOX */
+    struct hash tree; /* the hash of the student's files; zero until they are cloned */
+    /* Signs of faulty tests. Set only if the run is marked, and not with --trust-tests. */
+    struct symptoms symptoms;
 };
 
-/* `summary` is that of `doc`. */
+/* Derives the marking from an evaluation's document and its summary. */
 struct marking marking_of(const struct doc *doc, const struct summary *summary);
 
-/* Writes fields of an open object in the index, and reads them again. Damage gives all zero. */
+/* marking_encode() adds the marking to an open JSON object of the index, and marking_decode() reads
+ * it back. A damaged entry decodes as all zero. */
 void marking_encode(const struct marking *self, struct json_out *json);
 struct marking marking_decode(const json_t *entry);
 

@@ -1,3 +1,10 @@
+/* Turns the weights of test functions into marks. A first pass adds each row, the result of one
+ * function in one project, to that project's earnings. A second pass adds up each project's maximum
+ * from its finished modules, and divides. All arithmetic is in integers.
+ *
+ * "Given" modules are the instructor's, and `nota_e5` is a mark times 100,000. Old evaluations,
+ * which have no `grading->seed`, keep the first rules of marking, so that their marks never
+ * change. */
 #include "node/score/marks.h"
 
 #include "proto/base/array.h"
@@ -5,19 +12,20 @@
 
 #include <string.h>
 
-#define FIRST_RULES_RESOLUTION                                                                     \
-    1000000u /* the first rules round a function's share to one part of these */
+/* The first rules round a function's share to millionths. */
+#define FIRST_RULES_RESOLUTION 1000000u
 
-/* Of one project. Worths are in the unit of weights.h. */
+/* The totals of one project; `whole` is its maximum. Points are in units of 1/WEIGHTS_POINT. */
 struct sum {
     credit_wide earned; /* negative after large penalties */
     summary_wide whole;
-    summary_wide neutral; /* first rules: functions of which it skipped every test */
+    summary_wide neutral; /* first rules: the worth of functions that it skipped entirely */
     uint64_t passed, skipped;
     int64_t tests;
 };
 
-/* The number of a function's tests that every project has. Those of a pool differ by project. */
+/* Returns the number of a function's tests that every project has. That is 0 for pooled tests,
+ * which report their own points and differ between projects. */
 static uint32_t common_tests(const struct weights_function *function)
 {
     return function->source == WEIGHTS_BY_POOL ? 0 : function->tests;
@@ -43,7 +51,8 @@ static void add_row(const struct weights *weights, const struct weights_function
                        (function->worth / FIRST_RULES_RESOLUTION);
 }
 
-/* A module of the project's own, or one of which no function is known. */
+/* Adds a module by its counts of tests alone: one of the project's own, or one of which no function
+ * is known. If `worth` is 0, each test is worth one point. */
 static void add_tally(const struct summary_module *module, uint64_t worth, bool skips_fail,
                       struct sum *sum)
 {
@@ -92,7 +101,7 @@ static void mark_project(const struct weights *weights, struct sum *sum,
     project->whole = sum->whole;
     project->earned = credit_clamp(sum->earned);
     project->has_score = sum->whole > 0 && doc_has_format(weights->grading);
-    if (sum->whole > 0) /* else no function is known, and the tests count as they are */
+    if (sum->whole > 0) /* otherwise the unweighted mark stays */
         project->marks.nota_e5 = compute_mark_e5(sum, summary->scale);
     if (has_current_rules) {
         project->tests_passed = sum->passed;
@@ -101,7 +110,7 @@ static void mark_project(const struct weights *weights, struct sum *sum,
     }
 }
 
-/* ---- functions that nobody finished ---------------------------------------------------------- */
+/* ---- functions that timed out in every project ----------------------------------------------- */
 
 static bool has_timed_out(const struct doc_rec *rec, const char *name)
 {
@@ -123,7 +132,8 @@ static bool has_timed_out_everywhere(const struct summary *summary, const char *
     return true;
 }
 
-/* The first project that has a module says which of its functions there are to ask for. */
+/* Fills `summary->late`. A function must have timed out everywhere, so the first result of each
+ * module supplies all candidates. */
 static void find_timed_out(struct summary *summary, const struct doc_grading *grading)
 {
     owned_mem bool *seen = mem_new_array(grading->module_count, sizeof *seen);
@@ -146,7 +156,7 @@ void marks_weigh(struct summary *self, const struct weights *weights)
 {
     size_t count = self->project_count + self->control_count;
     owned_mem struct sum *sums = mem_new_array(count + 1, sizeof *sums);
-    int64_t tests = 0; /* of a project that has each function as the reference does */
+    int64_t tests = 0; /* the expected number of tests; add_row() sums each project's difference */
     if (weights->grading->module_count == 0)
         return;
     for (size_t i = 0; i < weights->function_count; i++) {

@@ -1,15 +1,17 @@
-/* marks: the mark of each project, where the instructor's tests make it.
+/* marks: computes each project's mark from the instructor's tests, while the summary of an
+ * evaluation is built. Does no I/O.
  *
- * A project earns of each function's worth (weights.h) the share of its tests that passed. The mark
- * is that sum, divided by the worth of all functions without extra credit. The project's own tests,
- * where they count, are worth 1 each. Pure. */
+ * Each test function has a worth (weights.h), of which a project earns the share of its tests that
+ * passed. The mark is the sum earned, divided by the worth of all functions without extra credit.
+ * The project's own tests, where they count, are worth one point each. */
 #ifndef NODE_SCORE_MARKS_H
 #define NODE_SCORE_MARKS_H
 
 #include "node/score/weights.h"
 
-/* Replaces `marks.nota_e5`, `whole` and the counts of tests of each project and control, and fills
- * `late`. `weights` are those of `self`, which is filled but for the sums over projects. */
+/* Replaces the mark, the maximum (`whole`) and the test counts of each project and control run.
+ * Lists the functions that timed out in every project in `self->late`. `weights` must come from
+ * `self`, which must be complete except for the sums over projects. */
 void marks_weigh(struct summary *self, const struct weights *weights);
 
 #endif

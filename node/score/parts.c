@@ -1,3 +1,10 @@
+/* Cuts a test file into parts, and joins their results (`rec`). A part is a range of slices, the
+ * fixed number of groups over which a file's tests are distributed. Cutting is greedy: a part takes
+ * slices up to a time limit, and the limit grows until there are few enough parts.
+ *
+ * Joining adds up the counts and takes the worst outcome. Each part reports a digest of all tests
+ * that it collected. If the digests differ, tests may be missing or counted twice, and the file
+ * gets an error. */
 #include "node/score/parts.h"
 
 #include "node/score/summary.h"
@@ -6,8 +13,8 @@
 #include <assert.h>
 #include <string.h>
 
-#define SLACK_DIVISOR                                                                              \
-    20 /* a part may exceed its share by one in so many; less than that is no part */
+/* A part may exceed its share by a twentieth. Less work than that gets no part of its own. */
+#define SLACK_DIVISOR 20
 
 #define MISMATCH                                                                                   \
     "the parts of this file collected different tests, so some may be missing or counted twice. "  \
@@ -80,7 +87,8 @@ static const struct doc_rec *find_worst(const struct parts_result *self)
     return worst;
 }
 
-/* A part that ended badly before it had collected anything explains its missing tests itself. */
+/* Returns whether a part's digest differs from `collected`. A part that failed before collecting
+ * anything is no mismatch, since its own error explains the missing tests. */
 static bool is_mismatch(const struct parts_result *self, uint64_t collected)
 {
     for (size_t i = 0; i < self->count; i++) {

@@ -1,3 +1,5 @@
+/* Counts the reasons for skipped tests, first for one module and later for a project. A JSON object
+ * serves as the hash table from reasons to counts. */
 #include "node/score/skips.h"
 
 #include "proto/base/mem.h"
@@ -14,7 +16,7 @@
 static_assert(SKIPS_REASONS_MAX * (sizeof "4294967295 \n" + REASON_MAX) < DOC_TEXT_MAX,
               "a record holds all of its reasons");
 
-/* `counts` maps reasons to numbers of tests. The reason is the first line of `text`. */
+/* Adds `count` tests to the reason in the first line of `text`. */
 static void count_reason(json_t *counts, const char *text, uint64_t count)
 {
     owned_buf reason = BUF_INIT;
@@ -64,7 +66,8 @@ char *skips_of_tests(const struct buf *tests)
     return lines.len > 0 ? buf_steal(&lines) : NULL;
 }
 
-/* A record may come from another node, so lines that exceed the module's skips are ignored. */
+/* Adds a module's stored lines "COUNT REASON". They may come from another node, so lines that
+ * exceed the module's number of skips are ignored. */
 static void add_module(json_t *counts, const struct summary_module *module)
 {
     size_t rec_count;

@@ -1,3 +1,7 @@
+/* Finds the imports that fail for a whole class, and full marks that even an empty project gets
+ * ("free marks"). Each failed import, a line of `rec->missing`, is reduced to a 32-bit key. One
+ * project that gets past an import clears the tests of suspicion. A project whose test module is
+ * "blocked" may not have reached the import, and so proves nothing. */
 #include "node/score/symptoms.h"
 
 #include "proto/base/hash.h"
@@ -9,7 +13,8 @@
 
 static uint32_t module_bit(uint32_t key) { return 1u << key % MODULE_BITS; }
 
-/* The index stores keys, so every release must compute the same. */
+/* Combines the hash of the missing name with the test module's number; never 0. Keys are stored, so
+ * every release must compute the same. */
 static uint32_t import_key(uint32_t module, const char *line)
 {
     return ((uint32_t)hash_u64(line, strcspn(line, " \n")) | 1) << 5 | module % MODULE_BITS;
@@ -79,7 +84,8 @@ static bool has_failed_import(const struct symptoms *self, uint32_t key)
     return false;
 }
 
-/* Returns 0 if a project gets past the import, or if a project before `first` has it counted. */
+/* Counts the projects in which the import `key` fails. Returns 0 if a project gets past it, or if
+ * it was already counted for a project before `first`. */
 static size_t count_lacking(const struct symptoms *all, size_t count, size_t first, uint32_t key)
 {
     size_t lacking = 0;

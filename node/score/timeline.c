@@ -1,3 +1,7 @@
+/* Builds a Gantt chart from the stored results (`rec`) of an evaluation's modules. Each start time
+ * comes from the clock of the node that ran the module, so a node's bars are shifted together if
+ * they fall outside the evaluation, which ends with its final result (`seal`). The bars of each
+ * node are then packed greedily into lanes. */
 #include "node/score/timeline.h"
 
 #include "proto/base/array.h"
@@ -10,8 +14,9 @@
 
 #define SKEW_MS 1000 /* a smaller difference between clocks is not reported */
 
-/* A module's time includes its import, or the start of its second run alone. Its bar may therefore
- * reach into the next bar of its slot: by OVERLAP_MS, and a quarter of its first OVERLAP_OF_MS. */
+/* A module's time includes its import, or the start-up of a repeated run. Its bar may therefore
+ * overlap the next bar in its lane: by OVERLAP_MS, plus a quarter of its length up to
+ * OVERLAP_OF_MS. */
 #define OVERLAP_MS    50
 #define OVERLAP_OF_MS 2000
 
@@ -66,7 +71,8 @@ static void set_bar_times(struct timeline *self, struct timeline_bar *bars, size
     }
 }
 
-/* Puts each bar of one node into the first free lane, or else the lane that is free soonest. */
+/* Puts each bar of one node into the first free lane, else into one that is free within OVERLAP_MS,
+ * else into a new lane. */
 static void assign_lanes(struct timeline_bar *bars, size_t count)
 {
     owned_mem uint64_t *free_ms = mem_new_array(count, sizeof *free_ms);

@@ -1,17 +1,18 @@
-/* timeline: when and where the modules of an evaluation ran, from the results that count. Pure.
+/* timeline: lays out when and on which node the test modules of an evaluation ran, as the bars of a
+ * Gantt chart for the timing report. Does no I/O.
  *
- * A lost attempt leaves no result, and so has no bar. Nor has a result that a rerun has kept, or
- * the class of an assignment, whose results come from many evaluations. */
+ * Only results that count get a bar. Lost runs and results that a rerun has kept have none. Nor has
+ * the combined view of an assignment, whose results come from many evaluations. */
 #ifndef NODE_SCORE_TIMELINE_H
 #define NODE_SCORE_TIMELINE_H
 
 #include "node/doc/doc.h"
 
-/* A module, or a part of a divided one. */
+/* One run of a module, or of a part of a divided module. */
 struct timeline_bar {
-    const struct doc_rec *rec; /* has an `addr` */
+    const struct doc_rec *rec; /* the result; its node address `addr` is never NULL */
     uint64_t from_ms, to_ms;   /* since the submission; at most `timeline.total_ms` */
-    size_t lane;               /* within its node, from 0; its bars may overlap a little */
+    size_t lane; /* the row within its node, from 0; bars in a row may overlap a little */
 };
 
 struct timeline {

@@ -1,3 +1,17 @@
+/* Computes the worth of the instructor's test functions. weights_init() takes these steps:
+ *
+ *   1. Collect a row for each function's result (`of`) in each project (`p`), and sort the rows,
+ *      so that those of one function are adjacent.
+ *   2. Count each function's tests in the reference: the model solution, else the median of the
+ *      class. Tests that the reference skips are excused, and count for nobody.
+ *   3. Give each function its own points. Those that report points as they run form a pool.
+ *   4. Scale the functions to their module's points: first those of the format (another
+ *      grader's files), then those of testmesh.ini, which therefore win.
+ *   5. Add up each module.
+ *
+ * The controls are the runs on an empty project and on the solution. A result `is_missed` if the
+ * project could not collect the function. Branches for a missing `grading->seed` keep the marks of
+ * old evaluations unchanged. */
 #include "node/score/weights.h"
 
 #include "node/doc/doc_runs.h"
@@ -38,7 +52,7 @@ static int compare_rows(const void *a, const void *b)
     return u64_compare(left->p, right->p);
 }
 
-/* Returns how many. */
+/* Fills `self->rows`, sorted by module, function and project. Returns their number. */
 static size_t collect_rows(struct weights *self)
 {
     const struct summary *summary = self->summary;
@@ -85,8 +99,8 @@ static void collect_functions(struct weights *self)
 
 /* ---- how many tests a function has ----------------------------------------------------------- */
 
-/* Of the rows in which a test ran; the lower of two in the middle, so that some project has that
- * many. 0 if there is no such row. */
+/* Returns the median number of tests among the rows in which a test ran, or 0 if there are none. Of
+ * two middle values it takes the lower, so that some project has that many. */
 static uint32_t median_size(const struct weights_row *rows, size_t row_count)
 {
     owned_mem uint64_t *sizes = mem_new_array(row_count + 1, sizeof *sizes);
@@ -108,6 +122,7 @@ static int compare_weights(const void *a, const void *b)
     return u64_compare(left->id, right->id);
 }
 
+/* Returns the number of tests that a rerun has frozen for this function, or 0. */
 static uint32_t kept_size(const struct doc_grading *grading,
                           const struct weights_function *function)
 {
@@ -151,7 +166,7 @@ static void excuse_common_skips(struct weights_function *self, const struct weig
     }
 }
 
-/* `rows` are the reference. */
+/* Sets a function's number of tests from `rows`, which are the reference. */
 static void count_tests(const struct weights *self, struct weights_function *function,
                         const struct weights_row *rows, size_t count)
 {
@@ -166,14 +181,16 @@ static void count_tests(const struct weights *self, struct weights_function *fun
         function->tests = 1;
 }
 
-/* No classmate can be the reference for a hand-in, which is marked alone. */
+/* Returns true in an assignment without a solution. Each hand-in is marked alone, so no classmate
+ * can be the reference. */
 static bool lacks_reference(const struct weights *self)
 {
     return self->summary->hand_in.assignment &&
            self->grading->control_count <= DOC_CONTROL_SOLUTION;
 }
 
-/* Such a weight is part of the maximum even if every project skips the function. */
+/* Returns whether a format gives the function points in a complete run, whose modules share one
+ * process. Such points are part of the maximum even if every project skips the function. */
 static bool has_weight_in_run(const struct weights *self, const struct weights_function *function)
 {
     const struct doc_grading *grading = self->grading;
@@ -182,7 +199,8 @@ static bool has_weight_in_run(const struct weights *self, const struct weights_f
            doc_run_of(grading, grading->modules[function->module]) != 0;
 }
 
-/* Excuses nothing but a function that the request deselects. */
+/* Counts a function's tests without excusing skips. Only a function that the request deselects gets
+ * none. */
 static void count_without_reference(struct weights_function *function)
 {
     const struct weights_row *first = function->rows;
@@ -191,8 +209,8 @@ static void count_without_reference(struct weights_function *function)
     function->tests = function->collected = size > 0 ? size : !is_deselected;
 }
 
-/* The empty project is the reference only for a module that no project has run, and excuses
- * nothing. */
+/* Chooses the reference, and counts a function's tests. The empty project is the reference only for
+ * a module that no student has run, and excuses nothing. */
 static void count_function(const struct weights *self, struct weights_function *function,
                            bool has_projects)
 {
@@ -213,7 +231,8 @@ static void count_function(const struct weights *self, struct weights_function *
 
 /* ---- what a function is worth ---------------------------------------------------------------- */
 
-/* The solution decides whether the format tells a function's points; else the majority does. */
+/* Returns whether the function reports its points as it runs. The solution decides, or else the
+ * majority of the rows. */
 static bool has_reported_points(const struct weights_function *function)
 {
     const struct weights_row *solution = function->controls[DOC_CONTROL_SOLUTION];
@@ -259,7 +278,7 @@ static void assign_own_points(const struct weights *self, struct weights_functio
 
 /* ---- pools ----------------------------------------------------------------------------------- */
 
-/* Adds what each project was told to `sums`, and gives pooled functions a worth to display. */
+/* Adds each project's reported points to `sums`, and gives pooled functions a worth to display. */
 static void sum_pool(struct weights *self, struct weights_module *module, struct credit *sums)
 {
     for (size_t i = 0; i < module->count; i++) {
@@ -282,7 +301,8 @@ static void sum_pool(struct weights *self, struct weights_module *module, struct
     }
 }
 
-/* A project that does not compile is often told fewer tests, so the largest sum is the maximum. */
+/* Sets the maximum of a module's pool: the solution's points, or else the largest sum of any
+ * project, since a project that does not compile often reports fewer tests. */
 static void find_pool_maximum(struct weights *self, struct weights_module *module)
 {
     const struct summary *summary = self->summary;
@@ -322,20 +342,20 @@ static const struct doc_points *module_points(const struct doc_grading *grading,
     return found;
 }
 
-/* Whether a row of points for its module leaves a function's worth as it is. */
+/* Returns whether a function keeps its own worth when its module's `points` are distributed. */
 static bool is_fixed(const struct weights_function *function, const struct doc_points *points)
 {
     return function->source >= (points->is_of_format ? WEIGHTS_BY_FORMAT : WEIGHTS_BY_SETTINGS);
 }
 
-/* Modules that share one row of points: a module, and its hidden part if a format made one. */
+/* Modules that share one rule of points: a module, and its hidden part if a format made one. */
 struct group {
     struct weights_module *modules[2];
     size_t count;
     const struct doc_points *points;
 };
 
-/* The row's points, less those of the fixed functions. */
+/* Returns the group's points, less the worth of its fixed functions. */
 static uint64_t remaining_points(const struct weights *self, const struct group *group)
 {
     uint64_t left = group->points->milli * MILLI;
@@ -351,7 +371,8 @@ static uint64_t remaining_points(const struct weights *self, const struct group 
     return left;
 }
 
-/* The worth of the pools and the other functions. */
+/* Returns the current worth of the group's pools, and of its functions that are neither fixed nor
+ * extra credit. */
 static summary_wide sum_scalable_worth(const struct weights *self, const struct group *group)
 {
     summary_wide scalable = 0;
@@ -368,8 +389,8 @@ static summary_wide sum_scalable_worth(const struct weights *self, const struct 
     return scalable;
 }
 
-/* Scales the pools and the other functions to the points that are left. Returns false if they are
- * worth nothing. */
+/* Scales the pools and the functions that are not fixed to the remaining points. Returns false if
+ * they are worth nothing. */
 static bool distribute_points(struct weights *self, const struct group *group)
 {
     summary_wide left = remaining_points(self, group), scalable = sum_scalable_worth(self, group);
@@ -393,7 +414,8 @@ static void set_pool_maximum(const struct weights *self, const struct group *gro
     module->pool_setter = NULL;
 }
 
-/* A row has only thousandths, so the pool's own sum is the more exact form of the same maximum. */
+/* Returns whether the module's rule is just the pool's sum, rounded to thousandths. The sum is then
+ * the more exact maximum. */
 static bool is_rounded_sum(const struct weights *self, const struct group *group)
 {
     return doc_has_real_runners(self->grading) &&
@@ -467,7 +489,8 @@ static void sum_module(struct weights *self, uint32_t index)
         module->is_unknown = false;
 }
 
-/* A module without functions has no tests if the reference could import it. */
+/* Flags the modules whose functions are unknown. A module without functions that the reference
+ * could import is known: it has no tests. */
 static void find_unknown_modules(struct weights *self)
 {
     const struct summary *summary = self->summary;
@@ -514,7 +537,7 @@ void weights_fini(struct weights *self)
     *self = (struct weights){0};
 }
 
-/* ---- what a project has of it ---------------------------------------------------------------- */
+/* ---- what a project earns -------------------------------------------------------------------- */
 
 static struct weights_share share_without_excused(const struct weights_function *function,
                                                   const struct doc_function *result)
@@ -548,7 +571,8 @@ struct weights_share weights_share(const struct weights *self,
         return share;
     if (share.tests == function->collected)
         return share_without_excused(function, row->of);
-    /* Its parameters depend on the project, so only the number of skips can be compared. */
+    /* The function's parameters differ in this project, so only the number of skips can be
+     * compared. */
     uint64_t excused = function->collected - function->tests;
     excused = u64_min(excused, share.skipped);
     return (struct weights_share){share.good, share.tests - excused, share.skipped - excused};
@@ -643,7 +667,7 @@ bool weights_lack_maximum(const struct weights *self)
             (grading->points[i].milli > 0 || strcmp(grading->points[i].what, WEIGHTS_ALL) == 0);
     for (size_t i = 0; i < self->function_count; i++) {
         const struct weights_function *function = &self->functions[i];
-        /* A test that nobody could import has not told its points yet. */
+        /* A test that no project could import has not reported its points yet. */
         bool may_report =
             has_weights && doc_run_of(grading, grading->modules[function->module]) != 0;
         if (function->rule == 0 && (function->source == WEIGHTS_BY_POOL || may_report) &&

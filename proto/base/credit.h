@@ -1,5 +1,6 @@
-/* credit: what a format says of a test besides its outcome (runner/harness/grades.py). The same in
- * a job, in a stored list of tests and in a document. */
+/* credit: a test's points and visibility. Tests in the format of another grader, such as
+ * Gradescope, report these besides their outcome (runner/harness/grades.py). The runner, the stored
+ * results and the marking all use these types. */
 #ifndef BASE_CREDIT_H
 #define BASE_CREDIT_H
 
@@ -20,7 +21,7 @@ static inline int64_t credit_clamp(credit_wide points)
     return points > CREDIT_MAX ? CREDIT_MAX : points < -CREDIT_MAX ? -CREDIT_MAX : (int64_t)points;
 }
 
-/* A test's visibility to students. The numbers are those of records and documents. */
+/* How much students see of a test. The numbers are stored, and must not change. */
 enum visibility {
     VISIBILITY_ALL,
     VISIBILITY_NAME,      /* its name and outcome, but no messages */
@@ -29,20 +30,21 @@ enum visibility {
     VISIBILITIES
 };
 
-/* "visible", "name", "published", "count", as in the API. Static. */
+/* Returns the API's name for a visibility, as a static string. */
 static inline const char *visibility_name(enum visibility visibility)
 {
     static const char *const names[VISIBILITIES] = {"visible", "name", "published", "count"};
     return names[visibility];
 }
 
-/* Of one test, or the sum over the tests of a function. All zero: only outcomes count. */
+/* The credit of one test, or the sum over the tests of a function. If it is all zero, only outcomes
+ * count. */
 struct credit {
-    bool is_told;               /* `points` and `earned` are set */
+    bool is_told;               /* credit was reported, so `points` and `earned` are set */
     bool has_points;            /* the format gave `points`; else each test has one point */
     int64_t points;             /* 0 … CREDIT_MAX */
-    int64_t earned;             /* of `points`; may be more, or negative */
-    enum visibility visibility; /* the strictest */
+    int64_t earned;             /* may exceed `points`, or be negative */
+    enum visibility visibility; /* in a sum, the strictest of the tests */
     bool is_withheld;           /* the format could not grade it, so the project gets no mark */
 };
 

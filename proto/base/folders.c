@@ -25,8 +25,8 @@ static const struct folder {
     {".ipynb_checkpoints", NULL},
 };
 
-/* Besides hidden folders. pytest's own default also has *.egg, _darcs, CVS and {arch}; given tests
- * in those count for the mark. */
+/* Folders that are not searched for tests, besides hidden ones. pytest also skips *.egg, _darcs,
+ * CVS and {arch} by default, but an instructor's tests in those count for the mark. */
 static const char *const not_collected[] = {"build", "dist", "node_modules", "venv", "__pycache__"};
 
 static bool is_named(const char *wanted, const char *name, size_t len)

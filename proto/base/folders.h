@@ -1,7 +1,8 @@
-/* folders: the names of folders that are skipped, one list for each purpose. Pure.
- * A name is `len` bytes without a slash and is matched whole, with its letter case.
- * Python has its lists in runner/describe/describe_skip.py and python/testmesh/plugin/tree.py;
- * tests/it/test_skip.py compares them with these. */
+/* folders: the names of folders, such as .git, that clients and nodes skip when they upload, unpack
+ * or search a project. A name is `len` bytes without a slash, and must match exactly.
+ *
+ * The Python code has its lists in runner/describe/describe_skip.py and
+ * python/testmesh/plugin/tree.py; a test compares them with these. */
 #ifndef PROTO_BASE_FOLDERS_H
 #define PROTO_BASE_FOLDERS_H
 
@@ -15,7 +16,7 @@ bool folders_not_uploaded(const char *name, size_t len);
  * repository, or NULL if it keeps it. A node drops no folder that a client would upload. */
 const char *folders_why_dropped(const char *name, size_t len);
 
-/* Whether the files of given tests in the folder are never test modules. */
+/* Whether the folder is skipped when an instructor's upload is searched for test modules. */
 bool folders_not_collected(const char *name, size_t len);
 
 #endif

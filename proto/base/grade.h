@@ -1,7 +1,8 @@
-/* grade: the one place where a mark is rounded and written. Pure.
+/* grade: rounds and formats marks, so that the client and all exports show the same number.
  *
- * A mark is an integer in 1/100,000 of its scale's unit (`_e5`), and may exceed the scale. People
- * read it with two decimals, rounded half up. hundredths() in web/text.js does the same. */
+ * A mark is stored as an integer, multiplied by 100,000 (`_e5`). It may exceed its scale, the
+ * maximum mark. It is shown with two decimals, rounded half up; hundredths() in web/text.js does
+ * the same. */
 #ifndef BASE_GRADE_H
 #define BASE_GRADE_H
 
@@ -18,8 +19,8 @@ uint64_t grade_convert(uint32_t mark_e5, uint32_t scale, uint32_t out_of_hundred
 /* Returns a mark in hundredths, on its own scale. */
 uint64_t grade_round(uint32_t mark_e5);
 
-/* Returns the integer that a JSON number with five decimals stands for. A value out of range gives
- * the nearest one in range, and NaN gives 0. */
+/* Converts a mark from JSON, which has five decimals, to its `_e5` integer. A value out of range is
+ * clamped, and NaN gives 0. */
 uint32_t grade_from_real(double mark);
 
 /* Appends "13.13" for 1313, with `point` before the decimals. */

@@ -1,3 +1,7 @@
+/* Parses testmesh.ini line by line. An indented line may continue a value, so a key stays pending
+ * until the next key, the next section or the end of the text; only then does the callback get its
+ * row. The syntax depends on the key: ";" may begin a requirement's marker rather than a comment,
+ * shell commands are kept verbatim, and names of tests may contain ":" and "#". */
 #include "proto/base/ini.h"
 
 #include "proto/base/buf.h"
@@ -13,18 +17,18 @@ struct reader {
     ini_row_fn *fn;
     void *arg;
     struct err *err;
-    bool is_lenient; /* ini_read_all() */
+    bool is_lenient; /* mistakes become rows instead of errors */
     size_t value_max;
-    const char *wanted_section; /* the section at which the reading ends with 1; or NULL */
+    const char *wanted_section; /* parsing stops with the result 1 at this section; or NULL */
     struct buf section;
     struct buf key;
     struct buf value;
     struct buf text;
-    const struct ini_key *key_spec; /* the row of `key` in the table */
+    const struct ini_key *key_spec; /* the entry for `key` in the table of known keys */
     bool has_semicolon_comment;
     unsigned section_line;
-    unsigned line;     /* at hand */
-    unsigned key_line; /* 0: there is no key whose value may go on */
+    unsigned line;     /* the current line number */
+    unsigned key_line; /* the line of the pending key; 0 if there is none */
     size_t key_indent;
     size_t empty_lines; /* since the last line of the value */
 };
@@ -61,8 +65,9 @@ static bool is_marker(const char *text)
            (string > in && is_one_of(*string, "\"'"));
 }
 
-/* A comment stands behind a blank, outside of the quotes that the value begins with. With
- * `has_markers`, `text` is the rest of a line. */
+/* Returns the length of a value without its comment. A comment begins after whitespace, outside of
+ * the quotes that the value starts with. With `has_markers`, `text` must extend to the end of its
+ * line. */
 static size_t length_before_comment(const char *text, size_t len, bool has_markers)
 {
     size_t at = 0;
@@ -97,7 +102,7 @@ static bool is_quoted(const char *text, size_t len)
     return saved_quoted_length(text, len) == len;
 }
 
-/* Appends the rest of a line to the value of the key at hand. */
+/* Appends the rest of a line to the value of the pending key. */
 static void parse_value(struct reader *self, const char *text, size_t len)
 {
     assert(self->key_line > 0 && self->key_spec);
@@ -114,6 +119,7 @@ static void parse_value(struct reader *self, const char *text, size_t len)
     buf_append(&self->value, text, kept);
 }
 
+/* Passes the pending key, if any, to the callback. */
 static int emit_row(struct reader *self)
 {
     if (self->key_line == 0)

@@ -1,14 +1,15 @@
-/* ini: the parser of testmesh.ini, as people write it.
+/* ini: the parser of testmesh.ini, the settings file of a project or of an instructor's tests. Both
+ * nodes and the client use it. Does no I/O.
  *
  *     # a comment
  *     [section]
- *     key = value          ; a comment behind a blank
+ *     key = value          ; a comment after whitespace
  *     other: "value"
  *     list = one
- *         two              a line further in goes on with the value
+ *         two              an indented line continues the value
  *
- * Pure. Nothing is refused but what has no meaning: ini_keys.h names the keys, and the caller
- * checks the values. */
+ * The parser refuses only lines that it cannot interpret. It classifies each key by the table of
+ * ini_keys.h, and leaves the values for the caller to check. */
 #ifndef BASE_INI_H
 #define BASE_INI_H
 
@@ -24,24 +25,25 @@
 struct json_out;
 
 struct ini_row {
-    const char *section; /* "" in front of the first; blanks around it are gone */
+    const char *section; /* trimmed; "" before the first section */
     const char *key;     /* in [env], without a leading "export" */
-    const char *value;   /* lines further in are behind a '\n' each; "" for a key alone */
+    const char *value;   /* continuation lines are joined by '\n'; "" for a key alone */
     const char *text;    /* the value with its quotes and empty lines, for lists of quoted items */
-    unsigned line;       /* of the key, from 1 */
+    unsigned line;       /* the key's line number, from 1 */
     unsigned section_line;
     enum ini_kind kind;
     bool has_semicolon_comment;
 };
 
-/* Called for each key, in order; what it borrows lives for the call. Anything but 0 ends the
- * reading, and is what ini_read() returns. */
+/* Receives each key, in order. The row is valid only during the call. A nonzero result stops the
+ * parser, and is returned by ini_read(). */
 typedef int ini_row_fn(void *arg, const struct ini_row *row, struct err *err);
 
-/* Appends what one value says: without a comment behind it, blanks and quotes around it. */
+/* Appends a single value without its trailing comment, surrounding whitespace and quotes. */
 void ini_value(const char *text, size_t len, struct buf *out);
 
-/* Reads a text of saved_text(). Errors: ERR_INVALID with the line, and what `fn` returns. */
+/* Parses UTF-8 text with '\n' line ends, as saved_text() produces it. Errors: ERR_INVALID with the
+ * line number, and those of `fn`. */
 int ini_read(const char *text, ini_row_fn *fn, void *arg, struct err *err) ERR_CHECKED;
 
 /* As ini_read(), for a file that is never refused. A line that cannot be parsed is a row of the
@@ -51,8 +53,8 @@ void ini_read_all(const char *text, ini_row_fn *fn, void *arg);
 /* Whether the text has the section, even an empty one. Ignores letter case and mistakes. */
 bool ini_has_section(const char *text, const char *name);
 
-/* Adds a row to the open list, for Python: [section, key, value, line, text]. The section is named
- * as in the table of keys. Mistakes and the rows of unknown sections are left out. */
+/* Appends [section, key, value, line, text] to an open JSON array, for Python code to read. The
+ * section gets its canonical name. Mistakes and the rows of unknown sections are left out. */
 void ini_put_row(struct json_out *json, const struct ini_row *row);
 
 #endif

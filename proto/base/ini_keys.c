@@ -8,7 +8,8 @@
 #include <string.h>
 #include <strings.h>
 
-/* The first row that matches applies. */
+/* The keys of testmesh.ini. The first row that matches applies, and NULL matches any name. Keys of
+ * the kind INI_DESCRIBED are read only by the Python code that describes a project. */
 static const struct ini_key keys[] = {
     {"testmesh", "requirements", .kind = INI_DESCRIBED, .has_markers = true},
     {"testmesh", "dependencies", .kind = INI_DESCRIBED, .has_markers = true},

@@ -1,7 +1,8 @@
-/* ini_keys: the sections and keys of testmesh.ini. Pure.
+/* ini_keys: the table of the sections and keys of testmesh.ini, by which the parser classifies each
+ * line. Names are compared without regard to case.
  *
- * The code that uses a key checks its value. The formats in runner/formats declare further keys
- * themselves; here those are unknown. Names are compared without case. */
+ * The code that uses a key checks its value. The adapters for other graders (runner/formats)
+ * declare further keys themselves, which are unknown to this table. */
 #ifndef BASE_INI_KEYS_H
 #define BASE_INI_KEYS_H
 
@@ -11,12 +12,12 @@ enum ini_kind {
     INI_MISTAKE, /* a line that cannot be parsed */
     INI_UNKNOWN_SECTION,
     INI_UNKNOWN_KEY,
-    /* Any key of these sections. */
+    /* Any key of [env], [points] or [hidden]. */
     INI_ENV,
     INI_POINTS,
     INI_HIDDEN,
     /* The keys of [testmesh]. */
-    INI_DESCRIBED, /* those that only runner/describe/describe_settings.py reads */
+    INI_DESCRIBED, /* keys that only Python reads (runner/describe/describe_settings.py) */
     INI_PYTHON,
     INI_SERVICES,
     INI_SETUP,
@@ -26,7 +27,7 @@ enum ini_kind {
     INI_SOLUTION,
     INI_TEST_TIMEOUT,
     INI_SCALE,
-    INI_PLACEMENT, /* the rules of runner/intake/placement.h */
+    INI_PLACEMENT, /* keys that say where submitted files go (runner/intake/placement.h) */
 };
 
 struct ini_key {
@@ -39,8 +40,9 @@ struct ini_key {
 /* Returns a row of the table, never NULL. The section "" is [testmesh]. */
 const struct ini_key *ini_keys_find(const char *section, const char *name);
 
-/* Returns the note, owned, for an unknown key of [testmesh], with the nearest known key. `more` has
- * further known keys, each with a space in front; if `name` is one of them, returns NULL. */
+/* Returns an owned message about an unknown key of [testmesh], which suggests the nearest known
+ * key. `extra_keys` has further known keys, each after a space; if `name` is one of them, returns
+ * NULL. */
 char *ini_keys_explain(const char *name, const char *extra_keys);
 
 #endif

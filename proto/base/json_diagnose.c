@@ -1,3 +1,5 @@
+/* Maps Jansson's parse errors to fixed messages that quote no input: by the error code if that is
+ * specific, and otherwise by Jansson's text, which has the form "EXPECTED near 'FOUND'". */
 #include "proto/base/json_diagnose.h"
 
 #include "proto/base/mem.h"
@@ -6,7 +8,8 @@
 #include <stdbool.h>
 #include <string.h>
 
-/* What the library says that it expected, and what it met: "" for any. */
+/* Common mistakes. `expected` and `found` are prefixes of the two parts of Jansson's text, so ""
+ * matches anything. The first matching row applies. */
 static const struct {
     const char *expected;
     const char *found;
@@ -32,7 +35,7 @@ static const struct {
     {"'[' or '{'", "", "JSON must begin with { or ["},
 };
 
-/* Whether the bracket that it stopped at has a comma in front. */
+/* Returns whether the text before offset `at` ends with a comma and a closing bracket. */
 static bool is_after_comma(const char *text, size_t at)
 {
     if (at == 0 || (text[at - 1] != '}' && text[at - 1] != ']'))

@@ -1,12 +1,12 @@
-/* A manual page, made of option tables. */
+/* Generates the manual page, in roff, from the same option tables that parse the command line. */
 #include "proto/base/opt_row.h"
 
 #include "proto/base/mem.h"
 
 #include <string.h>
 
-/* roff takes a stop or quote at the beginning of a line for a request, and sets a bare hyphen as a
- * dash that nobody can copy. */
+/* Appends text escaped for roff, which takes a leading full stop or quote for a request, and
+ * typesets a bare hyphen as a dash that cannot be pasted into a shell. */
 static void put_escaped(const char *text, struct buf *out)
 {
     if (*text == '.' || *text == '\'')

@@ -1,4 +1,6 @@
-/* Completion scripts, made of option tables. */
+/* Generates completion scripts for bash, zsh and fish from the same option tables that parse the
+ * command line. Each table describes one command. A flag that is on by default is offered as
+ * --no-FLAG. */
 #include "proto/base/opt_row.h"
 
 #include "proto/base/mem.h"
@@ -11,8 +13,8 @@ static const char *command_name(const struct opt_table *table)
     return space != NULL ? space + 1 : table->program;
 }
 
-/* Appends text up to `end`, or to a stop at its end. `escaped` get a backslash, and a single quote
- * ends the shell's string for a moment. */
+/* Appends `text` up to `end` (NULL for all of it), without a final full stop, for use within single
+ * quotes. The characters in `escaped` get a backslash. */
 static void put_escaped(const char *text, const char *end, const char *escaped, struct buf *out)
 {
     for (; *text != '\0' && text != end && strcmp(text, ".") != 0; text++) {
@@ -29,7 +31,7 @@ static void put_help(const struct opt_row *row, const char *escaped, struct buf 
     put_escaped(row->help, strstr(row->help, ". "), escaped, out);
 }
 
-/* What a verb does, without the details that follow a colon. */
+/* Appends a command's description up to its first full stop or colon. */
 static void put_about(const struct opt_table *table, const char *escaped, struct buf *out)
 {
     const char *end = table->about;
@@ -69,8 +71,8 @@ void opt_bash(const struct opt_program *program, struct buf *out)
 
 /* ---- zsh ------------------------------------------------------------------------------------- */
 
-/* '*'{-n,--node}'[Any node of the mesh]:value:_files': an option may come again, as a list's does.
- */
+/* Appends an option such as '*'{-n,--node}'[Any node of the mesh]:value:_files'. The star lets it
+ * be repeated, as list options are. */
 static void put_zsh_option(const struct opt_row *row, struct buf *out)
 {
     const char *no = opt_is_on(row) ? "no-" : "";

@@ -1,12 +1,12 @@
-/* outcome: how tests, modules and projects end, and whose fault it is: the same in a job, in a
- * record, between nodes and in the API. */
+/* outcome: how a test, a module or a project ended, and who is to blame for a failure. The runner,
+ * stored results, messages between nodes and the API all use these values. */
 #ifndef PROTO_BASE_OUTCOME_H
 #define PROTO_BASE_OUTCOME_H
 
 #include <stdbool.h>
 
 enum outcome {
-    OUTCOME_NONE, /* not finished; never in a record */
+    OUTCOME_NONE, /* not finished; never in a stored result */
     OUTCOME_PASSED,
     OUTCOME_FAILED,
     OUTCOME_ERROR,
@@ -22,22 +22,22 @@ enum outcome {
     OUTCOME_COUNT
 };
 
-/* The numbers are those of messages between nodes. */
+/* The cause of a failure. The numbers are sent between nodes, and must not change. */
 enum blame {
     BLAME_NONE,
     BLAME_TESTS,
     BLAME_PROJECT,
-    BLAME_CLUSTER, /* costs no mark: the project's mark becomes null instead */
+    BLAME_CLUSTER, /* testmesh itself failed: the project gets no mark rather than a low one */
     BLAME_COUNT
 };
 
-/* "passed", "output_limit", …, as in the API; NULL for OUTCOME_NONE. Static. */
+/* Returns the API's name, such as "output_limit", as a static string; NULL for OUTCOME_NONE. */
 const char *outcome_name(enum outcome outcome);
 
-/* "none", "tests", "project", "cluster". Static. */
+/* Returns the static string "none", "tests", "project" or "cluster". */
 const char *blame_name(enum blame blame);
 
-/* False, with *out untouched, for a name that is none. */
+/* These parse such names. For an unknown name they return false, and leave `*out` unchanged. */
 bool outcome_parse(const char *name, enum outcome *out);
 bool blame_parse(const char *name, enum blame *out);
 

@@ -1,14 +1,16 @@
-/* path: what a path says by its text alone; nothing here looks at a disk. */
+/* path: lexical operations on file paths. They never access the file system, and so do not see
+ * symbolic links. */
 #ifndef BASE_PATH_H
 #define BASE_PATH_H
 
 #include <stdbool.h>
 
-/* Does a relative path lead to something below its folder? It has no part that is empty, "." or
- * "..". */
+/* Returns whether `path` is relative and stays below its starting folder: no component is empty,
+ * "." or "..". */
 bool path_is_below(const char *path);
 
-/* Is `path` the file or folder `place`, or in it? Both are as path_is_below() wants them. */
+/* Returns whether `path` equals `prefix`, or lies in the folder `prefix`. Both must satisfy
+ * path_is_below(). */
 bool path_is_in(const char *path, const char *prefix);
 
 /* Returns the part of `path` after its last slash, or all of it if it has none. Borrowed. */

@@ -1,3 +1,8 @@
+/* Matches two lists of people in rounds, from the strongest evidence (a platform's id) to the
+ * weakest (the letters of a name). Each round reduces the known people to hash keys, sorts these
+ * into an index, and looks up every sought person who is still unpaired. A pair is made only if it
+ * is unique in both directions, and both people then leave the later rounds. An ambiguous person
+ * stays unpaired rather than being guessed. */
 #include "proto/base/people.h"
 
 #include "proto/base/array.h"
@@ -11,7 +16,7 @@
 #include <utf8proc.h>
 
 #define SEVERAL     (PEOPLE_NONE - 1)
-#define SHARERS_MAX 100 /* entries of one key that are compared; a commoner key fits nobody */
+#define SHARERS_MAX 100 /* a key with more entries than this matches nobody */
 
 /* ---- keys: hashes of texts, 0 for none ------------------------------------------------------- */
 
@@ -54,8 +59,9 @@ char *people_fold(const char *text) { return normalise_text(text, UTF8PROC_STRIP
 
 char *people_spelling(const char *text) { return normalise_text(text, UTF8PROC_IGNORE); }
 
-/* The marks that writers may leave out: those of Latin, Greek and Cyrillic, and the points of
- * Hebrew and Arabic. In the scripts after these, a mark is a part of its letter. */
+/* Returns whether `c` is a combining mark that writers may omit: an accent of Latin, Greek or
+ * Cyrillic, or a point of Hebrew or Arabic. In the scripts from U+0900 on, a mark is part of its
+ * letter. */
 static bool is_accent(utf8proc_int32_t c)
 {
     return c < 0x900 && utf8proc_category(c) == UTF8PROC_CATEGORY_MN;
@@ -77,7 +83,7 @@ static char *without_accents(const char *text)
     return plain;
 }
 
-/* people_spelling() or without_accents(). */
+/* Normalises a text: either people_spelling() or without_accents(). */
 typedef char *fold_fn(const char *text);
 
 static char *keep_letters(char *text)
@@ -117,6 +123,7 @@ static uint64_t key_any_case(const char *text)
     return key_exact(lower);
 }
 
+/* Adds up the hashes of the words, so that their order does not matter. */
 static uint64_t key_words(const char *text, fold_fn *fold_text)
 {
     owned_mem char *folded = fold_text(text ? text : "");
@@ -129,7 +136,8 @@ static uint64_t key_words(const char *text, fold_fn *fold_text)
     return sum;
 }
 
-/* The letters from `first` to `end`, followed by those before `first`. */
+/* Hashes the letters from `first` to `end`, followed by those before `first`. This rotation swaps
+ * given and family names. */
 static uint64_t key_letters(const char *text, size_t first, size_t end, fold_fn *fold_text)
 {
     owned_mem char *rotated = mem_new(end + 1);
@@ -208,7 +216,7 @@ static bool index_has(const struct index *self, size_t at, uint64_t key)
 
 struct candidate {
     const struct person *person; /* NULL: skipped, or already paired */
-    const char *name;            /* stays when paired */
+    const char *name;            /* remains set after pairing */
     uint64_t platform, id, email, number;
     bool shares_email;
 };
@@ -257,7 +265,8 @@ static struct key rotated_key(const char *text, size_t first, size_t end)
                         key_letters(text, first, end, people_spelling)};
 }
 
-/* `text` is the candidate's name or an alias. */
+/* Returns the key by which a candidate is compared in `round`. `text` is the candidate's name or an
+ * alias. */
 static struct key round_key(const struct candidate *self, const char *text, enum people_by round)
 {
     switch (round) {
@@ -280,7 +289,8 @@ static struct key round_key(const struct candidate *self, const char *text, enum
     }
 }
 
-/* The family name may come first or last, and an address begins with a login. */
+/* Indexes one text of the known person `k`. The last round also indexes it rotated, since the
+ * family name may come first or last, and the login with which an e-mail address begins. */
 static void add_text(struct index *index, const struct list *known, size_t k, const char *text,
                      enum people_by round)
 {
@@ -361,7 +371,7 @@ static size_t choose_match(const struct index *index, const struct list *known,
     return found;
 }
 
-/* Returns how many sought people are still unpaired. */
+/* Runs one round, and returns how many sought people are still unpaired. */
 static size_t match_round(struct list *known, struct list *sought, enum people_by round,
                           struct people_match *matches)
 {

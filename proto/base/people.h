@@ -1,5 +1,6 @@
-/* people: recognises the people of one list in another list. Rosters, downloads, worksheets and the
- * client's commands all use it. Pure; takes O(n log n) time. */
+/* people: matches the people of one list (the sought) with those of another (the known), although
+ * their names may be spelled differently. It links submissions to rosters and gradebooks, and finds
+ * the student that a command names. Does no I/O, and takes O(n log n) time. */
 #ifndef PROTO_BASE_PEOPLE_H
 #define PROTO_BASE_PEOPLE_H
 
@@ -14,10 +15,10 @@ struct person {
     const char *name;
     const char *email;
     const char *id;
-    const char *platform;       /* that `id` belongs to, as in struct student_facts */
+    const char *platform;       /* the learning platform that issued `id`, such as "moodle" */
     const char *number;         /* the school's student number */
     const char *const *aliases; /* logins and other possible names; NULL, or ends with NULL */
-    bool is_file_name;          /* `name` may have lost its accents or its order */
+    bool is_file_name; /* `name` comes from a file name, and may have lost accents or word order */
 };
 
 /* The rounds of matching, in their order. Each round pairs people that are still unpaired. The
@@ -37,7 +38,7 @@ enum people_by {
 };
 
 struct people_match {
-    size_t known;      /* an index, or PEOPLE_NONE */
+    size_t known;      /* the index of the matching known person, or PEOPLE_NONE */
     enum people_by by; /* the round that found `known`, else the first that found several */
     bool is_ambiguous; /* unpaired, and several known people fit */
     bool has_rival;    /* unpaired, and another sought person fits the same known one */
@@ -52,14 +53,15 @@ struct people_match *people_match(const struct person *const *known, size_t know
  * of them has none. */
 bool people_are_alike(const char *a, const char *b);
 
-/* Returns owned: the text without letter case, in one normal form of Unicode. Text that is not
- * UTF-8 stays as it is. */
+/* Returns an owned copy of `text`, case-folded and in a Unicode normal form. Text that is not UTF-8
+ * is copied unchanged. */
 char *people_spelling(const char *text);
 
-/* The same without accents and vowel signs. The names of different people can then be equal. */
+/* Like people_spelling(), but also removes accents and vowel signs. The names of different people
+ * can then be equal. */
 char *people_fold(const char *text);
 
-/* The same with only the letters and digits. */
+/* Like people_fold(), but keeps only letters and digits. */
 char *people_letters(const char *text);
 
 /* Returns a hash of a student number that ignores a spreadsheet's formatting: "#007001", "7,001"

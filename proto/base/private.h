@@ -1,4 +1,4 @@
-/* Which owners and modes a file with keys or tokens may have. */
+/* private: checks the owner and mode of a file with keys or tokens before it is read. */
 #ifndef BASE_PRIVATE_H
 #define BASE_PRIVATE_H
 

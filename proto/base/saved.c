@@ -1,3 +1,6 @@
+/* Normalises a user's text file in three passes: detect the encoding and convert to UTF-8, replace
+ * special spaces, and unify line ends. The last two passes only shrink the text, and so work in
+ * place. */
 #include "proto/base/saved.h"
 
 #include "proto/base/mem.h"
@@ -32,7 +35,7 @@ static void put_code_point(struct buf *out, uint32_t point)
         buf_putc(out, (char)(0x80 | (point & 0x3f)));
 }
 
-/* Halves of a pair that are alone become U+FFFD. */
+/* Converts UTF-16 to UTF-8. Unpaired surrogates become U+FFFD. */
 static void put_utf16(const uint8_t *at, size_t len, bool is_big_endian, struct buf *out)
 {
     for (size_t i = 0; i + 1 < len; i += 2) {
@@ -61,8 +64,9 @@ static bool put_bytes(const uint8_t *at, size_t len, struct buf *out)
     return is_utf8;
 }
 
-/* PowerShell's >> adds UTF-16 to other text, and other programs add theirs to UTF-16. With ASCII
- * alone that is known by a line end that has a zero on neither side. */
+/* Detects ASCII text that is partly in UTF-16, as when PowerShell's >> appends to another program's
+ * file, or the reverse. Such text has zero bytes, but also a line end with a zero on neither
+ * side. */
 static bool is_mixed(const uint8_t *at, size_t len)
 {
     bool has_zero = false, has_end = false;
@@ -102,15 +106,16 @@ bool saved_decode(const void *bytes, size_t len, struct buf *out)
     return true;
 }
 
-/* ---- blanks ---------------------------------------------------------------------------------- */
+/* ---- whitespace ------------------------------------------------------------------------------ */
 
-/* What looks like a blank or like nothing, and stands for it: '\0' for nothing. */
+/* Ranges of characters that look like whitespace or are invisible. A replacement of '\0' deletes
+ * them. */
 static const struct {
     uint8_t len;
     char first[4], last[4]; /* as UTF-8 */
     char replacement;
 } special_spaces[] = {
-    {1, "\v", "\f", ' '},                     /* pages and their parts */
+    {1, "\v", "\f", ' '},                     /* vertical tab and form feed */
     {2, "\xc2\xa0", "\xc2\xa0", ' '},         /* no-break space */
     {2, "\xc2\xad", "\xc2\xad", '\0'},        /* soft hyphen */
     {3, "\xe2\x80\x80", "\xe2\x80\x8a", ' '}, /* spaces of all widths */
@@ -126,7 +131,8 @@ static const struct {
     {3, "\xef\xbb\xbf", "\xef\xbb\xbf", '\0'}, /* a byte-order mark between joined files */
 };
 
-/* Returns how many bytes at `at` are one of them, else 0. */
+/* If a special space begins at `at`, sets its replacement and returns its length in bytes.
+ * Otherwise returns 0. */
 static size_t find_special_space(const char *at, size_t left, char *replacement)
 {
     for (size_t i = 0; i < countof(special_spaces); i++) {
@@ -191,9 +197,11 @@ static const char *const quotes[] = {"\"",
                                      "\xe2\x80\x9c",
                                      "\xe2\x80\x9d",
                                      "\xe2\x80\x9e"};
-#define STRAIGHT_QUOTES 3 /* of them: both ends have the same one. Word processors make pairs */
+/* The first three quotes are closed only by themselves. Any two typographic quotes make a pair. */
+#define STRAIGHT_QUOTES 3
 
-/* Returns the number of the quote that the text begins with, or ends with, or countof(quotes). */
+/* Returns the index of the quote at the text's start, or at its end with `at_end`; countof(quotes)
+ * if there is none. */
 static size_t find_quote(const char *text, size_t len, bool at_end)
 {
     size_t i = 0;

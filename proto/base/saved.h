@@ -1,29 +1,29 @@
-/* saved: a text file as people and their programs save it, as one kind of text.
+/* saved: normalises text files that users have saved, such as settings, rosters and lists of
+ * tokens, before they are parsed.
  *
- * Editors put a byte-order mark in front, Windows writes UTF-16 and two characters a line end, old
- * programs write bytes of a code page, and what is copied from a page or a chat brings blanks that
- * are none. Whatever people write for this program is read through here. */
+ * Editors add a byte-order mark, Windows writes UTF-16 and CRLF, old programs use a code page, and
+ * text pasted from a web page or a chat contains unusual spaces and invisible characters. */
 #ifndef BASE_SAVED_H
 #define BASE_SAVED_H
 
 #include "proto/base/buf.h"
 
-/* Appends the text as UTF-8 without a byte-order mark, each line ended by one '\n'. UTF-16 is known
- * by its mark, or by the zeros of plain letters; bytes that are no UTF-8 are read as Windows-1252,
- * what Western programs write. Zero characters are left out, as is what saved_blanks() takes. At
- * most 3 bytes are written for one that is read. */
+/* Appends the text as UTF-8 with '\n' line ends, without a byte-order mark or NUL characters, and
+ * applies saved_blanks(). UTF-16 is recognised by its byte-order mark, or by the zero bytes of
+ * ASCII letters. Invalid UTF-8 is read as Windows-1252. Writes at most 3 bytes for each byte of
+ * input. */
 void saved_text(const void *bytes, size_t len, struct buf *out);
 
-/* As saved_text(), with line ends and blanks as they were. Returns false where the characters are
- * guessed, since the bytes are no Unicode. */
+/* Like saved_text(), but leaves line ends and whitespace unchanged. Returns false if the bytes are
+ * not Unicode, so that Windows-1252 was guessed. */
 bool saved_decode(const void *bytes, size_t len, struct buf *out);
 
-/* Makes every blank behind `start` one that programs know, and takes away what nobody sees: marks
- * of no width, and those for the direction of writing. */
+/* From offset `start` on, replaces Unicode spaces by ASCII whitespace, and removes invisible
+ * characters such as zero-width spaces and direction marks. */
 void saved_blanks(struct buf *text, size_t start);
 
-/* Narrows a text: without the blanks and line ends around it, and saved_unquote() also without one
- * pair of quotes, straight or typographic, around what is left. */
+/* saved_trim() moves `*text` and `*len` to exclude surrounding whitespace. saved_unquote() then
+ * also excludes one pair of straight or typographic quotes. */
 void saved_trim(const char **text, size_t *len);
 void saved_unquote(const char **text, size_t *len);
 

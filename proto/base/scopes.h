@@ -1,5 +1,5 @@
-/* scopes: the rights of a token or an account, as a set of bits. Pure. docs/operators/access.md
- * says what each allows. */
+/* scopes: the rights of a token or an account, as a set of bits, and their names in token files and
+ * options. A node checks them for each request. */
 #ifndef BASE_SCOPES_H
 #define BASE_SCOPES_H
 
@@ -9,7 +9,7 @@
 #include <stddef.h>
 
 enum scope {
-    SCOPE_RUN = 1 << 0,      /* scripts and searches */
+    SCOPE_RUN = 1 << 0,      /* scripts and stress tests */
     SCOPE_EVALUATE = 1 << 1, /* staff: everything about all evaluations */
     SCOPE_SUBMIT = 1 << 2,   /* one's own evaluations */
     SCOPE_READ = 1 << 3,     /* everything, read-only */
@@ -18,7 +18,7 @@ enum scope {
 
 #define SCOPE_COUNT  5
 #define SCOPE_NAMES  "run, evaluate, submit, read and metrics"
-#define SCOPES_STAFF (SCOPE_RUN | SCOPE_EVALUATE) /* of a token that names no scope */
+#define SCOPES_STAFF (SCOPE_RUN | SCOPE_EVALUATE) /* the default for a token without scopes */
 
 /* The name of the scope `1 << bit`; static. `bit` is below SCOPE_COUNT. */
 const char *scope_name(unsigned bit);

@@ -1,4 +1,5 @@
-/* shell: words for commands that people copy into a POSIX shell. Pure. */
+/* shell: quotes arguments for the commands that messages suggest, so that users can paste them into
+ * a POSIX shell. */
 #ifndef BASE_SHELL_H
 #define BASE_SHELL_H
 

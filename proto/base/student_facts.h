@@ -1,4 +1,5 @@
-/* student_facts: whose work a project is, as its upload says. */
+/* student_facts: identifies the student who submitted a project, as far as the download from a
+ * learning platform says. Reports and exports use it to name and match students. */
 #ifndef PROTO_BASE_STUDENT_FACTS_H
 #define PROTO_BASE_STUDENT_FACTS_H
 
@@ -9,10 +10,10 @@
 /* Each text is UTF-8, or NULL where the upload does not say. */
 struct student_facts {
     const char *platform; /* "moodle", "canvas", "blackboard", "brightspace" or "gradescope" */
-    const char *id;       /* on that platform */
+    const char *id;       /* the student's id on that platform */
     const char *name;     /* the display name: "O'Brien" where the project is "O_Brien" */
     const char *group;
-    bool is_late; /* Canvas's flag */
+    bool is_late; /* Canvas has flagged the submission as late */
 };
 
 /* Returns a copy that owns its texts, to be ended by student_facts_fini(). */

@@ -1,3 +1,5 @@
+/* Parses a line such as "TOKEN scope=submit,read name=Ana Silva". Values may contain spaces, so the
+ * line is split only where a known key is followed by "=" or ":". */
 #include "proto/base/token_line.h"
 
 #include "proto/base/mem.h"

@@ -1,5 +1,5 @@
-/* token_line: a line of a node's token file, after tokens.h has removed comments and whitespace.
- * Pure.
+/* token_line: parses one line of a node's token file, once its comment and surrounding whitespace
+ * are removed. Used by a starting node, and by `testmesh token new`.
  *
  *     TOKEN
  *     TOKEN scope=submit,read name=Ana Silva
@@ -14,11 +14,12 @@
 
 struct token_line {
     char *token;                   /* owned */
-    unsigned scopes;               /* scopes.h; SCOPES_STAFF if the line names none */
+    unsigned scopes;               /* the token's rights (enum scope); SCOPES_STAFF by default */
     char name[TOKEN_NAME_MAX + 1]; /* "" if the line has none */
 };
 
-/* token_line_fini() in any case. An error never quotes the line. Errors: ERR_INVALID. */
+/* Parses `line` into `out`, which needs token_line_fini() even after an error. Errors: ERR_INVALID,
+ * which never quotes the secret line. */
 int token_line_read(struct token_line *out, const char *line, struct err *err) ERR_CHECKED;
 
 /* Wipes and frees the token. */

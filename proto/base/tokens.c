@@ -1,3 +1,5 @@
+/* Extracts secret tokens from pasted text and from files. Buffers get their full size in advance,
+ * because growing one would leave an unwiped copy of the secrets on the heap. */
 #include "proto/base/tokens.h"
 
 #include "proto/base/file.h"
@@ -12,7 +14,7 @@
 #include <unistd.h>
 
 #define FILE_MAX ((size_t)1 << 20)
-#define READ_MAX 16384 /* that file_read() makes room for at once */
+#define READ_MAX 16384 /* the bytes that file_read() reserves for each read */
 
 static void skip_bytes(const char **text, size_t *len, size_t bytes)
 {
@@ -28,8 +30,8 @@ static void skip_word(const char **text, size_t *len, const char *word)
     saved_trim(text, len);
 }
 
-/* Whether the name is the word, or ends with it: "GITHUB_TOKEN" and "authToken", but no "monkey".
- */
+/* Returns whether `word` is the last word of a name: "token" in "GITHUB_TOKEN" and "authToken", but
+ * not "key" in "monkey". */
 static bool ends_with_word(const char *name, size_t len, const char *word)
 {
     size_t start = len - strlen(word);
@@ -39,8 +41,8 @@ static bool ends_with_word(const char *name, size_t len, const char *word)
            (islower((unsigned char)name[start - 1]) && isupper((unsigned char)name[start]));
 }
 
-/* "deploy-token:…" is a login: a variable's name has no dash, and behind that of a header or a
- * setting there is a blank. */
+/* Returns whether the first `name` bytes are a login, as in "deploy-token:…". A variable's name
+ * would have no dash, and a header or setting would have a space after its colon. */
 static bool is_login(const char *text, size_t name, size_t len)
 {
     if (name + 1 >= len || text[name] != ':' || text[name + 1] == ' ' || !memchr(text, '-', name))
@@ -51,8 +53,8 @@ static bool is_login(const char *text, size_t name, size_t len)
     return true;
 }
 
-/* Returns the bytes of a name such as "GITHUB_TOKEN =", else 0. A token may have a "=" itself, as
- * base64 has at its end. */
+/* Returns the length of a prefix such as "GITHUB_TOKEN =", or 0. A token may itself contain "=", as
+ * base64 does at its end. */
 static size_t name_length(const char *text, size_t len)
 {
     static const char *const suffixes[] = {"token", "key", "pat", "secret", "authorization"};
@@ -82,7 +84,6 @@ void token_narrow(const char **text, size_t *len)
     saved_trim(text, len);
 }
 
-/* Returns the bytes in front of a comment. */
 static size_t length_before_comment(const char *line, size_t len)
 {
     for (size_t i = 0; i < len; i++)
@@ -110,7 +111,7 @@ static int parse_lines(char *text, token_fn *fn, void *arg, struct err *err)
 int tokens_each(const void *bytes, size_t len, token_fn *fn, void *arg, struct err *err)
 {
     owned_buf text = BUF_INIT;
-    buf_reserve(&text, 3 * len + 1); /* it never moves: no copy is left behind */
+    buf_reserve(&text, 3 * len + 1); /* decoding at most triples the length */
     saved_text(bytes, len, &text);
     int rc = len > 0 ? parse_lines(text.data, fn, arg, err) : 0;
     explicit_bzero(text.data, text.capacity);
@@ -139,7 +140,7 @@ int tokens_read(const char *path, token_fn *fn, void *arg, struct err *err)
         return err_set(err, ERR_INVALID,
                        "%.300s: other users can read it (mode %04o); run chmod 600 on it %s", path,
                        (unsigned)(st.st_mode & 07777), PRIVATE_HINT_FOR_SECRETS);
-    buf_reserve(&text, FILE_MAX + (size_t)2 * READ_MAX); /* it never moves either */
+    buf_reserve(&text, FILE_MAX + (size_t)2 * READ_MAX); /* enough that it is never reallocated */
     if (file_read(path, FILE_MAX, &text, err))
         return err->code;
     int rc = tokens_each(text.data, text.len, count_token, &counter, err);

@@ -1,5 +1,6 @@
-/* uv_version: the oldest uv that is tested. A node depends on uv's options and on the wording of
- * its errors. */
+/* uv_version: the oldest tested version of uv, the installer of Python packages. A node depends on
+ * uv's options and on the wording of its errors, so it and `testmesh doctor` warn of an older
+ * one. */
 #ifndef BASE_UV_VERSION_H
 #define BASE_UV_VERSION_H
 
@@ -11,7 +12,8 @@
     "this uv is older than the tested " UV_VERSION_TESTED                                          \
     ", so installations may fail: upgrade it (pip install --upgrade uv)"
 
-/* `line` is the output of `uv --version`. */
+/* Returns whether `line`, the output of `uv --version`, names an older version than the tested
+ * one. */
 static inline bool uv_version_is_old(const char *line)
 {
     return strverscmp(line, "uv " UV_VERSION_TESTED) < 0;
