@@ -37,7 +37,7 @@ testmesh_room(node_options
     SOURCES options.c
     USES base)
 
-# The daemon: everything above, put together.
+# The daemon: the core, put together.
 testmesh_room(node
     SOURCES address.c assemble.c early.c git_policy.c lag.c machine.c node.c repair.c scratch.c
             unsandboxed.c way_out.c
@@ -57,6 +57,10 @@ if(NOT commit STREQUAL "")
     set_source_files_properties(release.c PROPERTIES COMPILE_DEFINITIONS TESTMESH_COMMIT="${commit}")
 endif()
 
-add_executable(testmesh main.c release.c)
-testmesh_embed(testmesh sample_projects ${CMAKE_CURRENT_BINARY_DIR}/samples.zip)
-target_link_libraries(testmesh PRIVATE node cli env intake jail)
+# The whole program except the list of applications. tests/CMakeLists.txt links it with an empty list.
+add_library(program OBJECT main.c release.c)
+testmesh_embed(program sample_projects ${CMAKE_CURRENT_BINARY_DIR}/samples.zip)
+target_link_libraries(program PUBLIC node cli env intake jail)
+
+add_executable(testmesh)
+target_link_libraries(testmesh PRIVATE program apps)

@@ -2,7 +2,7 @@
 #include "node/node_inner.h"
 
 #include "node/address.h"
-#include "node/apps/scripts/call.h"
+#include "node/apps/apps.h"
 #include "node/machine.h"
 #include "node/space/sweep.h"
 #include "proto/base/clock.h"
@@ -354,21 +354,15 @@ static int open_space(struct node *self, struct err *err)
 }
 
 /* Behind the slots of modules, of projects that are being described, and of surveys. */
-static void open_calls(struct node *self)
+static struct app_slots app_slots(const struct node *self)
 {
     const struct node_options *options = &self->options;
     unsigned slots = options->calls ? (unsigned)options->calls
                                     : slots_for_calls(&self->slots, options->call_memory_bytes);
-    self->calls = call_host_new(&(struct call_config){.base = self->base,
-                                                      .engine = self->engine,
-                                                      .host = self->host,
-                                                      .environment =
-                                                          prepare_host_bare(self->prepare),
-                                                      .is_unsandboxed = !self->is_sandboxed,
-                                                      .slots = slots,
-                                                      .slot_first = self->slots.pace.most +
-                                                                    PREPARE_SLOTS + BACKEND_SLOTS,
-                                                      .memory_bytes = options->call_memory_bytes});
+    return (struct app_slots){.first = self->slots.pace.most + PREPARE_SLOTS + BACKEND_SLOTS,
+                              .count = slots,
+                              .memory_bytes = options->call_memory_bytes,
+                              .is_unsandboxed = !self->is_sandboxed};
 }
 
 static void open_parcels(struct node *self)
@@ -402,7 +396,8 @@ static void open_api(struct node *self)
                              .pool = self->pool,
                              .store = self->store,
                              .host = self->host,
-                             .calls = self->calls,
+                             .apps = app_list,
+                             .app_slots = app_slots(self),
                              .engine = self->engine,
                              .bare = prepare_host_bare(self->prepare),
                              .slot_first = self->slots.pace.most + PREPARE_SLOTS,
@@ -545,7 +540,6 @@ int node_assemble(struct node *self, struct err *err)
         auth_sign_with(self->auth, host_secrets(self->host).keys);
     if (open_space(self, err))
         return err->code;
-    open_calls(self);
     open_parcels(self);
     self->pool = pool_start(
         self->base, &(struct pool_spec){.queues = BACKEND_QUEUES, .done_at_once = 1}, err);
@@ -572,7 +566,6 @@ void node_dismantle(struct node *self)
     engine_free(steal_ptr(&self->engine)); /* environments are given back after it */
     pool_stop(self->pool);
     api_free(self->api);
-    call_host_free(self->calls);
     host_free(self->host);
     git_policy_fini(&self->git);
     prepare_host_free(self->prepare);

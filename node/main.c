@@ -1,7 +1,7 @@
 /* The composition root: the one file that knows every part of the program. It chooses which of them
  * runs and hands the client what only a node's parts have. */
 #include "cli/cli.h"
-#include "node/apps/accounts/passwords.h"
+#include "node/apps/apps.h"
 #include "node/machine.h"
 #include "node/node.h"
 #include "node/options.h"
@@ -50,7 +50,6 @@ static const struct helper helpers[] = {
     {"share", helper_share_main, false},
     {"fetch", helper_fetch_main, false},
     {"status", helper_status_main, false},
-    {"password", helper_password_main, false},
 };
 
 static int run_helper(int argc, char **argv)
@@ -59,6 +58,10 @@ static int run_helper(int argc, char **argv)
         if (strcmp(argv[2], helpers[i].name) == 0)
             return helpers[i].has_whole_line ? helpers[i].run(argc, argv)
                                              : helpers[i].run(argc - 2, argv + 2);
+    }
+    for (const struct app *const *app = app_list; argc > 2 && *app; app++) {
+        if ((*app)->helper_name && strcmp(argv[2], (*app)->helper_name) == 0)
+            return (*app)->helper_main(argc - 2, argv + 2);
     }
     fputs("testmesh: no such helper\n", stderr);
     return EXIT_USAGE;

@@ -47,7 +47,6 @@ struct node {
     struct host *host;
     struct space *space;
     struct sweep *sweep;
-    struct call_host *calls;
     struct parcels *parcels;
     struct git_policy git;
     struct git_network *proxies; /* --trusted-proxy */

@@ -24,6 +24,7 @@ endfunction()
 
 testmesh_tests(unit)
 testmesh_tests(it)
+target_link_libraries(unit_submit_core_submit PRIVATE assignment_stages_core) # also tries supplied stages
 if(TARGET it_net_blobs)
     target_link_options(it_net_blobs PRIVATE -Wl,--wrap=blob_file_open)
 endif()
@@ -41,6 +42,10 @@ endif()
 if(TARGET job-run) # what tests/it/test_job.py drives
     add_dependencies(check-programs job-run)
 endif()
+
+# The program without its applications, for test_core_alone.py. It reuses the objects of testmesh.
+add_executable(testmesh-core lib/no_apps.c)
+target_link_libraries(testmesh-core PRIVATE program)
 
 # Fuzz targets: tests/fuzz/<target>/fuzz_<name>.c, with seeds in tests/fuzz/<target>/<name>/.
 if(TESTMESH_FUZZ)

@@ -1,6 +1,8 @@
 """The layers of docs/internals/architecture.md, held: who may include whom, and that the pure parts are pure."""
 
+import functools
 import glob
+import json
 import os
 import re
 import subprocess
@@ -21,9 +23,15 @@ MAY_INCLUDE = [
     ("cli/", ["proto/base/", "cli/"]),
 ]
 # The folders of node/, and the one file that they share. Each may include only those before it.
-NODE_ORDER = ["pool.h", "http", "doc", "score", "store", "marks", "accounts", "assignments", "swim", "own", "sync",
-              "mesh", "net", "prepare", "eval", "host", "space", "slots", "calls", "parcels", "request", "report",
-              "submit", "metrics", "api"]
+NODE_ORDER = ["pool.h",
+              "doc", "score", "store", "marks",  # data
+              "swim", "own", "sync", "mesh", "net",  # cluster
+              "prepare", "eval",  # execution
+              "host", "space", "slots", "parcels",  # daemon
+              "http", "request", "report", "submit", "metrics", "api",  # API
+              "apps"]
+# Each application, and the other applications that it may use.
+APPS = {"scripts": [], "accounts": [], "exports": [], "assignments": ["accounts", "exports"]}
 ROOMS = ("proto", "loadbalance", "runner", "node", "cli")
 OURS = re.compile(r'^\s*#\s*include\s+"([^"]+)"', re.M)
 
@@ -181,19 +189,83 @@ def test_no_name_is_defined_in_two_rooms():
     assert not twice
 
 
-def test_preparation_has_no_cycle():
-    """Its files share a header, which would hide a cycle of calls; so the symbols of the objects count, too."""
-    assert not cycle_in(uses("node/prepare"))
+@functools.lru_cache(maxsize=None)
+def references():
+    """{source: the sources whose symbols it uses} for node/. A shared header hides such uses from the includes."""
     if not os.path.isdir(BUILD):
         pytest.skip(f"{os.path.relpath(BUILD, ROOT)} is not built")
-    archives = glob.glob(os.path.join(BUILD, "node", "prepare", "lib*.a"))
-    text = subprocess.check_output(["nm", "-g", "-A", "-P", *archives], text=True)
-    found = re.findall(r"\[(\w+)\.c\.o\]: (\S+) (\w)", text)
-    homes = {name: module for module, name, kind in found if kind != "U"}
-    graph = {module: set() for module in homes.values()}
-    for module, name, kind in found:
+    with open(os.path.join(BUILD, "compile_commands.json"), encoding="utf-8") as file:
+        built = {re.search(r" -o (\S+)", row["command"])[1]: os.path.relpath(row["file"], ROOT)
+                 for row in json.load(file)}
+    objects = [path for path, source in built.items()
+               if source.startswith("node/") and os.path.exists(os.path.join(BUILD, path))]
+    text = subprocess.check_output(["nm", "-g", "-A", "-P", *objects], cwd=BUILD, text=True)
+    found = re.findall(r"^(\S+): (\S+) (\w)", text, re.M)
+    homes = {name: built[path] for path, name, kind in found if kind != "U"}
+    graph = {built[path]: set() for path in objects}
+    for path, name, kind in found:
         if kind == "U" and name in homes:
-            graph[module].add(homes[name])
+            graph[built[path]].add(homes[name])
+    return graph
+
+
+def references_within(folder):
+    """The part of references() inside one folder, by the names of its modules."""
+    modules = {path: os.path.basename(path)[:-2] for path in references() if os.path.dirname(path) == folder}
+    return {module: {modules[used] for used in references()[path] if used in modules}
+            for path, module in modules.items()}
+
+
+@pytest.mark.parametrize("folder", ["mesh", "prepare", "request", "report", "submit", "metrics", "api",
+                                    *(f"apps/{app}" for app in APPS)])
+def test_the_symbols_of_a_folder_have_no_cycle(folder):
+    graph = references_within(f"node/{folder}")
+    assert any(graph.values())
     assert not cycle_in(graph)
+
+
+def respects_the_apps(path, used):
+    """Whether the file `path` may include the file `used`, or use its symbols, as far as node/apps/ is concerned."""
+    if not used.startswith("node/apps/") or os.path.dirname(path) == "node/apps":
+        return True
+    if not path.startswith("node/apps/"):
+        return path in ("node/assemble.c", "node/main.c") and os.path.dirname(used) == "node/apps"
+    app = path.split("/")[2]
+    return used.split("/")[2] in ("apps.h", app, *APPS[app])
+
+
+def includes():
+    """{source or header: the headers of ours that it includes}"""
+    found = {}
+    for path in sources():
+        with open(os.path.join(ROOT, path), encoding="utf-8") as file:
+            found[path] = OURS.findall(file.read())
+    return found
+
+
+@pytest.mark.parametrize("graph", [includes, references])
+def test_the_applications_are_above_the_core(graph):
+    pairs = [(path, used) for path, files in graph().items() for used in files]
+    assert any(path == "node/main.c" and used.startswith("node/apps/") for path, used in pairs)
+    assert not [pair for pair in pairs if not respects_the_apps(*pair)]
+
+
+def test_a_wrong_use_of_an_application_would_be_found():
+    assert not respects_the_apps("node/node.c", "node/apps/apps.h")
+    assert not respects_the_apps("node/assemble.c", "node/apps/scripts/call.c")
+    assert not respects_the_apps("node/apps/exports/csv.c", "node/apps/assignments/ledger.h")
+
+
+def test_an_application_is_listed_after_those_that_it_uses():
+    with open(os.path.join(ROOT, "node", "apps", "apps.c"), encoding="utf-8") as file:
+        listed = re.findall(r"&(\w+)_app\b", file.read())
+    assert sorted(listed) == sorted(APPS)
+    assert all(listed.index(used) < listed.index(app) for app in APPS for used in APPS[app])
+
+
+def test_preparation_has_no_cycle():
+    """Also, only the driver uses the stages."""
+    assert not cycle_in(uses("node/prepare"))
+    graph = references_within("node/prepare")
     stages = {module for module in graph if module.startswith("stage_")}
     assert {module: used & stages for module, used in graph.items() if used & stages} == {"prepare": stages}

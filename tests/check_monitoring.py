@@ -26,7 +26,7 @@ def read(*path):
 def families():
     """{name: kind} of what the sources tell; each is begun once."""
     found = []
-    for path in sorted(glob.glob(os.path.join(ROOT, "node", "metrics", "metrics*.c"))):
+    for path in sorted(glob.glob(os.path.join(ROOT, "node", "**", "metrics*.c"), recursive=True)):
         text = read(path)
         found += re.findall(r'EXPOSITION_(\w+),\s*"(\w+)"', text)
         found += [(kind.upper(), name) for kind, name in

@@ -146,7 +146,8 @@ def cut(text):
 
 # ---- builds ----
 
-TARGETS = {"release": ["testmesh", "it_intake_intake"], "debug": ["all", "job-run", "http_testmain", "it_intake_intake"],
+TARGETS = {"release": ["testmesh", "testmesh-core", "it_intake_intake"],
+           "debug": ["all", "job-run", "http_testmain", "it_intake_intake"],
            "sim": ["mesh-sim"], "fuzz": ["fuzzers"], "tsan": ["testmesh"]}
 
 

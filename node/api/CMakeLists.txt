@@ -1,6 +1,6 @@
 testmesh_room(api
-    SOURCES api.c cancel.c edit_request.c network.c operator.c page.c routes.c
-    USES request report submit metrics accounts scripts exports assignments)
+    SOURCES api.c cancel.c drain.c edit_request.c network.c operator.c page.c routes.c
+    USES request report submit metrics)
 testmesh_embed(api openapi_json ${PROJECT_SOURCE_DIR}/docs/openapi.json)
 testmesh_embed(api web_page_html ${PROJECT_SOURCE_DIR}/web/page.html)
 file(GLOB_RECURSE files CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}/web

@@ -1,13 +1,12 @@
 #include "node/api/api.h"
 
-#include "node/apps/accounts/account_request.h"
 #include "node/api/handlers.h"
 #include "node/api/routes.h"
-#include "node/apps/scripts/call.h"
 #include "node/metrics/metrics.h"
 #include "node/report/report.h"
-#include "node/apps/assignments/classes.h"
-#include "node/apps/assignments/remarker.h"
+#include "node/request/app.h"
+#include "node/request/auth.h"
+#include "node/request/pending.h"
 #include "node/submit/submit_job.h"
 #include "node/submit/upload.h"
 #include "proto/base/clock.h"
@@ -30,22 +29,44 @@ static struct http_route server_route(const struct backend *self, const struct r
     return http;
 }
 
+static void add_routes(struct backend *self, const struct route *routes, size_t count)
+{
+    self->routes = mem_resize(self->routes, self->route_count + count, sizeof *self->routes);
+    for (size_t i = 0; i < count; i++)
+        self->routes[self->route_count++] = server_route(self, &routes[i]);
+}
+
+static bool learn_account(void *arg, const struct doc *doc)
+{
+    accounts_learn(arg, doc);
+    return true;
+}
+
+static void on_facts(void *arg, const struct doc *doc) { accounts_learn(arg, doc); }
+
+/* Keeps authentication up to date with the stored accounts. Every node must refuse a revoked
+ * ticket, whichever applications it has. */
+static void follow_accounts(const struct backend_config *config)
+{
+    struct accounts *accounts = auth_accounts(config->auth);
+    store_each_with_facts(config->store, learn_account, accounts);
+    host_on_facts(config->host, on_facts, accounts);
+}
+
 struct backend *api_new(const struct backend_config *config)
 {
     struct backend *self = mem_new(sizeof *self);
     self->config = *config;
     self->started_ms = clock_mono_ms();
     self->started_wall_ms = clock_wall_ms();
-    self->routes = mem_new_array(api_route_count, sizeof *self->routes);
-    self->route_count = api_route_count;
-    for (size_t i = 0; i < api_route_count; i++)
-        self->routes[i] = server_route(self, &api_routes[i]);
+    add_routes(self, api_routes, api_route_count);
+    for (const struct app *const *app = config->apps; *app; app++)
+        add_routes(self, (*app)->routes, (*app)->route_count);
     metrics_open(self);
     submit_jobs_open(self);
     reports_open(self);
-    people_open(self);
-    classes_open(self);
-    remarker_open(self);
+    follow_accounts(config);
+    apps_open(self);
     page_open(self);
     space_on_room(config->space, upload_on_room, self);
     return self;
@@ -57,19 +78,11 @@ void api_free(struct backend *self)
         return;
     pending_end_all(self);
     page_close(self);
-    remarker_close(self);
-    classes_close(self);
-    people_close(self);
+    apps_close(self);
+    host_on_facts(self->config.host, NULL, NULL);
     reports_close(self);
     submit_jobs_close(self);
     metrics_close(self);
     free(self->routes);
     free(self);
-}
-
-void api_drain(struct backend *self)
-{
-    self->is_draining = true;
-    call_host_close(self->config.calls);
-    reports_drain(self);
 }

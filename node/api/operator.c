@@ -1,7 +1,7 @@
 /* operator: what only who runs the node may ask: to join a mesh, to take no more work, to end. */
 #include "node/api/api.h"
 #include "node/api/handlers.h"
-#include "node/apps/assignments/classes.h"
+#include "node/request/app.h"
 #include "node/store/losses.h"
 
 #include "proto/base/log.h"
@@ -50,7 +50,7 @@ void operator_acknowledge(struct http_exchange *x, void *arg)
         err_refuse(&err, ERR_INVALID, "bad-loss", "loss: expected the id of a loss, or \"all\"");
     else if (store_acknowledge(self->config.store, id, &err) == ERR_NOT_FOUND)
         err_refuse(&err, ERR_NOT_FOUND, "loss-not-found", "this node has no such loss");
-    classes_refresh(self);
+    apps_on_acknowledged(self);
     if (err.code != ERR_NONE)
         http_reply_problem(x, &err);
     else

@@ -1,4 +1,4 @@
-/* routes: the route table. */
+/* routes: the route table of the core. Each application adds a table of its own. */
 #ifndef NODE_API_ROUTES_H
 #define NODE_API_ROUTES_H
 

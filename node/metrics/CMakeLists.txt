@@ -5,4 +5,4 @@ testmesh_room(metrics_core
 
 testmesh_room(metrics
     SOURCES metrics.c metrics_http.c metrics_mesh.c metrics_process.c metrics_work.c
-    USES metrics_core submit scripts)
+    USES metrics_core submit)

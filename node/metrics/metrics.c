@@ -1,6 +1,6 @@
 #include "node/metrics/metrics.h"
 
-#include "node/request/backend.h"
+#include "node/request/app.h"
 
 static void put_node(struct exposition *out, const struct backend *backend)
 {
@@ -26,7 +26,7 @@ void metrics_show(struct http_exchange *x, void *arg)
     exposition_init(&out, &text);
     put_node(&out, self);
     metrics_put_work(&out, self);
-    metrics_put_calls(&out, self);
+    apps_put_metrics(&out, self);
     metrics_put_mesh(&out, self);
     metrics_put_http(&out, self, http_server_of(x));
     metrics_put_process(&out, self);

@@ -39,7 +39,6 @@ void metrics_answered(const struct http_answered *what, void *backend);
 void metrics_put_http(struct exposition *out, const struct backend *backend,
                       const struct http_server *server);
 void metrics_put_work(struct exposition *out, const struct backend *backend);
-void metrics_put_calls(struct exposition *out, const struct backend *backend);
 void metrics_put_mesh(struct exposition *out, const struct backend *backend);
 void metrics_put_process(struct exposition *out, const struct backend *backend);
 

@@ -1,7 +1,6 @@
 /* evaluation: GET /evaluation/<id> and GET /stress/<id>, and responses that wait for the end. */
 #include "node/report/evaluation.h"
 
-#include "node/apps/assignments/classes.h"
 #include "node/doc/doc_view.h"
 #include "node/marks/names.h"
 #include "node/report/cache.h"
@@ -9,6 +8,7 @@
 #include "node/report/report.h"
 #include "node/report/reviews.h"
 #include "node/report/search.h"
+#include "node/request/app.h"
 #include "node/request/lookup.h"
 #include "node/request/pending.h"
 #include "proto/base/mem.h"
@@ -90,7 +90,7 @@ static void respond(const struct request *request, const struct doc *doc)
     }
     struct host_live live;
     host_live(request->backend->config.host, doc->id, &live);
-    struct gaps gaps = classes_gaps(request->backend, doc, request_audience(request));
+    struct gaps gaps = apps_gaps_of(request->backend, doc, request_audience(request));
     const struct doc *review = reviews_of(request->backend, doc, gaps);
     owned_mem char *tag = document_tag(doc, review, &live, gaps, request_audience(request));
     if (http_not_modified(request->x, tag)) {

@@ -11,7 +11,6 @@
  * Nothing is queued for a client that is behind: it gets a `state` when it has read. */
 #include "node/report/events.h"
 
-#include "node/apps/assignments/classes.h"
 #include "node/doc/doc_view.h"
 #include "node/report/cache.h"
 #include "node/report/document.h"
@@ -19,6 +18,7 @@
 #include "node/report/report.h"
 #include "node/report/reviews.h"
 #include "node/report/search.h"
+#include "node/request/app.h"
 #include "node/request/pending.h"
 #include "proto/base/mem.h"
 
@@ -339,7 +339,7 @@ static void look(struct watched *self, const struct doc *doc, uint64_t stale_ms)
 {
     if (self->turn || self->is_looking)
         return;
-    struct gaps gaps = classes_gaps(self->backend, doc, self->audience);
+    struct gaps gaps = apps_gaps_of(self->backend, doc, self->audience);
     struct look *look = mem_new(sizeof *look);
     *look = (struct look){.work = {.step = make_texts, .done = on_texts},
                           .watched = self,

@@ -1,9 +1,9 @@
 #include "node/report/reader.h"
 
-#include "node/apps/assignments/classes.h"
 #include "node/doc/doc_view.h"
 #include "node/marks/second.h"
 #include "node/report/reviews.h"
+#include "node/request/app.h"
 #include "proto/base/array.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
@@ -361,7 +361,7 @@ void reader_start(struct reader *self)
     assert(self->state == READER_NEW);
     enum audience audience =
         request->viewer.is_student ? request_audience(request) : self->recipient;
-    self->gaps = classes_gaps(request->backend, self->doc, audience);
+    self->gaps = apps_gaps_of(request->backend, self->doc, audience);
     self->review = reviews_snapshot(reviews_of(request->backend, self->doc, self->gaps));
     resume(&self->pending);
 }

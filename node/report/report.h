@@ -17,25 +17,15 @@ request_doc_fn evaluation_show; /* also of a search */
 request_doc_fn events_show;     /* also of a search */
 request_doc_fn details_show;    /* .../tests */
 request_doc_fn flaky_show;
-request_doc_fn check_show;
 request_doc_fn matrix_show;
 request_doc_fn timing_timeline;
 request_doc_fn timing_bottleneck;
 request_doc_fn sources_show;
-request_doc_fn sources_zip;
 request_doc_fn code_list;
 request_doc_fn code_show;
 request_doc_fn logs_module;
 request_doc_fn logs_files;
 request_doc_fn logs_set_up;
 request_doc_fn logs_recipe;
-request_doc_fn export_results;
-request_doc_fn export_moodle;
-request_doc_fn export_canvas;
-request_doc_fn export_junit;
-request_doc_fn export_gradescope;
-request_doc_fn feedback_zip;
-request_doc_fn feedback_text;
-request_doc_fn worksheet_post;
 
 #endif

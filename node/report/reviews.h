@@ -8,7 +8,7 @@
 /* Returns the review of a subject, borrowed as from store_find(); NULL if there is none. */
 const struct doc *reviews_find(const struct backend *backend, uint64_t subject);
 
-/* Returns the review that applies to an evaluation with these classes_gaps(), as reviews_find(). */
+/* Returns the review that applies to an evaluation with these apps_gaps_of(), as reviews_find(). */
 const struct doc *reviews_of(const struct backend *backend, const struct doc *evaluation,
                              struct gaps gaps);
 

@@ -14,5 +14,5 @@ testmesh_room(auth_core
     USES store_core wire_core)
 
 testmesh_room(request
-    SOURCES auth.c backend.c lookup.c pending.c request.c
-    USES access_core session_core auth_core marks_core assignments http host pool space)
+    SOURCES app.c auth.c backend.c lookup.c pending.c request.c
+    USES access_core session_core auth_core marks_core http host pool space)

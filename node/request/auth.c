@@ -1,6 +1,5 @@
 #include "node/request/auth.h"
 
-#include "node/apps/assignments/student_link.h"
 #include "proto/base/array.h"
 #include "proto/base/clock.h"
 #include "proto/base/file.h"
@@ -248,12 +247,12 @@ void auth_end_call(const struct auth *self, uint64_t account)
         accounts_end_call(self->accounts, account);
 }
 
-void auth_user(const struct auth *self, const struct http_exchange *x, char out[HASH_HEX])
+void auth_user(const struct auth *self, const struct http_exchange *x, bool has_app_token,
+               char out[HASH_HEX])
 {
     const struct accounts_row *row = auth_account(self, x);
     char cookie[SESSION_MAX];
-    bool is_link = http_bearer(x) && student_link_is_one(http_bearer(x));
-    const char *token = self->users.count > 0 || is_link ? sent(x, cookie) : NULL;
+    const char *token = self->users.count > 0 || has_app_token ? sent(x, cookie) : NULL;
     const struct token *session = token ? find_session(self, token) : NULL;
     out[0] = '\0';
     if (!row && !token)

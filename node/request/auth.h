@@ -52,7 +52,9 @@ int auth_begin_call(const struct auth *self, const struct http_exchange *x, uint
                     struct err *err) ERR_CHECKED;
 void auth_end_call(const struct auth *self, uint64_t account);
 
-/* Names who asks, by a hash of the token or of the account; "" where nobody sends one. */
-void auth_user(const struct auth *self, const struct http_exchange *x, char out[HASH_HEX]);
+/* Names who asks, by a hash of the token or of the account; "" where nobody sends one. An open node
+ * ignores tokens, unless `has_app_token` says that the bearer token belongs to an application. */
+void auth_user(const struct auth *self, const struct http_exchange *x, bool has_app_token,
+               char out[HASH_HEX]);
 
 #endif

@@ -40,13 +40,21 @@ struct metrics_sources {
     const char *sandbox;               /* its tier: "A", "none" */
 };
 
+/* The slots of the job engine that are reserved for the jobs of an application. */
+struct app_slots {
+    unsigned first, count;
+    uint64_t memory_bytes; /* the limit of one job */
+    bool is_unsandboxed;   /* this node runs jobs without a sandbox */
+};
+
 /* All pointers are borrowed. */
 struct backend_config {
+    const struct app *const *apps; /* the applications (app.h); ends with NULL */
+    struct app_slots app_slots;
     struct event_base *base;
     struct pool *pool; /* with BACKEND_QUEUES queues */
     struct store *store;
     struct host *host;
-    struct call_host *calls;
     struct engine *engine; /* for surveys (node/submit/survey.h), as are the next two */
     const struct job_environment *bare; /* the interpreter without packages */
     unsigned slot_first;                /* of BACKEND_SLOTS */
@@ -78,16 +86,13 @@ struct backend {
     uint64_t started_ms; /* monotonic */
     uint64_t started_wall_ms;
     LIST_HEAD(, pending) pending; /* pending.h */
-    size_t form_bytes;            /* held by the forms of scripts */
 
     /* The state of other folders. Each type is defined, created and freed there. */
     struct submit_jobs *submit_jobs;
     struct reports *reports;
     struct metrics_http *http;
-    struct people *people;
-    struct classes *classes;
-    struct remarker *remarker;
     struct pages *pages;
+    void **app_states; /* in the order of `config.apps`; see app_state() */
 };
 
 /* Returns 0 if the node accepts work. Errors: ERR_UNAVAILABLE, with the reason. */

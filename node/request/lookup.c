@@ -1,7 +1,6 @@
 #include "node/request/lookup.h"
 
-#include "node/apps/assignments/assignment.h"
-#include "node/apps/assignments/class_reader.h"
+#include "node/request/app.h"
 #include "node/request/pending.h"
 #include "node/store/losses.h"
 #include "proto/base/mem.h"
@@ -41,23 +40,13 @@ static const char *not_found(const struct request *request)
 static int check_doc(const struct request *request, const struct doc *doc, struct err *err)
 {
     bool is_search = doc->req && doc->req->search;
-    bool is_class = assignment_is_one(doc) && !assignment_is_deleted(doc);
-    if ((doc->fact_count > 0 && !is_class) || is_search != lookup_is_search(request))
+    const struct app *app = apps_doc_owner(request->backend, doc);
+    bool is_shown_by_app = app && !app->is_deleted(doc);
+    if ((doc->fact_count > 0 && !is_shown_by_app) || is_search != lookup_is_search(request))
         return err_set(err, ERR_NOT_FOUND, "it is of another kind");
     struct access_subject subject = access_subject_of(doc);
-    subject.part = is_class ? ACCESS_CLASS : subject.part;
+    subject.part = is_shown_by_app ? ACCESS_CLASS : subject.part;
     return access_decide(&request->viewer, request->action, &subject, err);
-}
-
-/* Looking for facts leaves `doc` valid. */
-static enum audience students_of(const struct backend *backend, const struct doc *doc)
-{
-    struct store *store = backend->config.store;
-    uint64_t id = doc->req ? doc->req->hand_in.assignment : assignment_is_one(doc) ? doc->id : 0;
-    if (!id)
-        return AUDIENCE_STUDENT;
-    return assignment_is_published(store_find(store, id, NULL)) ? AUDIENCE_PUBLISHED
-                                                                : AUDIENCE_EARLY;
 }
 
 static void finish(const struct request *request, uint64_t id, request_doc_fn *then)
@@ -71,9 +60,10 @@ static void finish(const struct request *request, uint64_t id, request_doc_fn *t
                    id_eval_format(id, text));
     } else if (doc && check_doc(request, doc, &err) == 0) {
         struct request found = *request;
-        found.students = students_of(request->backend, doc);
-        if (doc->fact_count > 0)
-            class_read(&found, id, then);
+        found.students = apps_audience_of(request->backend, doc);
+        const struct app *app = apps_doc_owner(request->backend, doc);
+        if (app)
+            app->find_doc(&found, id, then);
         else
             then(&found, doc);
         return;
@@ -100,7 +90,7 @@ static void ask_mesh(struct request request, uint64_t id, request_doc_fn *then)
     const struct backend_config *config = &request.backend->config;
     const struct doc *doc = store_find(config->store, id, NULL);
     request.stale_ms = 0;
-    if (doc && (doc_is_final(doc) || assignment_is_one(doc)))
+    if (doc && (doc_is_final(doc) || apps_doc_owner(request.backend, doc)))
         finish(&request, id, then);
     else
         host_ask(config->host, id, on_asked, lookup_new(&request, &waits_for_mesh, id, then));

@@ -1,6 +1,6 @@
 /* lookup: gets the newest version of a document from the mesh, and checks the request's access to
  * it. A document that the viewer may not see gets the same response as one that does not exist.
- * The id of an assignment stands for the document of its class (class_reader.h). */
+ * An application may show one of its own documents as an evaluation (`find_doc` in app.h). */
 #ifndef NODE_REQUEST_LOOKUP_H
 #define NODE_REQUEST_LOOKUP_H
 

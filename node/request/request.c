@@ -1,7 +1,6 @@
 #include "node/request/request.h"
 
-#include "node/apps/assignments/assignment.h"
-#include "node/apps/assignments/student_link.h"
+#include "node/request/app.h"
 #include "node/request/auth.h"
 #include "proto/base/mem.h"
 
@@ -17,30 +16,12 @@ static const struct route *route_of(const struct http_exchange *x)
     return route;
 }
 
-/* If the assignment has not reached this node, the link itself is all that is known. */
-static struct viewer link_viewer(const struct backend *backend, const char *text)
-{
-    struct student_link link;
-    struct viewer viewer = {.kind = VIEWER_BAD_LINK, .has_bearer = true, .is_student = true};
-    if (!student_link_read(&link, auth_keys(backend->config.auth), text))
-        return viewer;
-    const struct doc *doc = store_find(backend->config.store, link.assignment, NULL);
-    if (assignment_is_deleted(doc) || link.epoch < assignment_epoch(doc, link.student))
-        return viewer;
-    viewer.kind = VIEWER_LINK;
-    viewer.scopes = SCOPE_LINK;
-    viewer.id = assignment_user(link.assignment, link.student);
-    viewer.assignment = link.assignment;
-    viewer.student = link.student;
-    return viewer;
-}
-
 static struct viewer viewer_of(const struct backend *backend, const struct http_exchange *x)
 {
     const char *token = http_bearer(x);
-    struct viewer viewer = token && student_link_is_one(token)
-                               ? link_viewer(backend, token)
-                               : auth_viewer(backend->config.auth, x);
+    const struct app *app = apps_token_owner(backend, token);
+    struct viewer viewer =
+        app ? app->viewer_of(backend, token) : auth_viewer(backend->config.auth, x);
     viewer.may_sign_up = backend->config.registers;
     return viewer;
 }
@@ -49,6 +30,12 @@ struct request request_of(struct backend *backend, struct http_exchange *x)
 {
     return (struct request){
         .backend = backend, .x = x, .viewer = viewer_of(backend, x), .action = route_of(x)->action};
+}
+
+void request_user(const struct backend *backend, const struct http_exchange *x, char out[HASH_HEX])
+{
+    bool has_app_token = apps_token_owner(backend, http_bearer(x)) != NULL;
+    auth_user(backend->config.auth, x, has_app_token, out);
 }
 
 bool request_is_dry_run(const struct request *self) { return route_of(self->x)->is_dry_run; }

@@ -42,6 +42,9 @@ struct route {
 /* `x` must have matched a row of the route table. */
 struct request request_of(struct backend *backend, struct http_exchange *x);
 
+/* Writes a hash that identifies the sender's account or token, or "" for an anonymous sender. */
+void request_user(const struct backend *backend, const struct http_exchange *x, char out[HASH_HEX]);
+
 /* The request must still have its exchange. */
 bool request_is_dry_run(const struct request *self);
 

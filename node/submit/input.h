@@ -16,10 +16,9 @@ enum submit_kind {
     SUBMIT_REPOSITORIES,
     SUBMIT_RERUN,
     SUBMIT_SEARCH,
-    SUBMIT_CHECK,    /* only the control runs of an instructor's tests */
-    SUBMIT_PREVIEW,  /* an archive of which nothing is stored or run */
-    SUBMIT_HAND_IN,  /* one run of an attempt: an archive, a repository, or the draft's files */
-    SUBMIT_DOWNLOAD, /* an archive of a class that is only unpacked; see `draft_bundle` */
+    SUBMIT_CHECK,   /* only the control runs of an instructor's tests */
+    SUBMIT_PREVIEW, /* an archive of which nothing is stored or run */
+    SUBMIT_CUSTOM,  /* projects for tests that are stored already; the caller supplies `stages` */
     SUBMIT_KINDS
 };
 
@@ -32,12 +31,13 @@ const char *submit_archive_name(enum submit_archive archive);
 /* Starts as zeros, and owns all its fields. Texts are NULL if absent. */
 struct submit_input {
     enum submit_kind kind;
+    const struct submit_stage *const *stages; /* static; NULL for the usual stages of `kind` */
     bool is_dry_run; /* ends as SUBMIT_PREVIEWED, with nothing stored or announced */
     struct viewer viewer;
     uint64_t who;       /* submitter.h */
     struct hash digest; /* of the whole request: tells a repeated request from a different one */
     char *key;          /* Idempotency-Key */
-    char key_user[HASH_HEX]; /* auth_user(): each user has their own keys */
+    char key_user[HASH_HEX]; /* request_user(): each user has their own keys */
 
     bool has_archive[SUBMIT_ARCHIVES];
     char *filename; /* of the archive of projects */
@@ -55,7 +55,7 @@ struct submit_input {
     uint64_t assignment;    /* SUBMIT_CHECK: whose tests these are to be; or 0 */
     uint64_t seed;          /* of these tests; 0: a new one */
     enum doc_marking rules; /* with `seed`: of the tests that these replace */
-    struct delta draft;     /* SUBMIT_HAND_IN: of graft_draft() */
+    struct delta draft;     /* SUBMIT_CUSTOM: a request that the stages complete */
     char *draft_bundle;     /* likewise: the path of the draft's bundle if it is not stored yet */
     struct err refusal; /* likewise: ends it unless it repeats an accepted request; or ERR_NONE */
 };

@@ -1,4 +1,5 @@
-/* stages: the steps of which submit.c composes each kind of submission. Private to the machine. */
+/* stages: the steps of which submit.c composes each kind of submission. An application may
+ * combine them with stages of its own, in `submit_input.stages`. */
 #ifndef NODE_SUBMIT_STAGES_H
 #define NODE_SUBMIT_STAGES_H
 
@@ -40,12 +41,6 @@ extern const struct submit_stage stage_conceal;
 extern const struct submit_stage stage_check;
 extern const struct submit_stage stage_add_controls;
 
-/* stages_replace.c */
-extern const struct submit_stage stage_find_previous;
-extern const struct submit_stage stage_fetch_previous;
-extern const struct submit_stage stage_inherit;
-extern const struct submit_stage stage_compare_previous;
-
 /* stages_rerun.c */
 extern const struct submit_stage stage_read_changed, stage_read_earlier;
 extern const struct submit_stage stage_read_logs;
@@ -53,10 +48,6 @@ extern const struct submit_stage stage_fetch_base;
 extern const struct submit_stage stage_find_earlier;
 extern const struct submit_stage stage_merge_earlier;
 extern const struct submit_stage stage_fetch_kept;
-
-/* stages_hand_in.c */
-extern const struct submit_stage stage_refuse;
-extern const struct submit_stage stage_join_tests;
 
 /* submit_request.c: fills `out` (delta_fini) with the request of the new document, also after an
  * error. Errors: ERR_UNAVAILABLE "mesh-upgrading". */

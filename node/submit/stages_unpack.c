@@ -74,7 +74,7 @@ static int unpack(struct submit *self, const struct submit_facts *facts, struct 
         .intake = {.name = self->top_name,
                    .overlay = archive == SUBMIT_TESTS,
                    .has_tests = input->has_archive[SUBMIT_TESTS] || input->kind == SUBMIT_RERUN ||
-                                input->kind == SUBMIT_HAND_IN || input->kind == SUBMIT_DOWNLOAD,
+                                input->kind == SUBMIT_CUSTOM,
                    .layout = archive == SUBMIT_SOLUTION ? INTAKE_LAYOUT_ONE : input->options.layout,
                    .is_exact = input->options.is_exact,
                    .paths = input->options.doc.paths,

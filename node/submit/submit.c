@@ -10,8 +10,7 @@
 #define BEGIN  &stage_admit, &stage_look_up_key
 #define UNPACK &stage_unpack_projects, &stage_unpack_tests, &stage_unpack_solution
 #define CHECK                                                                                      \
-    &stage_find_previous, &stage_fetch_previous, &stage_inherit, &stage_survey, &stage_check,      \
-        &stage_compare_previous, &stage_derive_solution, &stage_add_controls, &stage_conceal
+    &stage_survey, &stage_check, &stage_derive_solution, &stage_add_controls, &stage_conceal
 #define ACCEPT &stage_store, &stage_build_request, &stage_announce
 
 /* The last stage of each row decides the outcome. A stage skips an archive that was not sent. */
@@ -24,9 +23,6 @@ static const struct submit_stage *const kinds[SUBMIT_KINDS][STAGES_MAX] = {
     [SUBMIT_RERUN] = {BEGIN, &stage_read_earlier, &stage_read_logs, &stage_fetch_base,
                       &stage_unpack_projects, &stage_find_earlier, &stage_merge_earlier,
                       &stage_fetch_kept, &stage_store, &stage_announce},
-    [SUBMIT_HAND_IN] = {BEGIN, &stage_refuse, &stage_unpack_projects, &stage_name_repositories,
-                        &stage_join_tests, &stage_fetch_kept, &stage_store, &stage_announce},
-    [SUBMIT_DOWNLOAD] = {&stage_admit, &stage_unpack_projects, &stage_preview},
 };
 
 static void advance(struct submit *self, int rc)
@@ -55,7 +51,7 @@ struct submit_effect submit_step(struct submit *self, const struct submit_event 
     assert((event->kind == SUBMIT_START) == (self->outstanding == SUBMIT_WAIT));
     switch (event->kind) {
     case SUBMIT_START:
-        self->stage = kinds[self->input.kind];
+        self->stage = self->input.stages ? self->input.stages : kinds[self->input.kind];
         break;
     case SUBMIT_RETURN:
         finish_stage(self, event, facts);

@@ -2,9 +2,9 @@
  *
  *     look up its key -> unpack -> survey -> check -> store the bundles -> announce it to the mesh
  *
- * Each kind of submission is a row of stages in submit.c. At most one effect is outstanding at a
- * time, and every effect returns, so SUBMIT_EXIT comes when nothing refers to the machine any more.
- * submit_job.h performs the effects. */
+ * Each kind of submission is a row of stages in submit.c, unless the caller supplies a row. At most
+ * one effect is outstanding at a time, and every effect returns, so SUBMIT_EXIT comes when nothing
+ * refers to the machine any more. submit_job.h performs the effects. */
 #ifndef NODE_SUBMIT_SUBMIT_H
 #define NODE_SUBMIT_SUBMIT_H
 
@@ -129,13 +129,13 @@ struct submit {
     char *top_name;           /* for a project at the top of the archive */
     struct git_url token_url; /* the first repository: only its host gets the token */
     struct hash base;         /* the bundle that tests inherit from */
+    uint64_t base_id;         /* the evaluation with the tests to inherit from; or 0 */
     struct {
         struct doc_base base; /* its own bundle if it is no patch */
         struct hash patch;
         bool is_listed;
         bool has_overlay;
     } changed;                 /* the only project of the earlier evaluation; or zero */
-    uint64_t replaced;         /* the check of an assignment's previous tests; or 0 */
     const struct doc *earlier; /* of a rerun; set only within one step */
     struct submit_bundle *bundles;
     struct secret secret; /* borrows from the input */

@@ -1,6 +1,6 @@
 #include "node/submit/submitter.h"
 
-#include "node/request/auth.h"
+#include "node/request/request.h"
 #include "node/submit/client.h"
 #include "proto/base/mem.h"
 
@@ -37,7 +37,7 @@ struct submitter submitter_of(const struct backend *backend, const struct http_e
     uint8_t digest[crypto_generichash_BYTES_MIN];
     uint64_t id;
     crypto_generichash_state state;
-    auth_user(backend->config.auth, x, user);
+    request_user(backend, x, user);
     find_client(backend, x, address);
     crypto_generichash_init(&state, key->bytes, sizeof key->bytes, sizeof digest);
     crypto_generichash_update(&state, (const uint8_t *)purpose, sizeof purpose);

@@ -1,6 +1,5 @@
 #include "node/submit/upload.h"
 
-#include "node/request/auth.h"
 #include "node/request/pending.h"
 #include "node/submit/admit.h"
 #include "node/submit/receiver.h"
@@ -81,7 +80,7 @@ int upload_read_key(const struct request *request, struct submit_input *input, s
                           "Idempotency-Key must have 1 to %d characters", KEY_MAX);
     if (key) {
         input->key = mem_strdup(key);
-        auth_user(request->backend->config.auth, request->x, input->key_user);
+        request_user(request->backend, request->x, input->key_user);
     }
     return 0;
 }

@@ -1,8 +1,8 @@
-"""The route table of node/api/routes.c."""
+"""The route tables of the core (node/api/routes.c) and of the applications (node/apps/*/app.c)."""
 from __future__ import annotations
 
-import os
 import re
+from pathlib import Path
 from typing import NamedTuple
 
 from node import ROOT
@@ -16,8 +16,12 @@ class Route(NamedTuple):
 
 
 def routes() -> list[Route]:
-    with open(os.path.join(ROOT, "node", "api", "routes.c"), encoding="utf-8") as file:
-        table = file.read().partition("api_routes[] = {\n")[2].partition("\n};")[0]
+    sources = [Path(ROOT, "node/api/routes.c"), *sorted(Path(ROOT).glob("node/apps/*/app.c"))]
+    return [route for source in sources for route in read_table(source)]
+
+
+def read_table(source: Path) -> list[Route]:
+    table = source.read_text(encoding="utf-8").partition("routes[] = {\n")[2].partition("\n};")[0]
     found = []
     for row in re.findall(r"^    (\S.*)", table, re.M):
         parts = re.match(r'ROUTE\("([A-Z]+)",\s+"(/[^"]*)",\s+ACCESS_(\w+),\s*(.*)', row)

@@ -5,5 +5,5 @@ testmesh_room(accounts_core
 
 # The routes of accounts, and the child process that hashes passwords.
 testmesh_room(accounts
-    SOURCES account_request.c helper_password.c login_routes.c passwords.c rooms.c sign_in.c users.c
+    SOURCES account_request.c app.c helper_password.c login_routes.c passwords.c rooms.c sign_in.c users.c
     USES accounts_core api child git)

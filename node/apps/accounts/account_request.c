@@ -4,45 +4,20 @@
 #include "node/request/auth.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
-#include "proto/base/rand.h"
 
 #include <assert.h>
 
 /* ---- all accounts ---------------------------------------------------------------------------- */
 
-static bool learn(void *arg, const struct doc *doc)
-{
-    accounts_learn(arg, doc);
-    return true;
-}
-
-static void on_facts(void *arg, const struct doc *doc) { accounts_learn(arg, doc); }
-
-void people_open(struct backend *backend)
-{
-    struct accounts *accounts = auth_accounts(backend->config.auth);
-    struct people *self = backend->people = mem_new(sizeof *self);
-    self->passwords = passwords_new(backend->config.base, backend->config.program);
-    rand_system(&self->attempts.seed, sizeof self->attempts.seed);
-    store_each_with_facts(backend->config.store, learn, accounts);
-    host_on_facts(backend->config.host, on_facts, accounts);
-}
-
-void people_close(struct backend *backend)
-{
-    passwords_free(backend->people->passwords);
-    host_on_facts(backend->config.host, NULL, NULL);
-    free(backend->people);
-}
-
 uint64_t people_next_epoch(struct backend *backend, const struct doc *doc)
 {
-    return account_rev(doc, ACCOUNT_FACT_EPOCH, clock_wall_ms() / 1000, &backend->people->last_s);
+    return account_rev(doc, ACCOUNT_FACT_EPOCH, clock_wall_ms() / 1000,
+                       &people_of(backend)->last_s);
 }
 
 uint64_t people_next_rev(struct backend *backend, const struct doc *doc, const char *key)
 {
-    return account_rev(doc, key, clock_wall_ms(), &backend->people->last_ms);
+    return account_rev(doc, key, clock_wall_ms(), &people_of(backend)->last_ms);
 }
 
 const struct doc *people_own_doc(struct backend *backend, const struct http_exchange *x,
@@ -115,7 +90,7 @@ void account_request_hash(struct account_request *self, const char *password, co
     struct err err = ERR_INIT;
     assert(!self->job && self->pending.request.x);
     self->on_hashed = done;
-    self->job = passwords_start(self->pending.request.backend->people->passwords, password, hash,
+    self->job = passwords_start(people_of(self->pending.request.backend)->passwords, password, hash,
                                 on_hashed, self, &err);
     if (!self->job)
         account_request_refuse(self, &err);

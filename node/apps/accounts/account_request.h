@@ -6,6 +6,7 @@
 #include "node/apps/accounts/attempts.h"
 #include "node/apps/accounts/passwords.h"
 #include "node/request/accounts.h"
+#include "node/request/app.h"
 #include "node/request/pending.h"
 
 /* The state that the routes of accounts share. */
@@ -15,9 +16,12 @@ struct people {
     uint64_t last_ms, last_s; /* the last revisions that this node gave; see account_rev() */
 };
 
-/* Creates `backend->people`, learns the accounts in the store, and follows their changes. */
-void people_open(struct backend *backend);
-void people_close(struct backend *backend);
+#define ACCOUNTS_APP_NAME "accounts"
+
+static inline struct people *people_of(const struct backend *backend)
+{
+    return app_state(backend, ACCOUNTS_APP_NAME);
+}
 
 /* The revision for a change that is made now: of the epoch, and of any other fact. `doc` is NULL
  * for a new account. */

@@ -1,7 +1,7 @@
 /* login: the routes that check a password: POST /token, and POST /users/me/password. */
+#include "node/apps/accounts/handlers.h"
 #include "node/apps/accounts/login.h"
 
-#include "node/api/handlers.h"
 #include "node/apps/accounts/account_request.h"
 #include "node/request/auth.h"
 #include "proto/base/clock.h"
@@ -92,7 +92,7 @@ const struct http_form login_form = {.open = open_form,
 static int check_attempts(const struct backend *backend, struct http_exchange *x, const char *name,
                           struct err *err)
 {
-    uint64_t wait_ms = attempts_wait_ms(&backend->people->attempts, name, clock_mono_ms());
+    uint64_t wait_ms = attempts_wait_ms(&people_of(backend)->attempts, name, clock_mono_ms());
     if (wait_ms == 0)
         return 0;
     uint64_t wait_s = (wait_ms + 999) / 1000;
@@ -123,7 +123,7 @@ static void put_login(struct account_request *self, uint64_t epoch)
 static bool accept_password(struct account_request *self, const char *hash, const struct err *why)
 {
     const struct request *request = &self->pending.request;
-    struct attempts *attempts = &request->backend->people->attempts;
+    struct attempts *attempts = &people_of(request->backend)->attempts;
     struct err err = why ? *why : (struct err)ERR_INIT;
     if (!why && check_attempts(request->backend, request->x, self->is.name, &err) == 0) {
         if (hash && self->id) {

@@ -1,7 +1,7 @@
 /* rooms: where a person keeps the programs of a search, and runs it. */
+#include "node/apps/accounts/handlers.h"
 #include "node/apps/accounts/room.h"
 
-#include "node/api/handlers.h"
 #include "node/apps/accounts/account_request.h"
 #include "node/submit/stress_request.h"
 #include "node/submit/upload.h"

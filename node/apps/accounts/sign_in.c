@@ -1,5 +1,5 @@
 /* /session: how a browser logs in and out, and whose it is. */
-#include "node/api/handlers.h"
+#include "node/apps/accounts/handlers.h"
 #include "node/apps/accounts/room.h"
 #include "node/request/auth.h"
 #include "node/request/request.h"

@@ -1,7 +1,7 @@
 /* users: accounts of people: signing up, what they are, what an operator changes. */
-#include "node/api/handlers.h"
 #include "node/apps/accounts/account_request.h"
 
+#include "node/apps/accounts/handlers.h"
 #include "node/apps/accounts/room.h"
 #include "node/request/auth.h"
 #include "proto/base/clock.h"

@@ -1,10 +1,11 @@
 /* assignment_download: adds a platform's download to an assignment. Each project becomes an attempt
  * of its student, unless repeats.h skips it, so the request can be repeated. */
-#include "node/api/handlers.h"
 #include "node/apps/assignments/assignment_request.h"
 #include "node/apps/assignments/graft.h"
+#include "node/apps/assignments/handlers.h"
 #include "node/apps/assignments/pairing.h"
 #include "node/apps/assignments/repeats.h"
+#include "node/apps/assignments/stages.h"
 #include "node/marks/student.h"
 #include "node/report/document.h"
 #include "proto/base/clock.h"
@@ -288,9 +289,13 @@ static void *open_download(struct http_exchange *x, void *arg, struct err *err)
 {
     struct request request = request_of(arg, x);
     const struct ledger *ledger = assignment_in_path(&request, err);
-    return ledger ? assignment_request_open(&request, ledger->assignment->id, SUBMIT_DOWNLOAD,
-                                            " file ", err)
-                  : NULL;
+    if (!ledger)
+        return NULL;
+    struct assignment_request *self =
+        assignment_request_open(&request, ledger->assignment->id, SUBMIT_CUSTOM, " file ", err);
+    if (self)
+        submit_job_input(self->job)->stages = class_download_stages;
+    return self;
 }
 
 const struct http_form assignments_download_form = ASSIGNMENT_FORM(open_download);

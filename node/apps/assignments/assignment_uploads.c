@@ -1,7 +1,8 @@
 /* assignment_uploads: the staff's forms: a new assignment, other tests, and more students. */
-#include "node/api/handlers.h"
 #include "node/apps/assignments/assignment_request.h"
 #include "node/apps/assignments/graft.h"
+#include "node/apps/assignments/handlers.h"
+#include "node/apps/assignments/stages.h"
 #include "node/request/auth.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
@@ -164,6 +165,7 @@ void assignments_set_tests(struct http_exchange *x, void *arg)
         return;
     }
     input->assignment = self->id;
+    input->stages = replace_tests_stages;
     input->seed = ledger->assignment->tests.seed;
     input->rules = ledger->assignment->tests.rules;
     assignment_request_submit(self, on_later_check);

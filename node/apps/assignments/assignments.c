@@ -1,8 +1,8 @@
 /* assignments: the staff's routes of an assignment that take no form. */
 #include "node/api/edit_request.h"
-#include "node/api/handlers.h"
 #include "node/apps/assignments/assignment_request.h"
 #include "node/apps/assignments/classes.h"
+#include "node/apps/assignments/handlers.h"
 #include "node/apps/assignments/student_link.h"
 #include "node/apps/exports/csv.h"
 #include "node/report/document.h"

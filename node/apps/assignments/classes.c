@@ -1,5 +1,6 @@
 #include "node/apps/assignments/classes.h"
 
+#include "node/apps/assignments/state.h"
 #include "proto/base/byid.h"
 #include "proto/base/mem.h"
 
@@ -20,6 +21,11 @@ struct classes {
     size_t count, capacity;
     struct class_cache cache;
 };
+
+static struct classes *classes_of(const struct backend *backend)
+{
+    return assignments_state_of(backend)->classes;
+}
 
 /* ---- following the store --------------------------------------------------------------------- */
 
@@ -77,19 +83,19 @@ void classes_notice(const struct backend *backend, uint64_t evaluation)
 {
     struct store_entry entry;
     if (store_entry(backend->config.store, evaluation, &entry))
-        (void)learn_entry(backend->classes, &entry);
+        (void)learn_entry(classes_of(backend), &entry);
 }
 
 void classes_refresh(const struct backend *backend)
 {
-    for (size_t i = 0; i < backend->classes->count; i++)
-        backend->classes->all[i]->is_current = false;
+    for (size_t i = 0; i < classes_of(backend)->count; i++)
+        classes_of(backend)->all[i]->is_current = false;
 }
 
 void classes_open(struct backend *backend)
 {
     const struct backend_config *config = &backend->config;
-    struct classes *self = backend->classes = mem_new(sizeof *self);
+    struct classes *self = assignments_state_of(backend)->classes = mem_new(sizeof *self);
     if (config->is_worker)
         return;
     store_each_with_facts(config->store, learn_facts, self);
@@ -99,7 +105,7 @@ void classes_open(struct backend *backend)
 
 void classes_close(struct backend *backend)
 {
-    struct classes *self = backend->classes;
+    struct classes *self = classes_of(backend);
     host_on_change(backend->config.host, NULL, NULL);
     for (size_t i = 0; i < self->count; i++) {
         ledger_fini(&self->all[i]->ledger);
@@ -116,7 +122,7 @@ void classes_close(struct backend *backend)
 
 uint64_t *classes_list(const struct backend *backend, size_t *count)
 {
-    const struct classes *self = backend->classes;
+    const struct classes *self = classes_of(backend);
     uint64_t *ids = mem_new_array(self->count + 1, sizeof *ids);
     for (*count = 0; *count < self->count; ++*count)
         ids[*count] = self->all[*count]->id;
@@ -125,7 +131,8 @@ uint64_t *classes_list(const struct backend *backend, size_t *count)
 
 struct marking *classes_runs(const struct backend *backend, uint64_t id, size_t *count)
 {
-    struct known *known = byid_find((void *)backend->classes->all, backend->classes->count, id);
+    struct known *known =
+        byid_find((void *)classes_of(backend)->all, classes_of(backend)->count, id);
     struct marking *runs = mem_new_array((known ? known->count : 0) + 1, sizeof *runs);
     *count = 0;
     for (size_t i = 0; known && i < known->count; i++) {
@@ -143,7 +150,7 @@ struct marking *classes_runs(const struct backend *backend, uint64_t id, size_t 
 /* The store tells of a change only after the request that made it, so the digest decides. */
 const struct ledger *classes_find(const struct backend *backend, uint64_t id)
 {
-    struct classes *self = backend->classes;
+    struct classes *self = classes_of(backend);
     const struct doc *doc = store_find(backend->config.store, id, NULL);
     if (!assignment_is_one(doc))
         return NULL;
@@ -164,19 +171,7 @@ const struct ledger *classes_find(const struct backend *backend, uint64_t id)
     return known->is_readable ? &known->ledger : NULL;
 }
 
-struct gaps classes_gaps(const struct backend *backend, const struct doc *doc,
-                         enum audience audience)
-{
-    struct gaps gaps = gaps_of_evaluation(backend_gap_causes(backend), doc);
-    if (doc->req && doc->req->hand_in.student && doc_is_complete(doc)) {
-        const struct ledger *ledger = classes_find(backend, doc->req->hand_in.assignment);
-        if (ledger)
-            gaps.attempt = standing_of_run(ledger, doc, audience);
-    }
-    return gaps;
-}
-
 struct class_cache *classes_cache(const struct backend *backend)
 {
-    return &backend->classes->cache;
+    return &classes_of(backend)->cache;
 }

@@ -6,7 +6,7 @@
 #include "node/apps/assignments/standing.h"
 #include "node/request/backend.h"
 
-/* Creates and frees `backend->classes`. */
+/* Creates and frees `assignments_state.classes`. */
 void classes_open(struct backend *backend);
 void classes_close(struct backend *backend);
 
@@ -23,10 +23,6 @@ uint64_t *classes_list(const struct backend *backend, size_t *count);
 /* Returns an assignment's ledger, borrowed until the caller returns to the loop. NULL if the
  * assignment is deleted, or is not here completely. */
 const struct ledger *classes_find(const struct backend *backend, uint64_t id);
-
-/* gaps_of_evaluation() on this node, with standing_of_run(). `doc` stays valid. */
-struct gaps classes_gaps(const struct backend *backend, const struct doc *doc,
-                         enum audience audience);
 
 /* Returns the states of all evaluations of an assignment, with its checks: an owned array. */
 struct marking *classes_runs(const struct backend *backend, uint64_t id, size_t *count);

@@ -1,6 +1,7 @@
 #include "node/apps/assignments/hand_ins.h"
 
 #include "node/apps/assignments/classes.h"
+#include "node/apps/assignments/stages.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 
@@ -78,7 +79,8 @@ static void submit_next(struct hand_ins *self, struct hand_in_slot *slot)
         return;
     }
     struct submit_input *input = submit_job_input(slot->job);
-    input->kind = SUBMIT_HAND_IN;
+    input->kind = SUBMIT_CUSTOM;
+    input->stages = hand_in_stages;
     input->draft = item->draft;
     item->draft = (struct delta){0};
     input->who = input->draft.req->hand_in.assignment;

@@ -3,6 +3,7 @@
 #include "node/apps/assignments/classes.h"
 #include "node/apps/assignments/graft.h"
 #include "node/apps/assignments/hand_ins.h"
+#include "node/apps/assignments/state.h"
 #include "node/store/losses.h"
 #include "proto/base/clock.h"
 #include "proto/base/log.h"
@@ -171,7 +172,7 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
 
 void remarker_open(struct backend *backend)
 {
-    struct remarker *self = backend->remarker = mem_new(sizeof *self);
+    struct remarker *self = assignments_state_of(backend)->remarker = mem_new(sizeof *self);
     self->backend = backend;
     self->timer = event_new(backend->config.base, -1, EV_PERSIST, on_tick, self);
     if (!backend->config.is_worker)
@@ -180,7 +181,7 @@ void remarker_open(struct backend *backend)
 
 void remarker_close(struct backend *backend)
 {
-    struct remarker *self = backend->remarker;
+    struct remarker *self = assignments_state_of(backend)->remarker;
     event_free(self->timer);
     host_forget(backend->config.host, self);
     hand_ins_fini(&self->batch);

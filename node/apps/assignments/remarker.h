@@ -9,7 +9,7 @@
 
 #include "node/request/backend.h"
 
-/* Creates and frees `backend->remarker`; after and before `classes` and `submit_jobs`. */
+/* Creates and frees `assignments_state.remarker`; after and before `classes` and `submit_jobs`. */
 void remarker_open(struct backend *backend);
 void remarker_close(struct backend *backend);
 

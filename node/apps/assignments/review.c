@@ -1,8 +1,8 @@
 /* review: the routes that adjust a mark, and rename an evaluation. */
 #include "node/marks/review.h"
+#include "node/apps/assignments/handlers.h"
 
 #include "node/api/edit_request.h"
-#include "node/api/handlers.h"
 #include "node/apps/assignments/assignment_request.h"
 #include "node/apps/assignments/classes.h"
 #include "node/marks/mark.h"

@@ -1,6 +1,6 @@
 /* The stages that make a run of a student's attempt. The assignment's check has surveyed the tests
  * and run the controls, so neither happens again. */
-#include "node/submit/stages.h"
+#include "node/apps/assignments/stages.h"
 
 #include "node/apps/assignments/graft.h"
 #include "runner/intake/documents.h"
@@ -13,7 +13,7 @@ static int refuse(struct submit *self, const struct submit_facts *facts, struct 
     return self->input.refusal.code ? (*err = self->input.refusal).code : 0;
 }
 
-const struct submit_stage stage_refuse = {.begin = refuse};
+static const struct submit_stage stage_refuse = {.begin = refuse};
 
 static int ask_check(struct submit *self, const struct submit_facts *facts,
                      struct submit_effect *out, struct err *err)
@@ -64,4 +64,24 @@ static int join_tests(struct submit *self, const struct submit_event *event,
     return 0;
 }
 
-const struct submit_stage stage_join_tests = {ask_check, join_tests};
+static const struct submit_stage stage_join_tests = {ask_check, join_tests};
+
+const struct submit_stage *const hand_in_stages[] = {
+    &stage_admit,
+    &stage_look_up_key,
+    &stage_refuse,
+    &stage_unpack_projects,
+    &stage_name_repositories,
+    &stage_join_tests,
+    &stage_fetch_kept,
+    &stage_store,
+    &stage_announce,
+    NULL,
+};
+
+const struct submit_stage *const class_download_stages[] = {
+    &stage_admit,
+    &stage_unpack_projects,
+    &stage_preview,
+    NULL,
+};

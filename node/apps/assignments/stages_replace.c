@@ -1,7 +1,7 @@
 /* The stages for tests that replace those of an assignment: the new tests inherit settings
  * (runner/intake/inherit.h), and tests that become visible are named. Tests with a [hidden] of
  * their own need nothing of the previous ones, so they can also replace tests that are lost. */
-#include "node/submit/stages.h"
+#include "node/apps/assignments/stages.h"
 
 #include "node/apps/assignments/graft.h"
 #include "node/apps/assignments/revealed.h"
@@ -30,8 +30,8 @@ static int ask(struct submit *self, const struct submit_facts *facts, struct sub
     (void)facts;
     (void)err;
     if (self->input.assignment && self->input.seed && given_of(self))
-        *out = (struct submit_effect){
-            .kind = SUBMIT_ASK, .id = self->replaced ? self->replaced : self->input.assignment};
+        *out = (struct submit_effect){.kind = SUBMIT_ASK,
+                                      .id = self->base_id ? self->base_id : self->input.assignment};
     return 0;
 }
 
@@ -41,9 +41,9 @@ static int find_previous(struct submit *self, const struct submit_event *event,
     const char *settings = given_of(self)->settings;
     owned_assignment assignment = {0};
     (void)facts;
-    if (!self->replaced && event->doc && assignment_read(&assignment, event->doc)) {
-        self->replaced = assignment.tests.id;
-        return self->replaced ? STAGE_AGAIN : refuse_unknown(err);
+    if (!self->base_id && event->doc && assignment_read(&assignment, event->doc)) {
+        self->base_id = assignment.tests.id;
+        return self->base_id ? STAGE_AGAIN : refuse_unknown(err);
     }
     if (settings && ini_has_section(settings, "hidden"))
         return 0;
@@ -54,7 +54,7 @@ static int find_previous(struct submit *self, const struct submit_event *event,
     return 0;
 }
 
-const struct submit_stage stage_find_previous = {ask, find_previous};
+static const struct submit_stage stage_find_previous = {ask, find_previous};
 
 static int fetch(struct submit *self, const struct submit_facts *facts, struct submit_effect *out,
                  struct err *err)
@@ -66,7 +66,7 @@ static int fetch(struct submit *self, const struct submit_facts *facts, struct s
     self->bundles = mem_resize(self->bundles, 1, sizeof *self->bundles);
     self->bundles[0] = (struct submit_bundle){.hash = self->base};
     *out = (struct submit_effect){
-        .kind = SUBMIT_FETCH, .id = self->replaced, .bundles = self->bundles, .bundle_count = 1};
+        .kind = SUBMIT_FETCH, .id = self->base_id, .bundles = self->bundles, .bundle_count = 1};
     return 0;
 }
 
@@ -78,7 +78,7 @@ static int on_fetched(struct submit *self, const struct submit_event *event,
     return event->err || event->missing ? refuse_unknown(err) : 0;
 }
 
-const struct submit_stage stage_fetch_previous = {fetch, on_fetched};
+static const struct submit_stage stage_fetch_previous = {fetch, on_fetched};
 
 /* ---- inheriting ------------------------------------------------------------------------------ */
 
@@ -107,7 +107,7 @@ static int on_unpacked(struct submit *self, const struct submit_event *event,
     return 0;
 }
 
-const struct submit_stage stage_inherit = {unpack_again, on_unpacked};
+static const struct submit_stage stage_inherit = {unpack_again, on_unpacked};
 
 /* ---- after the check ------------------------------------------------------------------------- */
 
@@ -146,4 +146,14 @@ static int compare(struct submit *self, const struct submit_event *event,
     return 0;
 }
 
-const struct submit_stage stage_compare_previous = {ask, compare};
+static const struct submit_stage stage_compare_previous = {ask, compare};
+
+/* The stages of SUBMIT_CHECK in node/submit/submit.c, with the four stages above among them. */
+const struct submit_stage *const replace_tests_stages[] = {
+    &stage_admit,          &stage_look_up_key,      &stage_unpack_projects,
+    &stage_unpack_tests,   &stage_unpack_solution,  &stage_find_previous,
+    &stage_fetch_previous, &stage_inherit,          &stage_survey,
+    &stage_check,          &stage_compare_previous, &stage_derive_solution,
+    &stage_add_controls,   &stage_conceal,          &stage_store,
+    &stage_build_request,  &stage_announce,         NULL,
+};

@@ -1,8 +1,9 @@
 /* student_page: the two routes of a student's link. */
-#include "node/api/handlers.h"
 #include "node/apps/assignments/assignment_request.h"
 #include "node/apps/assignments/classes.h"
 #include "node/apps/assignments/graft.h"
+#include "node/apps/assignments/handlers.h"
+#include "node/apps/assignments/stages.h"
 #include "proto/base/clock.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
@@ -182,7 +183,8 @@ void student_page_hand_in(struct http_exchange *x, void *arg)
         assignment_request_refuse(self, &err);
         return;
     }
-    input->kind = SUBMIT_HAND_IN;
+    input->kind = SUBMIT_CUSTOM;
+    input->stages = hand_in_stages;
     input->options.layout = INTAKE_LAYOUT_ONE;
     input->rerun_of = ledger->assignment->tests.id;
     (void)!ledger_admit(ledger, row, now_ms, &input->refusal);

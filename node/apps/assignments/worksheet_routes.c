@@ -1,12 +1,12 @@
 /* worksheet: POST /evaluation/<id>/worksheet: a course's own worksheet comes back with the marks.
  */
 #include "node/apps/assignments/classes.h"
+#include "node/apps/assignments/handlers.h"
 #include "node/apps/assignments/pairing.h"
 #include "node/apps/exports/worksheet.h"
 #include "node/http/media.h"
 #include "node/http/multipart.h"
 #include "node/report/matrix_reader.h"
-#include "node/report/report.h"
 #include "node/report/writer.h"
 #include "proto/base/mem.h"
 

@@ -6,5 +6,5 @@ testmesh_room(exports_core
 
 # The routes that serve them.
 testmesh_room(exports
-    SOURCES check.c export.c feedback_routes.c sources_zip.c
+    SOURCES app.c check.c export.c feedback_routes.c sources_zip.c
     USES exports_core api PkgConfig::ZIP)

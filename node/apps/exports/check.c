@@ -1,8 +1,8 @@
 /* check: GET /evaluation/<id>/check, the instructor's tests as the controls see them. */
 #include "node/apps/exports/checkup.h"
+#include "node/apps/exports/handlers.h"
 #include "node/report/document.h"
 #include "node/report/reader.h"
-#include "node/report/report.h"
 
 static void answer(struct reader *reader, struct http_exchange *x)
 {

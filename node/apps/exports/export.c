@@ -2,9 +2,9 @@
  */
 #include "node/apps/exports/gradebook.h"
 #include "node/apps/exports/gradescope.h"
+#include "node/apps/exports/handlers.h"
 #include "node/apps/exports/junit.h"
 #include "node/report/matrix_reader.h"
-#include "node/report/report.h"
 #include "node/report/writer.h"
 
 #include "proto/base/mem.h"

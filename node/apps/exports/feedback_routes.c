@@ -1,6 +1,6 @@
 /* feedback: GET /evaluation/<id>/feedback.zip and feedback.txt: what students are told. */
 #include "node/apps/exports/feedback.h"
-#include "node/report/report.h"
+#include "node/apps/exports/handlers.h"
 #include "node/report/writer.h"
 
 #include "proto/base/mem.h"

@@ -2,7 +2,7 @@
  *
  * libzip reads the content of its entries only when it closes the zip. So the bundles are unpacked
  * into one spool file first, a project in each step, and memory does not grow with the files. */
-#include "node/report/report.h"
+#include "node/apps/exports/handlers.h"
 #include "node/request/pending.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"

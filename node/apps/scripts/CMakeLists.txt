@@ -5,5 +5,5 @@ testmesh_room(scripts_core
 
 # POST /execute and /eval, which run a script while the client waits.
 testmesh_room(scripts
-    SOURCES call.c call_peers.c eval.c execute.c files.c metrics_calls.c
+    SOURCES app.c call.c call_peers.c call_receive.c eval.c execute.c files.c metrics_calls.c
     USES scripts_core api job loadbalance)

@@ -334,7 +334,6 @@ struct call_host *call_host_new(const struct call_config *config)
     calls_init(&self->calls, config->slots, CALL_WAITING, seed);
     self->timer = evtimer_new(config->base, on_timer, self);
     self->soon = event_new(config->base, -1, 0, on_soon, self);
-    host_on_talk(config->host, HOST_CALLS, &call_talk, self);
     return self;
 }
 
@@ -342,7 +341,6 @@ void call_host_free(struct call_host *self)
 {
     if (!self)
         return;
-    host_on_talk(self->config.host, HOST_CALLS, NULL, NULL);
     for (struct call *call = self->list, *next; call; call = next) {
         next = call->next;
         release(call);

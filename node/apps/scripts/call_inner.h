@@ -1,4 +1,4 @@
-/* call_inner: what call.c (calls, and their jobs) and call_peers.c (those of peers) share. */
+/* call_inner: the types and functions that the files behind call.h share. */
 #ifndef NODE_APPS_SCRIPTS_CALL_INNER_H
 #define NODE_APPS_SCRIPTS_CALL_INNER_H
 
@@ -57,8 +57,6 @@ void call_tell(struct call *self, const struct err *err, struct call_result *res
 
 /* ---- call_peers.c ---------------------------------------------------------------------------- */
 
-extern const struct host_talk call_talk;
-
 /* Members that take calls, for the machine. Returns an owned array. */
 struct calls_peer *call_list_peers(const struct call_host *host, size_t *count);
 
@@ -71,5 +69,10 @@ void call_send_over(const struct call_host *host, uint64_t id, uint64_t peer);
 /* Answers a peer; `result` is for WIRE_RETURN_DONE. */
 void call_return(const struct call *self, enum wire_how_returned how,
                  const struct call_result *result);
+
+/* ---- call_receive.c -------------------------------------------------------------------------- */
+
+/* The handlers for messages of peers. app.c registers them, with the call_host as argument. */
+extern const struct host_talk call_talk;
 
 #endif

@@ -1,8 +1,9 @@
 /* eval: POST /eval: runs a snippet and answers with what it printed. */
-#include "node/api/handlers.h"
 
 #include "node/apps/scripts/call.h"
+#include "node/apps/scripts/handlers.h"
 #include "node/apps/scripts/request.h"
+#include "node/apps/scripts/state.h"
 #include "node/request/auth.h"
 #include "node/score/caveats.h"
 #include "proto/base/mem.h"
@@ -60,7 +61,7 @@ static int start(const struct backend *backend, struct snippet *self, struct err
         err_refuse(err, ERR_TOO_LARGE, "field-too-large", "the code has more than %d bytes",
                    CALL_SOURCE_MAX);
     else if (auth_begin_call(self->auth, self->x, &self->account, err) == 0) {
-        self->call = call_start(backend->config.calls, &spec, on_done, self, err);
+        self->call = call_start(scripts_state_of(backend)->calls, &spec, on_done, self, err);
         if (!self->call)
             auth_end_call(self->auth, self->account);
     }

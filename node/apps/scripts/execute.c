@@ -1,8 +1,9 @@
 /* execute: POST /execute: runs a script and answers with its output and the files that it wrote. */
-#include "node/api/handlers.h"
 
 #include "node/apps/scripts/call.h"
+#include "node/apps/scripts/handlers.h"
 #include "node/apps/scripts/request.h"
+#include "node/apps/scripts/state.h"
 #include "node/request/auth.h"
 #include "node/score/caveats.h"
 #include "proto/base/mem.h"
@@ -43,7 +44,7 @@ static void forget_form(struct execution *self)
 {
     for (size_t i = 0; i < countof(self->texts); i++)
         buf_fini(&self->texts[i]);
-    self->backend->form_bytes -= self->bytes;
+    scripts_state_of(self->backend)->form_bytes -= self->bytes;
     self->bytes = 0;
 }
 
@@ -87,12 +88,12 @@ static int part_data(void *state, const void *bytes, size_t len, struct err *err
         return err_refuse(err, ERR_TOO_LARGE, "field-too-large",
                           "the field \"%s\" has more than %zu bytes", fields[self->field].name,
                           fields[self->field].max);
-    if (self->backend->form_bytes + len > FORMS_BYTES_MAX)
+    if (scripts_state_of(self->backend)->form_bytes + len > FORMS_BYTES_MAX)
         return err_refuse(err, ERR_UNAVAILABLE, "busy-bodies",
                           "too many scripts are being received");
     buf_append(text, bytes, len);
     self->bytes += len;
-    self->backend->form_bytes += len;
+    scripts_state_of(self->backend)->form_bytes += len;
     return 0;
 }
 
@@ -221,7 +222,7 @@ static int start(struct execution *self, struct err *err)
         auth_begin_call(self->backend->config.auth, self->x, &self->account, err) == 0) {
         spec.source = buf_take(&self->texts[FIELD_FILE]);
         spec.input = buf_take(&self->texts[FIELD_STDIN]);
-        self->call = call_start(self->backend->config.calls, &spec, on_done, self, err);
+        self->call = call_start(scripts_state_of(self->backend)->calls, &spec, on_done, self, err);
         if (!self->call)
             auth_end_call(self->backend->config.auth, self->account);
     }

@@ -1,12 +1,11 @@
-/* metrics_calls: scripts that somebody waits for. */
-#include "node/metrics/metrics.h"
-#include "node/request/backend.h"
+#include "node/apps/scripts/metrics_calls.h"
 
 #include "node/apps/scripts/call.h"
+#include "node/apps/scripts/state.h"
 
 void metrics_put_calls(struct exposition *out, const struct backend *backend)
 {
-    struct call_stats stats = call_host_stats(backend->config.calls);
+    struct call_stats stats = call_host_stats(scripts_state_of(backend)->calls);
     exposition_family(out, EXPOSITION_COUNTER, "testmesh_calls_total",
                       "Scripts that ran on this node, by outcome.");
     for (enum outcome i = OUTCOME_PASSED; i < OUTCOME_COUNT; i++)

@@ -3,6 +3,7 @@
 #include "node/submit/submit.h"
 
 #include "node/apps/assignments/graft.h"
+#include "node/apps/assignments/stages.h"
 #include "node/submit/form.h"
 #include "proto/base/mem.h"
 
@@ -34,27 +35,32 @@ struct field {
 static const struct scenario {
     enum submit_kind kind;
     struct field fields[6];
-    const char *effects; /* a letter of `letters` each, without faults */
+    const char *effects;                      /* a letter of `letters` each, without faults */
+    const struct submit_stage *const *stages; /* as in struct submit_input */
 } scenarios[] = {
-    {SUBMIT_ARCHIVE, {{"file", "1"}}, "AUSN"},
+    {SUBMIT_ARCHIVE, {{"file", "1"}}, "AUSN", NULL},
     {SUBMIT_ARCHIVE,
      {{"file", "1"}, {"tests", "2"}, {"solution", "3"}, {"env", variables}, {"nmae", "x"}},
-     "AUUUVPSN"},
+     "AUUUVPSN",
+     NULL},
     {SUBMIT_ARCHIVE,
      {{"projects", "{\"projects\": [\"https://github.com/a/b\"], \"statuses\": true, "
                    "\"auth_token\": \"0123456789abcdef\"}"},
       {"tests", "2"}},
-     "AUVPSN"},
-    {SUBMIT_CHECK, {{"tests", "2"}, {"solution", "3"}}, "AUUVPUSN"},
-    {SUBMIT_CHECK, {{"tests", "2"}}, "AUVUPUSN"},
-    {SUBMIT_PREVIEW, {{"file", "1"}, {"tests", "2"}}, "UUVP"},
-    {SUBMIT_SEARCH, {{NULL, NULL}}, "APSN"},
-    {SUBMIT_RERUN, {{NULL, NULL}}, "AAAMFSN"},
+     "AUVPSN",
+     NULL},
+    {SUBMIT_CHECK, {{"tests", "2"}, {"solution", "3"}}, "AUUVPUSN", NULL},
+    {SUBMIT_CHECK, {{"tests", "2"}}, "AUVUPUSN", NULL},
+    {SUBMIT_CHECK, {{"tests", "2"}}, "AUVUPUSN", replace_tests_stages},
+    {SUBMIT_PREVIEW, {{"file", "1"}, {"tests", "2"}}, "UUVP", NULL},
+    {SUBMIT_SEARCH, {{NULL, NULL}}, "APSN", NULL},
+    {SUBMIT_RERUN, {{NULL, NULL}}, "AAAMFSN", NULL},
     {SUBMIT_RERUN,
      {{"file", "1"}, {"options", "{\"changes\": {\"removed\": [\"a.py\"]}}"}, {"env", variables}},
-     "AAFUAMFSN"},
-    {SUBMIT_HAND_IN, {{"file", "1"}}, "AUAFSN"},
-    {SUBMIT_DOWNLOAD, {{"file", "1"}}, "U"},
+     "AAFUAMFSN",
+     NULL},
+    {SUBMIT_CUSTOM, {{"file", "1"}}, "AUAFSN", hand_in_stages},
+    {SUBMIT_CUSTOM, {{"file", "1"}}, "U", class_download_stages},
 };
 
 static const char letters[] = {
@@ -84,10 +90,11 @@ static void fill(struct submit_input *input, const struct scenario *scenario)
                                  "\"tested\": {\"source\": \"c\", \"language\": \"py\"}}";
     struct err err = ERR_INIT;
     struct submit_form form;
-    input->kind = scenario->kind >= SUBMIT_HAND_IN ? SUBMIT_ARCHIVE : scenario->kind; /* its form */
+    input->kind = scenario->kind == SUBMIT_CUSTOM ? SUBMIT_ARCHIVE : scenario->kind; /* its form */
     input->viewer = (struct viewer){.kind = VIEWER_TOKEN, .scopes = SCOPES_STAFF, .id = 5};
     input->key = mem_strdup("key");
     input->rerun_of = EARLIER;
+    input->stages = scenario->stages;
     if (scenario->kind == SUBMIT_SEARCH) {
         assert_int_equal(stress_request_read(&input->search, search, strlen(search), &err), 0);
         return;
@@ -101,9 +108,9 @@ static void fill(struct submit_input *input, const struct scenario *scenario)
     if (submit_form_finish(&form, &err))
         fail_msg("%s", err.text);
     submit_form_fini(&form);
-    if (scenario->kind >= SUBMIT_HAND_IN)
+    if (scenario->kind == SUBMIT_CUSTOM)
         input->kind = scenario->kind;
-    if (scenario->kind == SUBMIT_HAND_IN)
+    if (scenario->stages == hand_in_stages)
         graft_draft(&(struct assignment){.id = COURSE, .settings.name = "a", .tests.id = EARLIER},
                     &(struct assignee){.id = ANA, .name = "A", .project = "A", .is_group = true},
                     (struct ledger_place){.at_ms = 1}, NULL, NULL, &input->draft);
@@ -120,7 +127,7 @@ static void world_init(struct world *self, const struct scenario *scenario)
     struct err err = ERR_INIT;
     unsigned changed;
     const struct doc_grading check = {.seed = 1, .control_count = 1};
-    if (scenario->kind == SUBMIT_HAND_IN) {
+    if (scenario->stages == hand_in_stages) {
         req.hand_in.assignment = COURSE;
         req.grading = &check;
     }
@@ -281,7 +288,7 @@ static void expect_end(const struct scenario *scenario, size_t fail_at, enum err
         assert_int_equal(outcome->kind, SUBMIT_ABANDONED);
     else
         assert_int_equal(outcome->kind == SUBMIT_REFUSED, world.has_failed);
-    if (scenario->kind == SUBMIT_HAND_IN && world.effects[world.count - 1] == 'A')
+    if (scenario->stages == hand_in_stages && world.effects[world.count - 1] == 'A')
         failure = ERR_UNAVAILABLE; /* missing tests are never the student's fault */
     if (outcome->kind == SUBMIT_REFUSED)
         assert_int_equal(outcome->err.code,
@@ -310,11 +317,11 @@ static void a_refusal_by_a_check_stores_nothing(void **unused)
         struct scenario scenario;
         const char *reason;
     } cases[] = {
-        {{SUBMIT_ARCHIVE, {{"file", "1"}, {"solution", "3"}, {"env", variables}}, "AUU"},
+        {{SUBMIT_ARCHIVE, {{"file", "1"}, {"solution", "3"}, {"env", variables}}, "AUU", NULL},
          "unprocessable"},
-        {{SUBMIT_ARCHIVE, {{"file", "1"}, {"options", "{\"paths\": [\"a.py\"]}"}}, "AU"},
+        {{SUBMIT_ARCHIVE, {{"file", "1"}, {"options", "{\"paths\": [\"a.py\"]}"}}, "AU", NULL},
          "path-missing"},
-        {{SUBMIT_RERUN, {{"options", "{\"projects\": [\"nobody\"]}"}}, "AAAM"},
+        {{SUBMIT_RERUN, {{"options", "{\"projects\": [\"nobody\"]}"}}, "AAAM", NULL},
          "project-not-found"},
     };
     for (size_t i = 0; i < countof(cases); i++) {
@@ -392,7 +399,8 @@ static void a_repeated_hand_in_is_not_refused_while_the_first_is_unconfirmed(voi
     (void)unused;
     const struct submit_facts facts = {.version = DOC_VERSION};
     for (enum mesh_standing standing = MESH_UNKNOWN; standing <= MESH_UNSURE; standing++) {
-        struct submit submit = {.input = {.kind = SUBMIT_HAND_IN, .key = mem_strdup("key")}};
+        struct submit submit = {
+            .input = {.kind = SUBMIT_CUSTOM, .stages = hand_in_stages, .key = mem_strdup("key")}};
         err_refuse(&submit.input.refusal, ERR_CONFLICT, "deadline-passed", "too late");
         (void)submit_step(&submit, &(struct submit_event){.kind = SUBMIT_START}, &facts);
         (void)submit_step(
