@@ -4,6 +4,7 @@
 #include "node/score/parts.h"
 #include "node/score/summary.h"
 #include "proto/base/mem.h"
+#include "proto/base/u64.h"
 
 #define GUESS_MS_PER_KIB 4
 #define GUESS_MS_BASE    100
@@ -184,8 +185,6 @@ static size_t cut_file(const struct executor *executor, const struct doc *doc,
     return count;
 }
 
-static size_t smaller(size_t a, size_t b) { return a < b ? a : b; }
-
 static void divide(struct executor *executor, const struct doc *doc, struct division *out,
                    struct doc_plan *plan)
 {
@@ -193,12 +192,12 @@ static void divide(struct executor *executor, const struct doc *doc, struct divi
     slots = slots > 0 ? slots : 1;
     uint64_t share_ms = find_share_ms(executor, doc, plan, slots);
     size_t own_slots = (slots - 1) / doc->req->project_count + 1;
-    size_t dealt = smaller(smaller(own_slots, SLICES), DEALT_MAX / plan->module_count);
+    size_t dealt = u64_min(u64_min(own_slots, SLICES), DEALT_MAX / plan->module_count);
     size_t count = 0, module_capacity = 0, slice_capacity = 0;
     for (size_t m = 0; m < plan->module_count; m++) {
         struct slices ranges[SLICES];
         size_t room = DOC_MODULES_MAX - count - (plan->module_count - m - 1);
-        struct bounds bounds = {share_ms, smaller(slots, room), smaller(dealt, room)};
+        struct bounds bounds = {share_ms, u64_min(slots, room), u64_min(dealt, room)};
         size_t parts = cut_file(executor, doc, plan, m, bounds, ranges);
         out->modules =
             mem_grow(out->modules, &module_capacity, count + parts, sizeof *out->modules);

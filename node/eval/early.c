@@ -2,6 +2,7 @@
 
 #include "node/eval/internal.h"
 #include "proto/base/json.h"
+#include "proto/base/str.h"
 
 #include <string.h>
 
@@ -33,7 +34,7 @@ static void take(void *arg, const char *module, size_t behind, struct buf *cases
 static bool has_maxfail(const struct doc_options *options)
 {
     for (size_t i = 0; i < options->pytest_arg_count; i++)
-        if (strncmp(options->pytest_args[i], "--maxfail=", strlen("--maxfail=")) == 0)
+        if (str_starts_with(options->pytest_args[i], "--maxfail="))
             return true;
     return false;
 }

@@ -1,5 +1,6 @@
 #include "node/eval/pauses.h"
 
+#include "proto/base/array.h"
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
 
@@ -20,9 +21,8 @@ void pauses_add(struct pauses *self, struct pause pause, uint64_t now_ms)
     for (size_t i = 0; i < self->count; i++)
         if (self->items[i].key != pause.key && self->items[i].until_ms > now_ms)
             self->items[kept++] = self->items[i];
-    self->items = mem_grow(self->items, &self->capacity, kept + 1, sizeof *self->items);
-    self->items[kept] = pause;
-    self->count = kept + 1;
+    self->count = kept;
+    array_append(self->items, self->count, self->capacity, pause);
 }
 
 uint64_t pauses_until_ms(const struct pauses *self, uint64_t key)

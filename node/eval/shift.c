@@ -13,6 +13,7 @@
 #include "proto/base/clock.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
+#include "proto/base/u64.h"
 #include "runner/job/session.h"
 
 #include <event2/event.h>
@@ -278,7 +279,7 @@ static int compare(const void *a, const void *b)
 {
     const struct attempt *const *x = a;
     const struct attempt *const *y = b;
-    return ((*x)->work.m > (*y)->work.m) - ((*x)->work.m < (*y)->work.m);
+    return u64_compare((*x)->work.m, (*y)->work.m);
 }
 
 /* Moves all modules that are of one suite with the next one between `first` and `next`, in the

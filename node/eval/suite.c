@@ -3,6 +3,7 @@
 #include "node/doc/doc_runs.h"
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
+#include "proto/base/str.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -24,7 +25,7 @@ enum suite suite_of(const struct doc_grading *grading, const char *path)
     if (!doc_is_given(grading, path))
         return SUITE_OWN;
     uint32_t group = 0;
-    if (doc_has_format(grading) && strncmp(path, DOC_TWIN, strlen(DOC_TWIN)) == 0)
+    if (doc_has_format(grading) && str_starts_with(path, DOC_TWIN))
         group = 2 + doc_given_index(grading, path);
     else if (doc_has_format(grading) && doc_file_part(path) == 0)
         group = 1;

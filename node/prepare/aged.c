@@ -1,6 +1,7 @@
 #include "node/prepare/aged.h"
 
 #include "node/score/as_of.h"
+#include "proto/base/str.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -64,7 +65,6 @@ static void choose_python(struct aged *self, uint64_t minors)
 /* Returns whether there is anything to try. */
 static bool choose_retry(struct aged *self, const struct aged_imports *imports)
 {
-    static const char syntax[] = "SyntaxError: ";
     if (imports->failed <= imports->modules / 2)
         return false;
     if (imports->is_locked && *self->date && self->chooses_python &&
@@ -75,7 +75,7 @@ static bool choose_retry(struct aged *self, const struct aged_imports *imports)
                        self->date);
     if (imports->is_locked)
         return false;
-    if (strncmp(imports->error, syntax, strlen(syntax)) == 0)
+    if (str_starts_with(imports->error, "SyntaxError: "))
         choose_python(self, imports->newer);
     return *self->python || *self->date;
 }

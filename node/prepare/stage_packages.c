@@ -8,6 +8,7 @@
 #include "proto/base/file.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
+#include "proto/base/str.h"
 #include "runner/cache/cache_manifest.h"
 
 #include <assert.h>
@@ -186,7 +187,7 @@ static enum stage_result finish(struct prepare_work *work, const struct operatio
     if (failure->compared && failure->blame == BLAME_PROJECT)
         buf_puts(&work->self.compared, failure->compared);
     enum stage_result result = stage_fail_modules(work, failure->blame, failure->message);
-    work->failure.log = failure->log ? mem_strdup(failure->log) : NULL;
+    work->failure.log = str_dup_or_null(failure->log);
     return result == STAGE_FAILED ? STAGE_REJECTED : result;
 }
 

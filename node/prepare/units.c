@@ -15,6 +15,7 @@
 #include "proto/base/file.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
+#include "proto/base/str.h"
 #include "runner/cache/cache_manifest.h"
 
 #include <assert.h>
@@ -79,7 +80,7 @@ static char *dir_of(const struct prepare_host *self, const struct hash *name)
 /* Returns the unit's folder that contains `output`, owned; NULL for the data of a service. */
 static char *dir_around(const struct prepare_host *self, const char *output)
 {
-    if (strncmp(output, self->services_dir, strlen(self->services_dir)) == 0)
+    if (str_starts_with(output, self->services_dir))
         return NULL;
     return mem_strndup(output, strlen(self->dir) + HASH_HEX);
 }
@@ -264,9 +265,8 @@ void units_record(struct prepare_host *self, const char *output, const char *ori
     struct unit *unit = find(self, dir);
     assert(unit && unit->state != UNIT_CHECKING);
     submit(self, dir,
-           &(struct task){.unit = unit,
-                          .output = mem_strdup(output),
-                          .origin = origin ? mem_strdup(origin) : NULL});
+           &(struct task){
+               .unit = unit, .output = mem_strdup(output), .origin = str_dup_or_null(origin)});
 }
 
 bool prepare_host_check(struct prepare_host *self, const struct hash *tree, cache_checked_fn *done,

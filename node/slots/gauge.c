@@ -2,6 +2,7 @@
 
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
+#include "proto/base/u64.h"
 
 #include <sched.h>
 #include <stdlib.h>
@@ -39,8 +40,8 @@ uint64_t gauge_free_bytes(const struct gauge *self)
     owned_buf text = BUF_INIT;
     uint64_t left = quota_memory_left(&self->quota);
     if (file_read("/proc/meminfo", FILE_MAX, &text, NULL) != 0)
-        return left < self->memory_bytes ? left : self->memory_bytes;
+        return u64_min(left, self->memory_bytes);
     const char *line = strstr(buf_str(&text), AVAILABLE);
     uint64_t available = line ? strtoull(line + strlen(AVAILABLE), NULL, 10) * 1024 : 0;
-    return available < left ? available : left;
+    return u64_min(available, left);
 }

@@ -15,6 +15,7 @@
 #include "proto/base/clock.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
+#include "proto/base/u64.h"
 
 #include <assert.h>
 #include <event2/event.h>
@@ -145,7 +146,7 @@ static void end_round(struct collector *self)
     }
     self->is_deleting = false;
     self->retry_ms = clock_mono_ms() + self->backoff_ms;
-    self->backoff_ms = 2 * self->backoff_ms < RETRY_MAX_MS ? 2 * self->backoff_ms : RETRY_MAX_MS;
+    self->backoff_ms = u64_min(2 * self->backoff_ms, RETRY_MAX_MS);
 }
 
 /* ---- reading documents ----------------------------------------------------------------------- */

@@ -1,5 +1,7 @@
 #include "node/space/room.h"
 
+#include "proto/base/u64.h"
+
 /* Of the whole disk; and at most, for a large one. */
 #define WANTED_PART 8
 #define WANTED_MOST (UINT64_C(2) << 30)
@@ -10,16 +12,14 @@
 #define PAUSE_FIRST_MS 1000
 #define PAUSE_MOST_MS  60000
 
-static uint64_t at_most(uint64_t a, uint64_t b) { return a < b ? a : b; }
-
 uint64_t room_wanted(const struct room_disk *disk)
 {
-    return at_most(disk->total_bytes / WANTED_PART, WANTED_MOST);
+    return u64_min(disk->total_bytes / WANTED_PART, WANTED_MOST);
 }
 
 uint64_t room_least(const struct room_disk *disk)
 {
-    return at_most(disk->total_bytes / LEAST_PART, LEAST_MOST);
+    return u64_min(disk->total_bytes / LEAST_PART, LEAST_MOST);
 }
 
 /* Twice the least: else it would be short again at once. */
@@ -33,7 +33,7 @@ bool room_has(struct room *self, const struct room_disk *disk, uint64_t bytes)
 {
     if (disk->free_bytes >= room_least(disk) + bytes)
         return true;
-    self->asked_bytes = bytes > self->asked_bytes ? bytes : self->asked_bytes;
+    self->asked_bytes = u64_max(bytes, self->asked_bytes);
     self->next_ms = 0;
     return false;
 }
@@ -64,6 +64,6 @@ void room_collected(struct room *self, const struct room_disk *disk, uint64_t go
         self->pause_ms = PAUSE_FIRST_MS;
     else
         self->pause_ms =
-            self->pause_ms ? at_most(self->pause_ms * 2, PAUSE_MOST_MS) : PAUSE_FIRST_MS;
+            self->pause_ms ? u64_min(self->pause_ms * 2, PAUSE_MOST_MS) : PAUSE_FIRST_MS;
     self->next_ms = is_asked_more ? 0 : now_ms + self->pause_ms;
 }

@@ -8,6 +8,8 @@
 #include "proto/base/id.h"
 #include "proto/base/json.h"
 #include "proto/base/mem.h"
+#include "proto/base/path.h"
+#include "proto/base/str.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -163,7 +165,7 @@ static int update_records(struct copy *self, const char *folder, struct err *err
     struct walk_file file;
     int rc;
     while ((rc = walk_next(&walk, &file, err)) > 0) {
-        if (strncmp(file.path, folder, strlen(folder)) != 0)
+        if (!str_starts_with(file.path, folder))
             continue;
         owned_walk_content old = {0};
         rc = walk_verify(&file, &old, err);
@@ -172,7 +174,7 @@ static int update_records(struct copy *self, const char *folder, struct err *err
         else if (rc)
             return rc;
         records_add(&self->records, &old.records, &filed);
-        if (segments_number_of(strrchr(file.path, '/') + 1) > 1)
+        if (segments_number_of(path_base_name(file.path)) > 1)
             opt_list_add(&further, file.path);
     }
     if (rc || write_records(self, folder, err))

@@ -3,11 +3,11 @@
  * unlisted one later. */
 #include "node/store/store_inner.h"
 #include "proto/base/array.h"
+#include "proto/base/dir.h"
 #include "proto/base/file.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
 
-#include <dirent.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -57,21 +57,19 @@ struct store_deletion *store_deletions(const struct store *self) { return self->
 void store_load_deletions(struct store *self)
 {
     owned_mem char *dir = mem_printf("%s/deleted", self->dir);
-    DIR *folder = opendir(dir);
-    for (const struct dirent *at; folder && (at = readdir(folder)) != NULL;) {
-        owned_mem char *path = mem_printf("%s/%s", dir, at->d_name);
+    owned_dir DIR *folder = opendir(dir);
+    for (const char *name; (name = dir_next_name(folder));) {
+        owned_mem char *path = mem_printf("%s/%s", dir, name);
         owned_buf text = BUF_INIT;
         struct hash blob;
         uint64_t id;
-        if (!id_eval_parse(at->d_name, &id) || file_read(path, LIST_MAX_BYTES, &text, NULL))
+        if (!id_eval_parse(name, &id) || file_read(path, LIST_MAX_BYTES, &text, NULL))
             continue;
         struct store_deletion *deletion = add_deletion(self, id);
         for (char *rest = text.len > 0 ? text.data : NULL; rest;)
             if (hash_from_hex(&blob, strsep(&rest, "\n")) == 0)
                 add_blob(deletion, &blob);
     }
-    if (folder)
-        closedir(folder);
 }
 
 void store_free_deletions(struct store *self)

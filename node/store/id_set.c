@@ -2,6 +2,7 @@
 
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/base/u64.h"
 
 #include <assert.h>
 
@@ -19,17 +20,11 @@ void id_set_add(struct id_set *self, uint64_t id)
 
 void id_set_add_hash(void *self, const struct hash *hash) { id_set_add(self, hash_short(hash)); }
 
-static int by_value(const void *a, const void *b)
-{
-    uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
-    return (x > y) - (x < y);
-}
-
 void id_set_sort(struct id_set *self)
 {
     if (!self->is_unsorted)
         return;
-    qsort(self->ids, self->count, sizeof *self->ids, by_value);
+    qsort(self->ids, self->count, sizeof *self->ids, u64_compare_items);
     size_t kept = 1;
     for (size_t i = 1; i < self->count; i++)
         if (self->ids[i] != self->ids[kept - 1])
@@ -42,5 +37,5 @@ void id_set_sort(struct id_set *self)
 bool id_set_has(const struct id_set *self, uint64_t id)
 {
     assert(!self->is_unsorted);
-    return self->count > 0 && bsearch(&id, self->ids, self->count, sizeof id, by_value);
+    return self->count > 0 && bsearch(&id, self->ids, self->count, sizeof id, u64_compare_items);
 }

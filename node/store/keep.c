@@ -1,6 +1,7 @@
 #include "node/store/keep.h"
 
 #include "proto/base/mem.h"
+#include "proto/base/u64.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -63,7 +64,7 @@ static int latest_first(const void *a, const void *b)
     const struct keep_run *x = *(struct keep_run *const *)a;
     const struct keep_run *y = *(struct keep_run *const *)b;
     int order = strcmp(x->name, y->name);
-    return order ? order : (x->order_ms < y->order_ms) - (x->order_ms > y->order_ms);
+    return order ? order : u64_compare(y->order_ms, x->order_ms);
 }
 
 void keep_mark_latest(struct keep_run *runs, size_t count)
@@ -83,7 +84,7 @@ static int by_age(const void *a, const void *b)
     const struct keep_run *y = *(struct keep_run *const *)b;
     if (x->is_latest != y->is_latest)
         return x->is_latest ? 1 : -1;
-    return (x->created_ms > y->created_ms) - (x->created_ms < y->created_ms);
+    return u64_compare(x->created_ms, y->created_ms);
 }
 
 size_t keep_choose_runs(struct keep_run *runs, size_t count, const struct keep_run_rules *rules)

@@ -3,9 +3,11 @@
 #include "node/store/id_set.h"
 #include "node/store/store_inner.h"
 #include "proto/base/array.h"
+#include "proto/base/dir.h"
 #include "proto/base/mem.h"
+#include "proto/base/str.h"
+#include "proto/base/u64.h"
 
-#include <dirent.h>
 #include <fcntl.h>
 #include <fts.h>
 #include <stdlib.h>
@@ -69,19 +71,16 @@ static void look_at(struct survey *self, int folder, const char *name, enum keep
 
 static void look_through(struct survey *self, const char *path, enum keep_group group)
 {
-    DIR *folder = opendir(path);
-    const struct dirent *at;
-    while (folder && (at = readdir(folder)) != NULL)
-        look_at(self, dirfd(folder), at->d_name, group);
-    if (folder)
-        closedir(folder);
+    owned_dir DIR *folder = opendir(path);
+    for (const char *name; (name = dir_next_name(folder));)
+        look_at(self, dirfd(folder), name, group);
 }
 
 /* A file's blocks are divided among its links. */
 static uint64_t share_of(const struct stat *file)
 {
     uint64_t links = S_ISDIR(file->st_mode) || file->st_nlink == 0 ? 1 : file->st_nlink;
-    return (uint64_t)file->st_blocks * 512 / (links < SHARERS_MAX ? links : SHARERS_MAX);
+    return (uint64_t)file->st_blocks * 512 / u64_min(links, SHARERS_MAX);
 }
 
 static uint64_t measure(const char *tree)
@@ -160,7 +159,7 @@ static int by_name(const void *name, const void *found)
 {
     uint64_t a = *(const uint64_t *)name;
     uint64_t b = hash_short(&((const struct store_found *)found)->hash);
-    return (a > b) - (a < b);
+    return u64_compare(a, b);
 }
 
 static int by_hash(const void *a, const void *b)
@@ -228,7 +227,7 @@ void store_survey(struct store *self, const char *trees, store_found_fn *done, v
     struct survey *survey = mem_new(sizeof *survey);
     *survey = (struct survey){.job = {.run = run_survey, .done = done_survey},
                               .store = self,
-                              .trees = trees ? mem_strdup(trees) : NULL,
+                              .trees = str_dup_or_null(trees),
                               .done = done,
                               .arg = arg};
     disk_submit(self->disk, &survey->job);
@@ -280,7 +279,7 @@ static void done_drop(struct disk_job *job)
     struct drop_job *self = (struct drop_job *)job;
     struct store *store = self->store;
     store->blobs_gone_bytes += self->bytes;
-    store->blob_bytes -= self->bytes < store->blob_bytes ? self->bytes : store->blob_bytes;
+    store->blob_bytes -= u64_min(self->bytes, store->blob_bytes);
     LIST_REMOVE(self, links);
     id_set_fini(&self->names);
     for (size_t i = 0; i < self->count; i++)

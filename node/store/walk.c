@@ -6,6 +6,8 @@
 #include "node/store/segments.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
+#include "proto/base/path.h"
+#include "proto/base/str.h"
 #include "runner/cache/cache.h"
 
 #include <dirent.h>
@@ -44,7 +46,7 @@ static const char *ext_of(const char *suffix)
 /* Fills the fields that the file's name gives. Returns false if the name is not one of ours. */
 static bool parse_name(struct walk_file *file)
 {
-    const char *name = strrchr(file->path, '/') + 1;
+    const char *name = path_base_name(file->path);
     uint64_t digest;
     if (file->kind == WALK_RECORDS)
         return segments_number_of(name) > 0;
@@ -61,7 +63,7 @@ static bool parse_name(struct walk_file *file)
 static size_t area_of(const char *name)
 {
     size_t i = countof(areas) - 1;
-    while (i > 0 && strncmp(name, areas[i].name, strlen(areas[i].name)) != 0)
+    while (i > 0 && !str_starts_with(name, areas[i].name))
         i--;
     return i;
 }
