@@ -1,5 +1,5 @@
 testmesh_room(eval
-    SOURCES attempt.c batch.c shift.c clones.c clones_source.c executor.c project.c secret.c statuses.c
+    SOURCES attempt.c batch.c slot_run.c clones.c clones_source.c executor.c project.c secret.c statuses.c
             early.c divide.c
     USES prepare git suite_core pauses_core)
 

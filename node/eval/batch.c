@@ -7,7 +7,7 @@
 
 #define ROUND_MS 10 /* what a round may take: three short programs */
 
-static int batch_of(const struct doc *doc, uint32_t m, struct search_batch *out, struct err *err)
+static int parse_batch(const struct doc *doc, uint32_t m, struct search_batch *out, struct err *err)
 {
     const char *name = doc_plan(doc, 0)->modules[m].path;
     out->search = doc->req->search;
@@ -19,7 +19,7 @@ static int batch_of(const struct doc *doc, uint32_t m, struct search_batch *out,
 uint32_t batch_estimate(const struct doc *doc, uint32_t m)
 {
     struct search_batch batch;
-    return batch_of(doc, m, &batch, NULL) ? ROUND_MS : (batch.last - batch.first + 1) * ROUND_MS;
+    return parse_batch(doc, m, &batch, NULL) ? ROUND_MS : (batch.last - batch.first + 1) * ROUND_MS;
 }
 
 struct job *batch_start(const struct attempt *attempt, const struct doc *doc,
@@ -30,17 +30,17 @@ struct job *batch_start(const struct attempt *attempt, const struct doc *doc,
     struct job_spec spec = {
         .kind = JOB_ROUNDS, .limits = executor->config.limits, .slot = attempt->slot};
     struct search_batch batch;
-    if (batch_of(doc, attempt->work.m, &batch, err))
+    if (parse_batch(doc, attempt->work.m, &batch, err))
         return NULL;
     prepare_fill(attempt->project->prepared, &spec);
     const uint64_t numbers[] = {search->seed + batch.first - 1, batch.last - batch.first + 1,
                                 search->size, search->time_limit_ms, search->memory_mb};
-    char *words[countof(numbers)];
+    char *args[countof(numbers)];
     for (size_t i = 0; i < countof(numbers); i++)
-        spec.args[spec.arg_count++] = words[i] = mem_printf("%" PRIu64, numbers[i]);
+        spec.args[spec.arg_count++] = args[i] = mem_printf("%" PRIu64, numbers[i]);
     struct job *job = engine_start(executor->config.engine, &spec, callbacks, arg, err);
     for (size_t i = 0; i < countof(numbers); i++)
-        free(words[i]);
+        free(args[i]);
     return job;
 }
 
@@ -50,7 +50,7 @@ int batch_judge(const struct attempt *attempt, const struct doc *doc,
 {
     struct search_batch batch;
     *report = (struct search_report){.texts = BUF_INIT};
-    if (batch_of(doc, attempt->work.m, &batch, err) ||
+    if (parse_batch(doc, attempt->work.m, &batch, err) ||
         search_report_read(report, &batch, &result->verdict, &result->blob, err))
         return err->code;
     rec->real = true;

@@ -14,18 +14,18 @@
 #define DEALT_MAX 1024 /* parts of a project that dealing may make: each costs an import */
 
 /* No path has a line break. Returns owned. */
-static char *name_slice(const char *path, size_t slice)
+static char *make_slice_key(const char *path, size_t slice)
 {
     return mem_printf("%s\n%zu", path, slice);
 }
 
 /* Fills the remembered time of each slice, and returns their sum; 0 unless all are known. */
-static uint64_t recall(const struct executor *executor, const struct doc *doc, uint32_t p,
-                       const char *path, uint64_t *slice_ms)
+static uint64_t load_slice_times(const struct executor *executor, const struct doc *doc, uint32_t p,
+                                 const char *path, uint64_t *slice_ms)
 {
     uint64_t sum_ms = 0;
     for (size_t slice = 0; slice < SLICES; slice++) {
-        owned_mem char *name = name_slice(path, slice);
+        owned_mem char *name = make_slice_key(path, slice);
         slice_ms[slice] = executor_known_ms(executor, doc, p, name);
         if (slice_ms[slice] == 0)
             return 0;
@@ -35,17 +35,17 @@ static uint64_t recall(const struct executor *executor, const struct doc *doc, u
 }
 
 /* Shares the time of a file out among its slices, in microseconds. */
-static void weigh(const struct executor *executor, const struct doc *doc, uint32_t p,
-                  const char *path, uint32_t file_ms, uint64_t *weights)
+static void weigh_slices(const struct executor *executor, const struct doc *doc, uint32_t p,
+                         const char *path, uint32_t file_ms, uint64_t *weights)
 {
-    uint64_t sum_ms = recall(executor, doc, p, path, weights);
+    uint64_t sum_ms = load_slice_times(executor, doc, p, path, weights);
     for (size_t slice = 0; slice < SLICES; slice++) {
         double fraction = sum_ms > 0 ? (double)weights[slice] / (double)sum_ms : 1.0 / SLICES;
         weights[slice] = (uint64_t)(fraction * file_ms * 1000);
     }
 }
 
-static uint32_t capped(uint64_t ms) { return ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX; }
+static uint32_t clamp_ms(uint64_t ms) { return ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX; }
 
 uint32_t divide_known_ms(const struct executor *executor, const struct doc *doc,
                          const struct doc_plan *plan, size_t m)
@@ -58,10 +58,10 @@ uint32_t divide_known_ms(const struct executor *executor, const struct doc *doc,
     if (range.dealt)
         return file_ms / range.dealt + 1;
     uint64_t weights[SLICES], sum_us = 0;
-    weigh(executor, doc, plan->p, path, file_ms, weights);
+    weigh_slices(executor, doc, plan->p, path, file_ms, weights);
     for (size_t slice = range.from; slice < range.to; slice++)
         sum_us += weights[slice];
-    return capped(sum_us / 1000 + 1);
+    return clamp_ms(sum_us / 1000 + 1);
 }
 
 uint32_t divide_estimate_ms(const struct executor *executor, const struct doc *doc,
@@ -73,7 +73,7 @@ uint32_t divide_estimate_ms(const struct executor *executor, const struct doc *d
         return known_ms;
     if (slices_are_part(doc_slices(plan, m)))
         return PART_MS; /* a shorter guess would put all parts of the file into one session */
-    return capped(GUESS_MS_BASE + plan->modules[m].bytes / 1024 * GUESS_MS_PER_KIB);
+    return clamp_ms(GUESS_MS_BASE + plan->modules[m].bytes / 1024 * GUESS_MS_PER_KIB);
 }
 
 void divide_record(struct slices range, const struct slices_report *report,
@@ -82,15 +82,15 @@ void divide_record(struct slices range, const struct slices_report *report,
     if (range.to == 0 || report->collected == 0 || (!slices_are_part(range) && rec->ms < SLICED_MS))
         return;
     for (size_t slice = 0; slice < SLICES; slice++)
-        slice_ms[slice] = capped(report->us[slice] / 1000);
+        slice_ms[slice] = clamp_ms(report->us[slice] / 1000);
     rec->collected = report->collected;
     rec->slice_ms = slice_ms;
 }
 
 /* Any part of a dealt file may have tests of any slice, so the times are known only when all parts
  * have a record. A file without tests gets a time as well, or it would be dealt in every run. */
-static void learn_dealt(struct executor *executor, const struct doc *doc,
-                        const struct doc_plan *plan, uint32_t m)
+static void learn_dealt_file(struct executor *executor, const struct doc *doc,
+                             const struct doc_plan *plan, uint32_t m)
 {
     uint32_t first = parts_first(plan, m);
     uint64_t slice_ms[SLICES] = {0}, file_ms = 1;
@@ -105,10 +105,10 @@ static void learn_dealt(struct executor *executor, const struct doc *doc,
     }
     const char *path = plan->modules[m].path;
     for (size_t slice = 0; file_ms >= SLICED_MS && slice < SLICES; slice++) {
-        owned_mem char *name = name_slice(path, slice);
-        executor_remember(executor, doc, plan->p, name, capped(slice_ms[slice] + 1));
+        owned_mem char *name = make_slice_key(path, slice);
+        executor_remember(executor, doc, plan->p, name, clamp_ms(slice_ms[slice] + 1));
     }
-    executor_remember(executor, doc, plan->p, path, capped(file_ms));
+    executor_remember(executor, doc, plan->p, path, clamp_ms(file_ms));
 }
 
 void divide_learn(struct executor *executor, const struct doc *doc, const struct doc_plan *plan,
@@ -117,22 +117,22 @@ void divide_learn(struct executor *executor, const struct doc *doc, const struct
     const char *path = plan->modules[rec->m].path;
     struct slices range = doc_slices(plan, rec->m);
     if (range.dealt) {
-        learn_dealt(executor, doc, plan, rec->m);
+        learn_dealt_file(executor, doc, plan, rec->m);
         return;
     }
     bool has_slices = rec->slice_ms && !rec->cached;
     for (size_t slice = range.from; has_slices && slice < range.to; slice++) {
-        owned_mem char *name = name_slice(path, slice);
+        owned_mem char *name = make_slice_key(path, slice);
         executor_remember(executor, doc, rec->p, name,
                           rec->slice_ms[slice] ? rec->slice_ms[slice] : 1);
     }
     uint64_t slice_ms[SLICES], file_ms = 0;
     if (slices_are_part(range) && has_slices)
-        file_ms = recall(executor, doc, rec->p, path, slice_ms);
+        file_ms = load_slice_times(executor, doc, rec->p, path, slice_ms);
     else if (!slices_are_part(range) && lineage_is_typical(rec))
         file_ms = rec->ms ? rec->ms : 1;
     if (file_ms > 0)
-        executor_remember(executor, doc, rec->p, path, capped(file_ms));
+        executor_remember(executor, doc, rec->p, path, clamp_ms(file_ms));
 }
 
 static const char *find_obstacle(const struct doc_req *req, const struct doc_plan *plan)
@@ -157,36 +157,36 @@ static uint64_t find_share_ms(const struct executor *executor, const struct doc 
 }
 
 /* Limits for the parts of one file. */
-struct bounds {
+struct limits {
     uint64_t share_ms;
     size_t count;
-    size_t least_dealt; /* a large file may get more; at most `count` */
+    size_t min_dealt; /* a large file may get more; at most `count` */
 };
 
 static size_t cut_file(const struct executor *executor, const struct doc *doc,
-                       const struct doc_plan *plan, size_t m, struct bounds bounds,
+                       const struct doc_plan *plan, size_t m, struct limits limits,
                        struct slices *ranges)
 {
     bool is_measured;
     uint32_t file_ms = divide_estimate_ms(executor, doc, plan, m, &is_measured);
-    uint64_t part_ms = is_measured && bounds.share_ms < PART_MS ? PART_MS : bounds.share_ms;
+    uint64_t part_ms = is_measured && limits.share_ms < PART_MS ? PART_MS : limits.share_ms;
     uint64_t weights[SLICES];
     ranges[0] = SLICES_ALL;
     size_t count = 1;
     if (file_ms > part_ms) {
-        weigh(executor, doc, plan->p, plan->modules[m].path, file_ms, weights);
-        count = parts_cut(weights, part_ms * 1000, bounds.count, ranges);
+        weigh_slices(executor, doc, plan->p, plan->modules[m].path, file_ms, weights);
+        count = parts_cut(weights, part_ms * 1000, limits.count, ranges);
     }
     if (is_measured || !doc_has_recipes(doc->req))
         return count;
-    count = count > bounds.least_dealt ? count : bounds.least_dealt;
+    count = count > limits.min_dealt ? count : limits.min_dealt;
     for (unsigned part = 0; count > 1 && part < count; part++)
         ranges[part] = slices_dealt(part, (unsigned)count);
     return count;
 }
 
-static void divide(struct executor *executor, const struct doc *doc, struct division *out,
-                   struct doc_plan *plan)
+static void divide_files(struct executor *executor, const struct doc *doc, struct division *out,
+                         struct doc_plan *plan)
 {
     size_t slots = executor->config.events->slots(executor->config.arg);
     slots = slots > 0 ? slots : 1;
@@ -196,9 +196,9 @@ static void divide(struct executor *executor, const struct doc *doc, struct divi
     size_t count = 0, module_capacity = 0, slice_capacity = 0;
     for (size_t m = 0; m < plan->module_count; m++) {
         struct slices ranges[SLICES];
-        size_t room = DOC_MODULES_MAX - count - (plan->module_count - m - 1);
-        struct bounds bounds = {share_ms, u64_min(slots, room), u64_min(dealt, room)};
-        size_t parts = cut_file(executor, doc, plan, m, bounds, ranges);
+        size_t parts_left = DOC_MODULES_MAX - count - (plan->module_count - m - 1);
+        struct limits limits = {share_ms, u64_min(slots, parts_left), u64_min(dealt, parts_left)};
+        size_t parts = cut_file(executor, doc, plan, m, limits, ranges);
         out->modules =
             mem_grow(out->modules, &module_capacity, count + parts, sizeof *out->modules);
         out->slices = mem_grow(out->slices, &slice_capacity, count + parts, sizeof *out->slices);
@@ -212,17 +212,18 @@ static void divide(struct executor *executor, const struct doc *doc, struct divi
     plan->module_count = count;
 }
 
-const char *divide_plan(struct executor *executor, const struct doc *doc, bool is_wished,
+const char *divide_plan(struct executor *executor, const struct doc *doc, bool project_wants_parts,
                         struct division *out, struct doc_plan *plan)
 {
     const struct doc_options *options = &doc->req->options;
-    bool is_asked = options->dist == DOC_DIST_LOAD ||
-                    (options->dist == DOC_DIST_AS_SET && !options->is_undivided && is_wished);
-    if (!is_asked || plan->module_count == 0 || plan->setup.outcome != OUTCOME_NONE)
+    bool is_requested =
+        options->dist == DOC_DIST_LOAD ||
+        (options->dist == DOC_DIST_AS_SET && !options->is_undivided && project_wants_parts);
+    if (!is_requested || plan->module_count == 0 || plan->setup.outcome != OUTCOME_NONE)
         return NULL;
     const char *obstacle = find_obstacle(doc->req, plan);
     if (!obstacle)
-        divide(executor, doc, out, plan);
+        divide_files(executor, doc, out, plan);
     return obstacle;
 }
 

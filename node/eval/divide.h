@@ -17,7 +17,7 @@ struct division {
 /* If the request asks for it, or leaves it to a project that `is_wished` it, slices all files of
  * `plan` and divides the long ones. `plan` then borrows from `out`, which is zero before. Returns a
  * static note if that is asked for and not possible, else NULL. */
-const char *divide_plan(struct executor *executor, const struct doc *doc, bool is_wished,
+const char *divide_plan(struct executor *executor, const struct doc *doc, bool project_wants_parts,
                         struct division *out, struct doc_plan *plan);
 void divide_fini(struct division *self);
 

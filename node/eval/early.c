@@ -8,7 +8,7 @@
 
 #define LINES_MAX (8u << 20) /* bytes; later failures are seen only in the results */
 
-static void take(void *arg, const char *module, size_t behind, struct buf *cases)
+static void record_failure(void *arg, const char *module, size_t modules_before, struct buf *cases)
 {
     struct project *project = arg;
     const struct doc *doc = executor_doc(project->owner, project->eval);
@@ -16,14 +16,16 @@ static void take(void *arg, const char *module, size_t behind, struct buf *cases
     struct json_out out;
     if (!plan || project->early.len + cases->len > LINES_MAX)
         return;
-    bool is_next = behind < plan->module_count && strcmp(plan->modules[behind].path, module) == 0;
+    bool is_next = modules_before < plan->module_count &&
+                   strcmp(plan->modules[modules_before].path, module) == 0;
     variables_mask_cases(&project->secrets, cases);
     if (cases->len == 0)
         return;
     json_out_init(&out, &project->early);
     json_out_open_object(&out);
     json_out_key_str(&out, "module", module);
-    json_out_key_bool(&out, "in_order", is_next || plan->is_undivided || behind == JOB_EARLY_FINAL);
+    json_out_key_bool(&out, "in_order",
+                      is_next || plan->is_undivided || modules_before == JOB_EARLY_FINAL);
     json_out_key(&out, "result");
     json_out_raw(&out, cases->data, cases->len - 1);
     json_out_close_object(&out);
@@ -39,11 +41,11 @@ static bool has_maxfail(const struct doc_options *options)
     return false;
 }
 
-struct job_early early_of(struct project *project, const struct doc *doc)
+struct job_early early_failures_hook(struct project *project, const struct doc *doc)
 {
     if (doc->req->grading || doc->req->project_count != 1)
         return (struct job_early){0};
-    return (struct job_early){take, project, has_maxfail(&doc->req->options)};
+    return (struct job_early){record_failure, project, has_maxfail(&doc->req->options)};
 }
 
 const struct buf *early_lines(const struct executor *executor, uint64_t eval)

@@ -10,7 +10,7 @@ struct project;
 
 /* For the jobs of `project`, which outlives them. Only evaluations of one project without an
  * instructor's rules keep failures, since every reader may see all of their tests. */
-struct job_early early_of(struct project *project, const struct doc *doc);
+struct job_early early_failures_hook(struct project *project, const struct doc *doc);
 
 /* JSON lines without secrets, which only grow: {"module", "in_order", "result"}. Borrowed until
  * the loop goes on; NULL if the project is not here. */

@@ -104,7 +104,7 @@ void executor_keep_env(struct executor *self, uint64_t eval, const struct variab
 {
     struct kept_env *env = env_of(self, eval);
     if (env->awaited_until_ms)
-        (void)variables_take(&env->values, values->bytes, values->len);
+        (void)variables_copy(&env->values, values->bytes, values->len);
     env->awaited_until_ms = 0;
 }
 
@@ -222,7 +222,7 @@ void executor_prepare(struct executor *self, const struct work *work)
         project = mem_new(sizeof *project);
         *project = (struct project){.owner = self, .eval = work->eval, .p = work->p, .tree = tree};
         if (env && !lacks_env)
-            (void)variables_take(&project->secrets, env->values.bytes, env->values.len);
+            (void)variables_copy(&project->secrets, env->values.bytes, env->values.len);
         project->next = self->projects;
         self->projects = project;
     }

@@ -1,5 +1,5 @@
 /* internal: what executor.c (who has what), project.c (how projects get ready) and attempt.c
- * (modules and their records) and shift.c (what a slot runs) share. */
+ * (modules and their records) and slot_run.c (what a slot runs) share. */
 #ifndef NODE_EVAL_INTERNAL_H
 #define NODE_EVAL_INTERNAL_H
 
@@ -166,7 +166,7 @@ void attempt_end(struct attempt *attempt, enum work_end end, enum blame blame,
 /* It was stopped before it began: its end is told from the loop. */
 void attempt_drop(struct attempt *attempt);
 
-/* ---- shift.c --------------------------------------------------------------------------------- */
+/* ---- slot_run.c ------------------------------------------------------------------------------ */
 
 /* Begins with the next turn of the loop, together with others of the same slot. */
 void shift_add(struct attempt *attempt);

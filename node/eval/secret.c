@@ -126,7 +126,7 @@ int secret_unseal(const struct secret_place *place, const struct hash *body,
     size_t rest = len - PLAIN_MIN - host_len, token_len = strnlen(token, rest);
     out->token = text_of((const uint8_t *)token, token_len);
     if (token_len < rest)
-        (void)variables_take(&out->env, token + token_len + 1, rest - token_len - 1);
+        (void)variables_copy(&out->env, token + token_len + 1, rest - token_len - 1);
     sodium_free(plain);
     return 0;
 }

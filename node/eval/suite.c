@@ -15,7 +15,7 @@
 
 #define FIRST_RUN_GROUP (2 + DOC_GIVEN_MAX)
 
-enum suite suite_of(const struct doc_grading *grading, const char *path)
+enum suite suite_classify(const struct doc_grading *grading, const char *path)
 {
     uint32_t run = doc_run_of(grading, doc_without_second(grading, path));
     if (run > 0) {
@@ -40,13 +40,13 @@ static struct job_points *list_points(const struct doc_grading *grading, size_t 
     struct job_points *points = mem_new_array(grading->point_count + 1, sizeof *points);
     *count = 0;
     for (size_t i = 0; i < grading->point_count; i++) {
-        const char *what = grading->points[i].what;
-        size_t len = strlen(what);
-        bool is_marker = what[0] == '@';
-        if (!is_marker && !strstr(what, "::") && doc_module_part(grading, what) == len)
+        const char *selector = grading->points[i].what;
+        size_t len = strlen(selector);
+        bool is_marker = selector[0] == '@';
+        if (!is_marker && !strstr(selector, "::") && doc_module_part(grading, selector) == len)
             continue;
-        points[(*count)++] = (struct job_points){.test = is_marker ? NULL : what,
-                                                 .marker = is_marker ? what + 1 : NULL,
+        points[(*count)++] = (struct job_points){.test = is_marker ? NULL : selector,
+                                                 .marker = is_marker ? selector + 1 : NULL,
                                                  .milli = grading->points[i].milli,
                                                  .rule = (uint32_t)i + 1,
                                                  .is_of_format = grading->points[i].is_of_format};
@@ -84,25 +84,25 @@ static const char **list_hidden(const struct doc_grading *grading, size_t *count
 
 /* A project can read the seed of its job. That reveals neither the secret nor the seed of the other
  * suite. All nodes must compute the same value, in every release. */
-static uint64_t derive_seed(uint64_t secret, enum suite which)
+static uint64_t derive_seed(uint64_t secret, enum suite suite_id)
 {
     char text[40];
     int len = snprintf(text, sizeof text, "%" PRIu64 " %s", secret,
-                       which == SUITE_HIDDEN ? "hidden" : "visible");
+                       suite_id == SUITE_HIDDEN ? "hidden" : "visible");
     return secret ? hash_u64(text, (size_t)len) | 1 : 0;
 }
 
 const struct job_given *suite_rules_init(struct suite_rules *self,
-                                         const struct doc_grading *grading, enum suite which)
+                                         const struct doc_grading *grading, enum suite suite_id)
 {
-    *self = (struct suite_rules){.given.is_whole = which / SUITE_KINDS >= FIRST_RUN_GROUP};
-    which %= SUITE_KINDS;
-    if (which == SUITE_OWN)
+    *self = (struct suite_rules){.given.is_whole = suite_id / SUITE_KINDS >= FIRST_RUN_GROUP};
+    suite_id %= SUITE_KINDS;
+    if (suite_id == SUITE_OWN)
         return NULL;
     struct job_given *given = &self->given;
     given->points = self->points = list_points(grading, &given->point_count);
     given->files = self->files = list_files(grading, &given->file_count);
-    if (which == SUITE_VISIBLE || given->is_whole)
+    if (suite_id == SUITE_VISIBLE || given->is_whole)
         given->hidden = self->hidden = list_hidden(grading, &given->hidden_count);
     given->test_timeout_ms = grading->test_timeout_ms;
     given->import_ms = given->test_timeout_ms > IMPORT_MS ? given->test_timeout_ms : IMPORT_MS;
@@ -111,9 +111,9 @@ const struct job_given *suite_rules_init(struct suite_rules *self,
     given->loads_own_plugins = grading->loads_own_plugins;
     given->has_real_runners = doc_has_real_runners(grading);
     given->keeps_ids = doc_keeps_ids(grading);
-    given->seed = derive_seed(grading->seed, given->is_whole ? SUITE_VISIBLE : which);
-    if (given->is_whole && which == SUITE_HIDDEN)
-        given->hidden_seed = derive_seed(grading->seed, which);
+    given->seed = derive_seed(grading->seed, given->is_whole ? SUITE_VISIBLE : suite_id);
+    if (given->is_whole && suite_id == SUITE_HIDDEN)
+        given->hidden_seed = derive_seed(grading->seed, suite_id);
     return given;
 }
 

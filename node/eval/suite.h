@@ -17,7 +17,7 @@ enum suite {
 };
 
 /* `grading` may be NULL. */
-enum suite suite_of(const struct doc_grading *grading, const char *path);
+enum suite suite_classify(const struct doc_grading *grading, const char *path);
 
 /* Owns the lists that `given` points to. */
 struct suite_rules {
@@ -30,7 +30,7 @@ struct suite_rules {
 /* Returns `job_spec.given` for a suite, NULL for SUITE_OWN. It borrows from `self` and `grading`.
  */
 const struct job_given *suite_rules_init(struct suite_rules *self,
-                                         const struct doc_grading *grading, enum suite which);
+                                         const struct doc_grading *grading, enum suite suite_id);
 void suite_rules_fini(struct suite_rules *self);
 
 #endif

@@ -50,7 +50,7 @@ bool host_hear_env(struct host *self, const struct wire_msg *msg)
     if (msg->kind != WIRE_ENV)
         return false;
     struct variables values;
-    if (variables_take(&values, (const char *)msg->env.values.data, msg->env.values.len))
+    if (variables_copy(&values, (const char *)msg->env.values.data, msg->env.values.len))
         executor_keep_env(self->executor, msg->env.eid, &values);
     variables_fini(&values);
     return true;

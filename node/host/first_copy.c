@@ -9,7 +9,7 @@
 
 #include <unistd.h>
 
-static char *marker_path(const struct host *self)
+static char *make_marker_path(const struct host *self)
 {
     return mem_printf("%s/JOINING", self->config.data);
 }
@@ -24,7 +24,7 @@ int host_plan_catch_up(const struct host *self, bool remembers_peers, struct cat
         store_had_no_peers(config->store);
     if (config->is_worker || config->allow_single)
         return 0;
-    owned_mem char *path = marker_path(self);
+    owned_mem char *path = make_marker_path(self);
     bool is_new = config->join_count > 0 && docs_root(&self->docs, DOC_VERSION) == 0;
     out->is_empty = is_new || file_exists(path);
     return is_new ? file_replace(path, "", 0, 0600, err) : 0;
@@ -32,7 +32,7 @@ int host_plan_catch_up(const struct host *self, bool remembers_peers, struct cat
 
 void host_note_catch_up(const struct host *self)
 {
-    owned_mem char *path = marker_path(self);
+    owned_mem char *path = make_marker_path(self);
     (void)unlink(path); /* If the file stays, the next start only waits for a peer again. */
     if (!host_has_caught_up(self))
         log_warn("may_be_stale", "this node serves although it could not compare its data with "

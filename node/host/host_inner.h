@@ -182,7 +182,7 @@ void host_answer_alone(struct host *self);
 void host_touch(struct host *self, uint64_t eval);
 void host_free_answers(struct host *self);
 
-/* ---- ended.c --------------------------------------------------------------------------------- */
+/* ---- work_results.c -------------------------------------------------------------------------- */
 
 /* An attempt of the executor's is over: the mesh hears of it when what it left is on the disk. */
 void host_ended(void *host, const struct work_ending *ending, const struct delta *delta);
@@ -200,12 +200,12 @@ void host_fetch_offered(struct host *self, const struct mesh_effect *effect);
 void host_seek_lost_blobs(struct host *self);
 void host_free_copies(struct host *self);
 
-/* ---- wishes.c; host_blob() is in host.h -------------------------------------------------------
+/* ---- blob_requests.c; host_blob() is in host.h -------------------------------------------------------
  */
 
 #define HOST_SOURCES_MAX 64
 
-/* peek.c: PEEK and OUTPUT. Returns whether it was one. */
+/* live_output.c: PEEK and OUTPUT. Returns whether it was one. */
 bool host_hear_peek(struct host *self, uint64_t peer, const struct wire_msg *msg);
 void host_forget_peeks(struct host *self, const void *arg);
 void host_free_peeks(struct host *self);
@@ -266,7 +266,7 @@ void host_write_peers(struct host *self);
 void host_resolve_joins(struct host *self);
 void host_free_joins(struct host *self);
 
-/* ---- talk.c ---------------------------------------------------------------------------------- */
+/* ---- direct_messages.c ----------------------------------------------------------------------- */
 
 /* Returns whether the frame was none of the mesh's. */
 bool host_hear_talk(struct host *self, uint64_t peer, const void *bytes, size_t len);
@@ -276,10 +276,10 @@ void host_lose_talk(struct host *self, uint64_t peer);
 
 void host_tell_refusals(struct host *self);
 
-/* tools.c: the slots and tools that this node announces. */
+/* capabilities.c: the slots and tools that this node announces. */
 struct wire_caps host_own_caps(const struct host *self);
 
-/* tools.c: the free MiB on the disk of the data folder, at least 1; 0 if they are unknown. */
+/* capabilities.c: the free MiB on the disk of the data folder, at least 1; 0 if they are unknown. */
 uint32_t host_measure_disk(const struct host *self);
 struct wire_versions host_own_versions(const struct host *self);
 

@@ -5,7 +5,7 @@ testmesh_room(http_core
 
 # The edge: sockets, deadlines, answers.
 testmesh_room(http
-    SOURCES answer.c conn.c exchange.c form.c intake.c server.c file.c stream.c pack.c
+    SOURCES answer.c conn.c exchange.c form.c intake.c server.c file.c stream.c compress.c
     USES http_core PkgConfig::EVENT PkgConfig::ZLIB)
 
 # What tests/it/test_http.py talks to.

@@ -158,7 +158,7 @@ void answer_begin(struct http_exchange *x, int status, const char *type, uint64_
 void answer_whole(struct http_exchange *x, int status, const char *type, char *bytes_owned,
                   size_t len);
 
-/* pack.c: packs the body of an answer, and answers, perhaps later. Returns false where it is to go
+/* compress.c: packs the body of an answer, and answers, perhaps later. Returns false where it is to go
  * out as it is: then nothing was done. */
 struct answer {
     int status;

@@ -7,25 +7,25 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 
-#define KERNEL_MAX     (32 * 1024) /* the kernel takes twice of it */
-#define PIECE_MS       60000       /* to take a piece, and more for a large one: it pins memory */
-#define PIECE_BYTES_MS 16          /* … so many for each millisecond */
-#define AT_ONCE        16 /* streams that are written to before the loop looks at all else */
-#define STREAM_SHARE   2  /* one in so many connections may be a stream */
+#define SEND_BUFFER_BYTES (32 * 1024) /* the kernel takes twice of it */
+#define PIECE_TIMEOUT_MS  60000 /* to take a piece, and more for a large one: it pins memory */
+#define MIN_BYTES_PER_MS  16    /* … so many for each millisecond */
+#define STREAMS_PER_POLL  16    /* streams that are written to before the loop looks at all else */
+#define STREAM_SHARE      2     /* one in so many connections may be a stream */
 
 /* Priorities of events: what is not of a stream has the default. */
-enum { FIRST, DEFAULT, STREAMS, PRIORITIES };
+enum { PRIORITY_HIGH, PRIORITY_DEFAULT, PRIORITY_STREAM, PRIORITY_COUNT };
 
 struct event_base *http_new_base(void)
 {
     struct event_config *config = event_config_new();
     if (!config)
         return NULL;
-    event_config_set_max_dispatch_interval(config, NULL, AT_ONCE, STREAMS);
+    event_config_set_max_dispatch_interval(config, NULL, STREAMS_PER_POLL, PRIORITY_STREAM);
     struct event_base *base = event_base_new_with_config(config);
     event_config_free(config);
     if (base)
-        event_base_priority_init(base, PRIORITIES);
+        event_base_priority_init(base, PRIORITY_COUNT);
     return base;
 }
 
@@ -57,16 +57,16 @@ static void on_sent(const void *bytes, size_t len, void *piece)
     http_piece_drop(piece);
 }
 
-static struct evbuffer *output_of(const struct http_exchange *x)
+static struct evbuffer *get_output(const struct http_exchange *x)
 {
     return bufferevent_get_output(x->conn->bev);
 }
 
 /* The kernel would keep megabytes for a slow reader, and a dead one for a quarter of an hour. */
-static void bound_kernel(const struct conn *conn)
+static void limit_socket(const struct conn *conn)
 {
     int fd = bufferevent_getfd(conn->bev);
-    int bytes = KERNEL_MAX;
+    int bytes = SEND_BUFFER_BYTES;
     unsigned ms = 2 * conn->server->config.limits.write_ms;
     (void)setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &bytes, sizeof bytes);
     (void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &ms, sizeof ms);
@@ -76,8 +76,8 @@ bool http_stream_begin(struct http_exchange *x, const char *type)
 {
     struct http_server *server = x->server;
     http_gone_fn *gone = x->gone;
-    size_t most = server->config.limits.connections / STREAM_SHARE;
-    if (server->stats.streams >= most && !x->is_bodyless) {
+    size_t max_streams = server->config.limits.connections / STREAM_SHARE;
+    if (server->stats.streams >= max_streams && !x->is_bodyless) {
         struct err err = ERR_INIT;
         err_refuse(&err, ERR_UNAVAILABLE, "busy-streams", "this node already has %zu open streams",
                    server->stats.streams);
@@ -91,19 +91,19 @@ bool http_stream_begin(struct http_exchange *x, const char *type)
     x->is_stream = true;
     x->conn->phase = CONN_STREAMING;
     server->stats.streams++;
-    bound_kernel(x->conn);
-    (void)bufferevent_priority_set(x->conn->bev, STREAMS);
+    limit_socket(x->conn);
+    (void)bufferevent_priority_set(x->conn->bev, PRIORITY_STREAM);
     return true;
 }
 
 bool http_stream_is_behind(const struct http_exchange *x)
 {
-    return evbuffer_get_length(output_of(x)) > 0;
+    return evbuffer_get_length(get_output(x)) > 0;
 }
 
 void http_stream_send(struct http_exchange *x, struct http_piece *piece)
 {
-    struct evbuffer *output = output_of(x);
+    struct evbuffer *output = get_output(x);
     size_t len = piece->text.len;
     assert(x->is_stream && x->conn->phase == CONN_STREAMING);
     piece->refs++;
@@ -113,7 +113,7 @@ void http_stream_send(struct http_exchange *x, struct http_piece *piece)
     if (x->is_chunked)
         evbuffer_add(output, "\r\n", 2);
     x->bytes_out += len;
-    conn_set_deadline(x->conn, PIECE_MS + (uint32_t)(len / PIECE_BYTES_MS));
+    conn_set_deadline(x->conn, PIECE_TIMEOUT_MS + (uint32_t)(len / MIN_BYTES_PER_MS));
 }
 
 void http_stream_end(struct http_exchange *x)
@@ -121,8 +121,8 @@ void http_stream_end(struct http_exchange *x)
     assert(x->is_stream && x->conn->phase == CONN_STREAMING);
     x->gone = NULL;
     x->conn->phase = CONN_SENDING;
-    (void)bufferevent_priority_set(x->conn->bev, DEFAULT);
+    (void)bufferevent_priority_set(x->conn->bev, PRIORITY_DEFAULT);
     if (x->is_chunked)
-        evbuffer_add(output_of(x), "0\r\n\r\n", 5);
+        evbuffer_add(get_output(x), "0\r\n\r\n", 5);
     conn_kick(x->conn);
 }

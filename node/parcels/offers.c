@@ -45,29 +45,29 @@ static struct offer *offer_new(struct offers *offers, const struct hash *name)
     return self;
 }
 
-static void keep(struct offer *self, enum wire_parcel_state state)
+static void renew_offer(struct offer *self, enum wire_parcel_state state)
 {
     self->parcel.state = (uint8_t)state;
     evtimer_add(self->expiry, &(struct timeval){.tv_sec = OFFER_KEEP_S});
 }
 
-static void give_up(struct offer *self, const struct err *why)
+static void fail_offer(struct offer *self, const struct err *why)
 {
     log_warn("env_not_packed", "%s", why->text);
     store_remove_tmp(self->offers->store, self->path);
-    keep(self, WIRE_PARCEL_NONE);
+    renew_offer(self, WIRE_PARCEL_NONE);
 }
 
 static void on_adopted(void *arg, const struct err *err, const struct hash *blob)
 {
     struct offer *self = arg;
     if (err && err->code != ERR_NONE) {
-        give_up(self, err);
+        fail_offer(self, err);
         return;
     }
     store_name_blob(self->offers->store, blob); /* it may go when the disk is short */
     self->parcel.blob = *blob;
-    keep(self, WIRE_PARCEL_READY);
+    renew_offer(self, WIRE_PARCEL_READY);
 }
 
 static void on_packed(void *arg, const struct hash *blob, const struct err *err)
@@ -77,10 +77,10 @@ static void on_packed(void *arg, const struct hash *blob, const struct err *err)
     if (blob)
         store_adopt_blob(self->offers->store, self->path, blob, STORE_EXT_PARCEL, on_adopted, self);
     else
-        give_up(self, err);
+        fail_offer(self, err);
 }
 
-static struct offer *pack(struct offers *offers, const struct hash *name)
+static struct offer *start_packing(struct offers *offers, const struct hash *name)
 {
     char hex[HASH_HEX];
     struct err err = ERR_INIT;
@@ -88,11 +88,11 @@ static struct offer *pack(struct offers *offers, const struct hash *name)
     self->path = mem_printf("%s/parcel-%s", store_tmp_dir(offers->store), hash_hex(name, hex));
     self->packing = env_pack_start(offers->envs, name, self->path, on_packed, self, &err);
     if (!self->packing)
-        give_up(self, &err);
+        fail_offer(self, &err);
     return self;
 }
 
-static struct offer *find(const struct offers *self, const struct hash *name)
+static struct offer *find_offer(const struct offers *self, const struct hash *name)
 {
     struct offer *offer = LIST_FIRST(&self->list);
     while (offer && memcmp(&offer->parcel.name, name, sizeof *name) != 0)
@@ -102,10 +102,10 @@ static struct offer *find(const struct offers *self, const struct hash *name)
 
 struct wire_parcel offers_answer(struct offers *self, const struct hash *name)
 {
-    struct offer *offer = find(self, name);
+    struct offer *offer = find_offer(self, name);
     if (offer && offer->parcel.state == WIRE_PARCEL_READY) {
         if (store_has_blob(self->store, &offer->parcel.blob, STORE_EXT_PARCEL))
-            keep(offer, WIRE_PARCEL_READY);
+            renew_offer(offer, WIRE_PARCEL_READY);
         else
             offer_free(steal_ptr(&offer));
     }
@@ -113,7 +113,7 @@ struct wire_parcel offers_answer(struct offers *self, const struct hash *name)
         return offer->parcel;
     enum env_presence presence = env_store_presence(self->envs, name);
     if (presence == ENV_PRESENT)
-        return pack(self, name)->parcel;
+        return start_packing(self, name)->parcel;
     return (struct wire_parcel){
         .name = *name, .state = presence == ENV_COMING ? WIRE_PARCEL_COMING : WIRE_PARCEL_NONE};
 }
@@ -122,7 +122,7 @@ void offers_add(struct offers *self, const struct hash *name, const struct hash 
 {
     struct offer *offer = offer_new(self, name);
     offer->parcel.blob = *blob;
-    keep(offer, WIRE_PARCEL_READY);
+    renew_offer(offer, WIRE_PARCEL_READY);
 }
 
 void offers_open(struct offers *self, struct event_base *base, struct store *store,

@@ -10,7 +10,7 @@
 #include <string.h>
 
 /* A build that waits for a parcel. */
-struct want {
+struct request {
     struct parcels *parcels;
     struct hash name;
     struct seek seek;
@@ -20,14 +20,14 @@ struct want {
     struct event *tick;
     env_parcel_fn *done;
     void *build;
-    LIST_ENTRY(want) link;
+    LIST_ENTRY(request) link;
 };
 
 struct parcels {
     struct parcels_config config;
     struct env_peers peers;
     struct offers offers;
-    LIST_HEAD(, want) wants;
+    LIST_HEAD(, request) requests;
 };
 
 /* ---- peers ---- */
@@ -57,21 +57,21 @@ static size_t list_peers(const struct parcels *self, uint64_t name, uint64_t out
 }
 
 /* What cannot be sent is silence to whoever waits for it. */
-static void tell(const struct parcels *self, uint64_t peer, const struct wire_msg *msg)
+static void send_message(const struct parcels *self, uint64_t peer, const struct wire_msg *msg)
 {
     (void)!host_send(self->config.host, peer, msg);
 }
 
 /* ---- one want ---- */
 
-static void ask(const struct want *self)
+static void query_peers(const struct request *self)
 {
     for (size_t i = 0; i < self->seek.peer_count; i++)
-        tell(self->parcels, self->seek.peers[i],
-             &(struct wire_msg){.kind = WIRE_SEEK, .seek = {.name = self->name}});
+        send_message(self->parcels, self->seek.peers[i],
+                     &(struct wire_msg){.kind = WIRE_SEEK, .seek = {.name = self->name}});
 }
 
-static void want_free(struct want *self)
+static void request_free(struct request *self)
 {
     LIST_REMOVE(self, link);
     host_forget(self->parcels->config.host, self);
@@ -79,48 +79,48 @@ static void want_free(struct want *self)
     free(self);
 }
 
-static void end(struct want *self, const struct env_parcel *parcel)
+static void finish_request(struct request *self, const struct env_parcel *parcel)
 {
     env_parcel_fn *done = self->done;
     void *build = self->build;
-    want_free(self);
+    request_free(self);
     done(build, parcel);
 }
 
 static void on_fetched(void *arg, struct blob_checked *result)
 {
-    struct want *self = arg;
+    struct request *self = arg;
     if (!result->path) {
-        end(self, NULL);
+        finish_request(self, NULL);
         return;
     }
     struct parcels *parcels = self->parcels;
     char hex[HASH_HEX];
     log_info("env_fetched", "parcel=%.12s", hash_hex(&self->name, hex));
     offers_add(&parcels->offers, &self->name, &self->blob);
-    end(self, &(struct env_parcel){.path = result->path, .hash = self->blob});
+    finish_request(self, &(struct env_parcel){.path = result->path, .hash = self->blob});
 }
 
 /* May free it. */
-static void step(struct want *self, uint64_t peer, const struct wire_parcel *said)
+static void advance_request(struct request *self, uint64_t peer, const struct wire_parcel *response)
 {
-    struct seek_event event = {.now_ms = clock_mono_ms(), .peer = peer, .state = said->state};
+    struct seek_event event = {.now_ms = clock_mono_ms(), .peer = peer, .state = response->state};
     switch (self->is_fetching ? SEEK_WAIT : seek_step(&self->seek, &event)) {
     case SEEK_WAIT:
         break;
     case SEEK_ASK:
-        ask(self);
+        query_peers(self);
         break;
     case SEEK_FETCH:
         self->is_fetching = true;
-        self->blob = said->blob;
+        self->blob = response->blob;
         host_blob(
             self->parcels->config.host,
             &(struct host_wanted){.executor = peer, .hash = &self->blob, .ext = STORE_EXT_PARCEL},
             on_fetched, self);
         break;
     case SEEK_INSTALL:
-        end(self, NULL);
+        finish_request(self, NULL);
         break;
     }
 }
@@ -129,44 +129,44 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
 {
     (void)fd;
     (void)what;
-    struct want *self = arg;
+    struct request *self = arg;
     if (clock_mono_ms() >= self->until_ms)
-        end(self, NULL);
+        finish_request(self, NULL);
     else
-        step(self, 0, &(struct wire_parcel){.state = WIRE_PARCEL_NONE});
+        advance_request(self, 0, &(struct wire_parcel){.state = WIRE_PARCEL_NONE});
 }
 
 /* ---- what peers say ---- */
 
 /* Should two builds want the same, the older one hears nothing, and installs. */
-static struct want *find(const struct parcels *self, const struct hash *name)
+static struct request *find_request(const struct parcels *self, const struct hash *name)
 {
-    struct want *want = LIST_FIRST(&self->wants);
-    while (want && memcmp(&want->name, name, sizeof *name) != 0)
-        want = LIST_NEXT(want, link);
-    return want;
+    struct request *request = LIST_FIRST(&self->requests);
+    while (request && memcmp(&request->name, name, sizeof *name) != 0)
+        request = LIST_NEXT(request, link);
+    return request;
 }
 
-static void answer(struct parcels *self, uint64_t peer, const struct hash *name)
+static void answer_seek(struct parcels *self, uint64_t peer, const struct hash *name)
 {
-    struct want *want = find(self, name);
+    struct request *request = find_request(self, name);
     struct wire_msg msg = {.kind = WIRE_PARCEL, .parcel = offers_answer(&self->offers, name)};
-    if (want && msg.parcel.state == WIRE_PARCEL_NONE)
-        msg.parcel.state = want->is_fetching ? WIRE_PARCEL_COMING : WIRE_PARCEL_SOUGHT;
-    tell(self, peer, &msg);
-    if (want)
-        step(want, peer, &(struct wire_parcel){.state = WIRE_PARCEL_SOUGHT});
+    if (request && msg.parcel.state == WIRE_PARCEL_NONE)
+        msg.parcel.state = request->is_fetching ? WIRE_PARCEL_COMING : WIRE_PARCEL_SOUGHT;
+    send_message(self, peer, &msg);
+    if (request)
+        advance_request(request, peer, &(struct wire_parcel){.state = WIRE_PARCEL_SOUGHT});
 }
 
-static void hear(void *arg, uint64_t peer, const struct wire_msg *msg)
+static void on_message(void *arg, uint64_t peer, const struct wire_msg *msg)
 {
     if (msg->kind == WIRE_SEEK) {
-        answer(arg, peer, &msg->seek.name);
+        answer_seek(arg, peer, &msg->seek.name);
         return;
     }
-    struct want *want = find(arg, &msg->parcel.name);
-    if (want)
-        step(want, peer, &msg->parcel);
+    struct request *request = find_request(arg, &msg->parcel.name);
+    if (request)
+        advance_request(request, peer, &msg->parcel);
 }
 
 /* ---- what builds ask ---- */
@@ -183,39 +183,40 @@ static void seek_parcel(void *arg, const struct hash *name, env_parcel_fn *done,
     uint64_t peers[SEEK_PEERS_MAX];
     size_t count = list_peers(self, hash_short(name), peers);
     uint64_t now_ms = clock_mono_ms();
-    struct want *want = mem_new(sizeof *want);
-    *want = (struct want){.parcels = self,
-                          .name = *name,
-                          .until_ms = now_ms + self->config.patience_ms,
-                          .tick = event_new(self->config.base, -1, EV_PERSIST, on_tick, want),
-                          .done = done,
-                          .build = build};
-    LIST_INSERT_HEAD(&self->wants, want, link);
-    event_add(want->tick, &(struct timeval){.tv_usec = SEEK_TICK_MS * 1000L});
-    seek_init(&want->seek, host_self(self->config.host), peers, count, now_ms);
-    ask(want);
+    struct request *request = mem_new(sizeof *request);
+    *request =
+        (struct request){.parcels = self,
+                         .name = *name,
+                         .until_ms = now_ms + self->config.patience_ms,
+                         .tick = event_new(self->config.base, -1, EV_PERSIST, on_tick, request),
+                         .done = done,
+                         .build = build};
+    LIST_INSERT_HEAD(&self->requests, request, link);
+    event_add(request->tick, &(struct timeval){.tv_usec = SEEK_TICK_MS * 1000L});
+    seek_init(&request->seek, host_self(self->config.host), peers, count, now_ms);
+    query_peers(request);
 }
 
 /* With NULL, those of all builds. */
-static void forget(void *arg, const void *build)
+static void cancel_requests(void *arg, const void *build)
 {
     struct parcels *self = arg;
-    for (struct want *want = LIST_FIRST(&self->wants), *next; want; want = next) {
-        next = LIST_NEXT(want, link);
-        if (!build || want->build == build)
-            want_free(want);
+    for (struct request *request = LIST_FIRST(&self->requests), *next; request; request = next) {
+        next = LIST_NEXT(request, link);
+        if (!build || request->build == build)
+            request_free(request);
     }
 }
 
 struct parcels *parcels_new(const struct parcels_config *config)
 {
-    static const struct host_talk talk = {.hear = hear};
+    static const struct host_talk handlers = {.hear = on_message};
     struct parcels *self = mem_new(sizeof *self);
     *self = (struct parcels){
         .config = *config,
-        .peers = {.exist = has_peers, .seek = seek_parcel, .forget = forget, .arg = self}};
+        .peers = {.exist = has_peers, .seek = seek_parcel, .forget = cancel_requests, .arg = self}};
     offers_open(&self->offers, config->base, config->store, config->envs);
-    host_on_talk(config->host, HOST_PARCELS, &talk, self);
+    host_on_talk(config->host, HOST_PARCELS, &handlers, self);
     env_store_set_peers(config->envs, &self->peers);
     return self;
 }
@@ -226,7 +227,7 @@ void parcels_free(struct parcels *self_owned)
         return;
     env_store_set_peers(self_owned->config.envs, NULL);
     host_on_talk(self_owned->config.host, HOST_PARCELS, NULL, NULL);
-    forget(self_owned, NULL);
+    cancel_requests(self_owned, NULL);
     offers_close(&self_owned->offers);
     free(self_owned);
 }

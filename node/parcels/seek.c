@@ -19,7 +19,7 @@ void seek_init(struct seek *self, uint64_t node, const uint64_t *peers, size_t c
     begin_round(self, now_ms);
 }
 
-static enum seek_act choose(struct seek *self, const struct seek_event *event)
+static enum seek_action advance_round(struct seek *self, const struct seek_event *event)
 {
     for (size_t i = 0; i < self->peer_count; i++)
         if (self->peers[i] == event->peer)
@@ -35,7 +35,7 @@ static enum seek_act choose(struct seek *self, const struct seek_event *event)
     return SEEK_ASK;
 }
 
-static enum seek_act follow(struct seek *self, const struct seek_event *event)
+static enum seek_action follow_peer(struct seek *self, const struct seek_event *event)
 {
     if (event->peer == 0)
         return event->now_ms < self->due_ms ? SEEK_ASK : SEEK_INSTALL;
@@ -45,7 +45,7 @@ static enum seek_act follow(struct seek *self, const struct seek_event *event)
     return event->state == WIRE_PARCEL_COMING ? SEEK_WAIT : SEEK_INSTALL;
 }
 
-enum seek_act seek_step(struct seek *self, const struct seek_event *event)
+enum seek_action seek_step(struct seek *self, const struct seek_event *event)
 {
     if (event->state == WIRE_PARCEL_READY)
         return SEEK_FETCH;
@@ -54,5 +54,5 @@ enum seek_act seek_step(struct seek *self, const struct seek_event *event)
         self->peers[0] = event->peer;
         self->peer_count = 1;
     }
-    return self->is_following ? follow(self, event) : choose(self, event);
+    return self->is_following ? follow_peer(self, event) : advance_round(self, event);
 }

@@ -14,7 +14,7 @@
 #define SEEK_ROUND_MS  500  /* for the answers of all peers */
 #define SEEK_SILENT_MS 3000 /* of the peer that is followed */
 
-enum seek_act {
+enum seek_action {
     SEEK_WAIT,
     SEEK_ASK,     /* all of `peers`, again */
     SEEK_FETCH,   /* from the peer of the event; no more steps */
@@ -42,6 +42,6 @@ struct seek_event {
 void seek_init(struct seek *self, uint64_t node, const uint64_t *peers, size_t count,
                uint64_t now_ms);
 
-enum seek_act seek_step(struct seek *self, const struct seek_event *event);
+enum seek_action seek_step(struct seek *self, const struct seek_event *event);
 
 #endif

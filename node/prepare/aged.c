@@ -76,7 +76,7 @@ static bool choose_retry(struct aged *self, const struct aged_imports *imports)
     if (imports->is_locked)
         return false;
     if (str_starts_with(imports->error, "SyntaxError: "))
-        choose_python(self, imports->newer);
+        choose_python(self, imports->newer_pythons);
     return *self->python || *self->date;
 }
 
@@ -102,13 +102,13 @@ bool aged_take_imports(struct aged *self, const struct aged_imports *imports)
     return false;
 }
 
-void aged_give_up(struct aged *self, const char *why)
+void aged_give_up(struct aged *self, const char *reason)
 {
     assert(self->state == AGED_TRYING);
     self->state = AGED_TODAY;
     (void)snprintf(self->note, sizeof self->note, "%s %s did not help%s%.*s",
                    *self->python ? "the default Python is used, because --python"
                                  : "today's packages are used, because --as-of",
-                   *self->python ? self->python : self->date, *why != '\0' ? ": " : "",
-                   (int)strcspn(why, "\r\n"), why);
+                   *self->python ? self->python : self->date, *reason != '\0' ? ": " : "",
+                   (int)strcspn(reason, "\r\n"), reason);
 }

@@ -29,9 +29,9 @@ struct aged {
 /* Counts of test modules. A module that skips itself is neither imported nor failed. */
 struct aged_imports {
     size_t modules, imported, failed;
-    const char *error; /* of a failed one; only the first line is used */
-    bool is_locked;    /* a lock file chose the packages, so the date is only suggested */
-    uint64_t newer;    /* bit N: Python 3.N may be tried after a SyntaxError */
+    const char *error;      /* of a failed one; only the first line is used */
+    bool is_locked;         /* a lock file chose the packages, so the date is only suggested */
+    uint64_t newer_pythons; /* bit N: Python 3.N may be tried after a SyntaxError */
 };
 
 /* For a project without a plan. The state is OPEN if the request allows a retry. */
@@ -50,6 +50,6 @@ const char *aged_python(const struct aged *self);
 bool aged_take_imports(struct aged *self, const struct aged_imports *imports);
 
 /* In the state TRYING: returns to the first recipe. */
-void aged_give_up(struct aged *self, const char *why);
+void aged_give_up(struct aged *self, const char *reason);
 
 #endif

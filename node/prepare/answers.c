@@ -5,7 +5,7 @@
 #include <assert.h>
 #include <string.h>
 
-#define WHY_MAX 300
+#define REASON_MAX 300
 
 json_t *answers_parse(const struct buf *text)
 {
@@ -15,14 +15,14 @@ json_t *answers_parse(const struct buf *text)
     return json_is_object(value) ? steal_ptr(&value) : NULL;
 }
 
-json_t *answers_make_error(const char *why)
+json_t *answers_make_error(const char *reason)
 {
     owned_buf text = BUF_INIT;
     struct json_out out;
     json_out_init(&out, &text);
     json_out_open_object(&out);
     json_out_key(&out, "error");
-    json_out_strn(&out, why, strnlen(why, WHY_MAX));
+    json_out_strn(&out, reason, strnlen(reason, REASON_MAX));
     json_out_close_object(&out);
     return answers_parse(&text);
 }
@@ -43,7 +43,7 @@ void answers_add(struct answers *self, const char *key, unsigned python, const j
     self->is_unread = true;
 }
 
-bool answers_lack(const char *unanswered, const char *key)
+bool answers_is_unanswered(const char *unanswered, const char *key)
 {
     owned_mem char *lines = mem_printf("\n%s", unanswered ? unanswered : "");
     owned_mem char *line = mem_printf("\n%s\n", key);
@@ -54,7 +54,8 @@ bool answers_agree(const struct answers *self, const char *unanswered)
 {
     for (const char *line = buf_str(&self->lines); *line; line += strcspn(line, "\n") + 1) {
         owned_mem char *key = mem_strndup(line, strcspn(line, " "));
-        if (answers_lack(buf_str(&self->unanswered), key) != answers_lack(unanswered, key))
+        if (answers_is_unanswered(buf_str(&self->unanswered), key) !=
+            answers_is_unanswered(unanswered, key))
             return false;
     }
     return true;

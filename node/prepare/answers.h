@@ -27,13 +27,13 @@ struct answers {
 json_t *answers_parse(const struct buf *text);
 
 /* Returns the answer of a tool that has failed, owned. `why` may be any bytes. */
-json_t *answers_make_error(const char *why);
+json_t *answers_make_error(const char *reason);
 
 /* Copies `answer`. There must be fewer than ANSWERS_MAX, all of them for the same Python. */
 void answers_add(struct answers *self, const char *key, unsigned python, const json_t *answer);
 
 /* Says whether `unanswered`, which has the form of that field or is NULL, has the key. */
-bool answers_lack(const char *unanswered, const char *key);
+bool answers_is_unanswered(const char *unanswered, const char *key);
 
 /* Says whether each answer is an error exactly if `unanswered` has its key. */
 bool answers_agree(const struct answers *self, const char *unanswered);

@@ -9,10 +9,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#define IN_JOB ".testmesh-codes" /* PACK in compiler.py */
+#define PACK_NAME ".testmesh-codes" /* PACK in compiler.py */
 
 /* Where "<unit>/<layer>" begins. */
-static const char *name_of(const char *layer)
+static const char *get_relative_name(const char *layer)
 {
     const char *last = strrchr(layer, '/');
     return (const char *)memrchr(layer, '/', (size_t)(last - layer)) + 1;
@@ -24,8 +24,9 @@ static bool link_pack(const struct codes *self, const char *layer, size_t len, c
     for (size_t i = 0; i < CODES_RECENT && self->recent[i][0] != '\0'; i++) {
         if (strncmp(strchr(self->recent[i], '/'), strrchr(layer, '/'), len) != 0)
             continue;
-        owned_mem char *pack = mem_printf("%.*s%s" CACHE_CODES_EXT, (int)(name_of(layer) - layer),
-                                          layer, self->recent[i]);
+        owned_mem char *pack =
+            mem_printf("%.*s%s" CACHE_CODES_EXT, (int)(get_relative_name(layer) - layer), layer,
+                       self->recent[i]);
         if (link(pack, target) == 0)
             return true;
     }
@@ -34,11 +35,11 @@ static bool link_pack(const struct codes *self, const char *layer, size_t len, c
 
 void codes_offer(const struct codes *self, const char *layer, const char *fresh)
 {
-    owned_mem char *target = mem_printf("%s/" IN_JOB, fresh);
-    const char *own = strrchr(layer, '/');
-    size_t of_environment = (size_t)(strrchr(own, '-') + 1 - own);
-    if (link_pack(self, layer, strlen(own), target) ||
-        link_pack(self, layer, of_environment, target))
+    owned_mem char *target = mem_printf("%s/" PACK_NAME, fresh);
+    const char *base_name = strrchr(layer, '/');
+    size_t env_prefix_len = (size_t)(strrchr(base_name, '-') + 1 - base_name);
+    if (link_pack(self, layer, strlen(base_name), target) ||
+        link_pack(self, layer, env_prefix_len, target))
         return;
     int fd = open(target, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
     mem_close_at(&fd);
@@ -46,14 +47,14 @@ void codes_offer(const struct codes *self, const char *layer, const char *fresh)
 
 bool codes_keep(const char *layer, const char *fresh)
 {
-    owned_mem char *made = mem_printf("%s/" IN_JOB, fresh);
+    owned_mem char *made = mem_printf("%s/" PACK_NAME, fresh);
     owned_mem char *pack = mem_printf("%s" CACHE_CODES_EXT, layer);
     return rename(made, pack) == 0 || errno == ENOENT;
 }
 
 void codes_note(struct codes *self, const char *layer)
 {
-    const char *name = name_of(layer);
+    const char *name = get_relative_name(layer);
     size_t at = 0;
     if (strlen(name) >= CODES_NAME_MAX)
         return;

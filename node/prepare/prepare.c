@@ -362,7 +362,7 @@ static void keep_request(struct prepare_work *work, const struct prepare_spec *s
     if (work->has_given_tests && spec->given_count > 0 && (req.given_setup || req.options.setup))
         keep_given_files(work, spec->req->grading);
     if (spec->secrets)
-        (void)variables_take(&work->secrets, spec->secrets->bytes, spec->secrets->len);
+        (void)variables_copy(&work->secrets, spec->secrets->bytes, spec->secrets->len);
 }
 
 static void keep_base(struct prepare_work *work, const struct prepare_spec *spec)

@@ -16,7 +16,7 @@ static bool is_same_minor(const char *left, const char *right)
 }
 
 /* describe.py has chosen among these sources, since it can compare version specifiers. */
-static enum recipe_source python_source(const struct doc_req *req, const char *version)
+static enum recipe_source find_python_source(const struct doc_req *req, const char *version)
 {
     if (req->options.python || is_same_minor(req->options.prefer_python, version))
         return RECIPE_REQUEST;
@@ -29,7 +29,7 @@ static struct recipe_python choose_python(const struct recipe_inputs *inputs)
 {
     const struct describe *project = inputs->project;
     const struct doc_req *req = inputs->req;
-    struct recipe_python python = {.source = python_source(req, project->python),
+    struct recipe_python python = {.source = find_python_source(req, project->python),
                                    .version = project->python,
                                    .is_wish = project->is_python_wish,
                                    .unmet = project->python ? NULL : project->requires_python};
@@ -55,7 +55,7 @@ char *recipe_name_list(const struct describe_list *list)
 }
 
 /* Says whether the list exists, and no plan names another. */
-static bool is_open(const struct describe_list *list, const struct recipe_plan *plan)
+static bool is_list_allowed(const struct describe_list *list, const struct recipe_plan *plan)
 {
     owned_mem char *name = list->requirements ? recipe_name_list(list) : NULL;
     return name && (!plan->list || strcmp(plan->list, name) == 0);
@@ -73,12 +73,12 @@ static struct recipe_packages choose_packages(const struct recipe_inputs *inputs
                                        .as_of = *project->as_of ? project->as_of : NULL,
                                        .versions = inputs->plan.versions,
                                        .leave_out = inputs->plan.leave_out};
-    packages.has_trial = is_open(&project->grouped, &inputs->plan);
+    packages.has_trial = is_list_allowed(&project->grouped, &inputs->plan);
     if (packages.has_trial)
         packages.lists[packages.list_count++] = &project->grouped;
     if (packages.has_trial && inputs->plan.list)
         return packages;
-    bool has_full = is_open(&project->full, &inputs->plan);
+    bool has_full = is_list_allowed(&project->full, &inputs->plan);
     if (has_full)
         packages.lists[packages.list_count++] = &project->full;
     if (!has_full || !packages.is_strict)
@@ -113,23 +113,24 @@ static struct recipe_services choose_services(const struct recipe_inputs *inputs
 
 static struct recipe_setup choose_setup(const struct recipe_inputs *inputs)
 {
-    const struct describe_setup *own = &inputs->project->setup;
+    const struct describe_setup *project_setup = &inputs->project->setup;
     const struct doc_req *req = inputs->req;
-    const char *const *asked = req->options.setup ? &req->options.setup : &req->given_setup;
-    if (*asked) /* an empty text stands for no command */
+    const char *const *requested = req->options.setup ? &req->options.setup : &req->given_setup;
+    if (*requested) /* an empty text stands for no command */
         return (struct recipe_setup){.source =
                                          req->options.setup ? RECIPE_REQUEST : RECIPE_INSTRUCTOR,
-                                     .commands = {asked, **asked != '\0'}};
-    return (struct recipe_setup){.source = own->count > 0 ? RECIPE_PROJECT : RECIPE_DEFAULT,
-                                 .commands = {(const char *const *)own->commands, own->count},
-                                 .folder = own->folder,
-                                 .is_of_tox = own->is_of_tox};
+                                     .commands = {requested, **requested != '\0'}};
+    return (struct recipe_setup){
+        .source = project_setup->count > 0 ? RECIPE_PROJECT : RECIPE_DEFAULT,
+        .commands = {(const char *const *)project_setup->commands, project_setup->count},
+        .folder = project_setup->folder,
+        .is_of_tox = project_setup->is_of_tox};
 }
 
 static struct recipe_pytest choose_pytest(const struct doc_options *options)
 {
-    bool is_asked = options->pytest_arg_count > 0 || options->directory;
-    return (struct recipe_pytest){.source = is_asked ? RECIPE_REQUEST : RECIPE_DEFAULT,
+    bool is_requested = options->pytest_arg_count > 0 || options->directory;
+    return (struct recipe_pytest){.source = is_requested ? RECIPE_REQUEST : RECIPE_DEFAULT,
                                   .args = {options->pytest_args, options->pytest_arg_count},
                                   .directory = options->directory,
                                   .is_command = asked_is_command(options)};

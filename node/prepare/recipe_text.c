@@ -9,7 +9,7 @@
 #include <string.h>
 
 /* The files of the list that the plan names; NULL if it has none. */
-static const char *name_source(const struct recipe_text *self)
+static const char *find_package_source(const struct recipe_text *self)
 {
     const struct recipe_packages *packages = &self->recipe->packages;
     for (size_t i = 0; self->plan->requirements && i < packages->list_count; i++) {
@@ -24,7 +24,7 @@ static const char *name_source(const struct recipe_text *self)
 void recipe_put_line(const struct recipe_text *self, struct buf *out)
 {
     const struct doc_choices *choices = &self->plan->recipe.choices;
-    const char *source = name_source(self);
+    const char *source = find_package_source(self);
     owned_mem char *services = service_name_set(self->plan->services);
     assert(self->plan->python);
     buf_printf(out, "Python %s", self->plan->python);
@@ -109,11 +109,11 @@ static void put_setup(const struct recipe *recipe, struct buf *out)
             put_key("setup", setup->commands.items[i], out);
 }
 
-static void put_keys(const struct recipe_text *self, const json_t *own, struct buf *out)
+static void put_keys(const struct recipe_text *self, const json_t *project_ini, struct buf *out)
 {
     static const char *const copied[] = {"requirements", "dependencies", "install"};
     const struct doc_choices *choices = &self->plan->recipe.choices;
-    const char *const dists[] = {[DOC_DIST_AS_SET] = json_in_str(own, "dist", NULL),
+    const char *const dists[] = {[DOC_DIST_AS_SET] = json_in_str(project_ini, "dist", NULL),
                                  [DOC_DIST_LOADFILE] = "loadfile",
                                  [DOC_DIST_LOAD] = "load"};
     owned_mem char *services = service_name_set(self->plan->services);
@@ -122,12 +122,14 @@ static void put_keys(const struct recipe_text *self, const json_t *own, struct b
     put_key("python", self->plan->python, out);
     put_key("tox", choices->tox ? choices->tox : "none", out);
     put_setup(self->recipe, out);
-    put_key("services", names_services ? services : json_in_str(own, "services", NULL), out);
+    put_key("services", names_services ? services : json_in_str(project_ini, "services", NULL),
+            out);
     put_key("dist", dists[self->req->options.dist], out);
     for (size_t i = 0; i < countof(copied); i++)
-        put_key(copied[i], json_in_str(own, copied[i], NULL), out);
+        put_key(copied[i], json_in_str(project_ini, copied[i], NULL), out);
     put_key("as_of", choices->as_of ? choices->as_of : "none", out);
-    put_key("constraints", *self->versions ? versions : json_in_str(own, "constraints", NULL), out);
+    put_key("constraints",
+            *self->versions ? versions : json_in_str(project_ini, "constraints", NULL), out);
 }
 
 /* Uses the first kind of quotes with which the value is read back. */
@@ -166,8 +168,8 @@ static void put_variables(const struct recipe_text *self, json_t *named, json_t 
     }
     json_object_foreach(all, name, value)
     {
-        owned_mem char *both = mem_printf("%s = %s", name, json_in_str(all, name, ""));
-        put_comment("From the project", json_object_get(named, name) ? NULL : both, out);
+        owned_mem char *assignment = mem_printf("%s = %s", name, json_in_str(all, name, ""));
+        put_comment("From the project", json_object_get(named, name) ? NULL : assignment, out);
     }
     json_object_foreach(named, name, value) put_variable(name, json_in_str(named, name, ""), out);
 }
@@ -179,7 +181,7 @@ static json_t *parse_or_null(const char *json)
 
 void recipe_put_ini(const struct recipe_text *self, struct buf *out)
 {
-    owned_json *own = parse_or_null(self->project->settings);
+    owned_json *project_ini = parse_or_null(self->project->settings);
     owned_json *run = parse_or_null(self->recipe->project_settings);
     const json_t *command = json_object_get(run, "command");
     owned_mem char *args = json_dumps(json_object_get(command, "args"), 0);
@@ -187,18 +189,19 @@ void recipe_put_ini(const struct recipe_text *self, struct buf *out)
     owned_buf variables = BUF_INIT;
     assert(self->plan->python && self->versions);
     put_comment("To repeat the run, save this in the project as",
-                json_in_str(own, "path", "testmesh.ini"), out);
+                json_in_str(project_ini, "path", "testmesh.ini"), out);
     if (self->req->options.is_mirror)
         buf_puts(out, "# This was a mirrored run. The file only limits the versions in detect\n"
                       "# mode, which lacks the caller's sent packages and undeclared packages.\n");
     put_other_options(self->req->options, out);
-    put_comment("Packages from", name_source(self), out);
+    put_comment("Packages from", find_package_source(self), out);
     put_comment("Not installed as listed", self->plan->left_out, out);
     put_comment("Arguments of the test command", args, out);
     put_comment("Its folder", *folder != '\0' ? folder : NULL, out);
     buf_puts(out, "[testmesh]\n");
-    put_keys(self, json_object_get(own, "testmesh"), out);
-    put_variables(self, json_object_get(own, "env"), json_object_get(run, "env"), &variables);
+    put_keys(self, json_object_get(project_ini, "testmesh"), out);
+    put_variables(self, json_object_get(project_ini, "env"), json_object_get(run, "env"),
+                  &variables);
     if (variables.len > 0)
         buf_printf(out, "\n[env]\n%s", buf_str(&variables));
 }

@@ -13,17 +13,17 @@ const char *const search_programs[SEARCH_PROGRAMS] = {"generator", "reference", 
 static const char *const verdicts[] = {"different", "runtime_error", "time_limit", "compile_error"};
 static const char *const texts[] = {"input", "expected", "got", "error"};
 
-static const char *one_of(const char *const *words, size_t count, const char *word)
+static const char *find_name(const char *const *names, size_t count, const char *name)
 {
     for (size_t i = 0; i < count; i++)
-        if (word && strcmp(words[i], word) == 0)
-            return words[i];
+        if (name && strcmp(names[i], name) == 0)
+            return names[i];
     return NULL;
 }
 
 /* The last whole line before `*end`, which moves to its beginning. Returns NULL where there is
  * none. */
-static const char *line_before(const struct buf *blob, size_t *end, size_t *len)
+static const char *read_previous_line(const struct buf *blob, size_t *end, size_t *len)
 {
     const char *text = buf_str(blob);
     size_t stop = *end;
@@ -52,14 +52,14 @@ static void put_texts(struct search_report *out, const json_t *found)
     json_out_close_object(&json);
 }
 
-static void say(struct search_report *out)
+static void format_message(struct search_report *out)
 {
     const struct doc_found *found = &out->found;
     (void)snprintf(out->message, sizeof out->message, "%s: %s, seed %" PRIu64, found->program,
                    found->verdict, found->first_seed);
 }
 
-static bool is_seed_of(const struct search_batch *batch, int64_t seed)
+static bool is_seed_in_batch(const struct search_batch *batch, int64_t seed)
 {
     uint64_t before = batch->search->seed - 1;
     return seed >= 0 && (uint64_t)seed - before >= batch->first &&
@@ -67,8 +67,8 @@ static bool is_seed_of(const struct search_batch *batch, int64_t seed)
 }
 
 /* The batch came to its end. */
-static int read_end(struct search_report *out, const struct search_batch *batch, const json_t *line,
-                    struct err *err)
+static int read_summary(struct search_report *out, const struct search_batch *batch,
+                        const json_t *line, struct err *err)
 {
     uint32_t count = batch->last - batch->first + 1;
     int64_t passed = json_in_int(line, "passed", -1);
@@ -82,22 +82,22 @@ static int read_end(struct search_report *out, const struct search_batch *batch,
         return 0;
     out->has_found = true;
     out->found = (struct doc_found){
-        .verdict = one_of(verdicts, countof(verdicts), json_in_str(found, "verdict", NULL)),
-        .program = one_of(search_programs, SEARCH_PROGRAMS, json_in_str(found, "program", NULL)),
+        .verdict = find_name(verdicts, countof(verdicts), json_in_str(found, "verdict", NULL)),
+        .program = find_name(search_programs, SEARCH_PROGRAMS, json_in_str(found, "program", NULL)),
         .first_seed = (uint64_t)first_seed,
         .seed = (uint64_t)seed,
         .confirmed = json_in_bool(found, "confirmed", false)};
     if (!out->found.verdict || !out->found.program || seed < first_seed ||
-        seed > (int64_t)ID_EVAL_MAX || !is_seed_of(batch, first_seed))
+        seed > (int64_t)ID_EVAL_MAX || !is_seed_in_batch(batch, first_seed))
         return err_set(err, ERR_INVALID, "its report is invalid");
     bool has_run = strcmp(out->found.verdict, "compile_error") != 0;
     out->found.size = has_run ? doc_search_size(batch->search, out->found.seed) : 0;
     put_texts(out, found);
-    say(out);
+    format_message(out);
     return 0;
 }
 
-static const char *why_ended(enum outcome outcome)
+static const char *explain_abort(enum outcome outcome)
 {
     if (outcome == OUTCOME_TIMEOUT)
         return "it was running when the batch of rounds timed out";
@@ -107,13 +107,13 @@ static const char *why_ended(enum outcome outcome)
 }
 
 /* It ended before: by whoever ran last. */
-static int read_break(struct search_report *out, const struct search_batch *batch,
-                      enum outcome outcome, const json_t *line, struct err *err)
+static int read_aborted(struct search_report *out, const struct search_batch *batch,
+                        enum outcome outcome, const json_t *line, struct err *err)
 {
     const char *program =
-        one_of(search_programs, SEARCH_PROGRAMS, json_in_str(line, "program", NULL));
+        find_name(search_programs, SEARCH_PROGRAMS, json_in_str(line, "program", NULL));
     int64_t seed = json_in_int(line, "seed", -1);
-    if (!program || !is_seed_of(batch, seed))
+    if (!program || !is_seed_in_batch(batch, seed))
         return err_set(err, ERR_INVALID, "the program that ended it is unknown");
     uint64_t at = (uint64_t)seed;
     out->passed = (uint32_t)(at - batch->search->seed + 1) - batch->first;
@@ -127,9 +127,9 @@ static int read_break(struct search_report *out, const struct search_batch *batc
     struct json_out json;
     json_out_init(&json, &out->texts);
     json_out_open_object(&json);
-    json_out_key_str(&json, "error", why_ended(outcome));
+    json_out_key_str(&json, "error", explain_abort(outcome));
     json_out_close_object(&json);
-    say(out);
+    format_message(out);
     return 0;
 }
 
@@ -138,7 +138,7 @@ static int read_break(struct search_report *out, const struct search_batch *batc
 static json_t *find_failure(const struct buf *blob, size_t end)
 {
     size_t len = 0;
-    for (const char *line; (line = line_before(blob, &end, &len)) != NULL;) {
+    for (const char *line; (line = read_previous_line(blob, &end, &len)) != NULL;) {
         json_t *json = json_in_parse(line, len, NULL);
         if (json_object_get(json, "found"))
             return json;
@@ -156,15 +156,15 @@ int search_report_read(struct search_report *out, const struct search_batch *bat
     size_t len = 0;
     if (verdict->outcome == OUTCOME_ERROR) /* no program can do that to it */
         return err_set(err, ERR_INVALID, "it failed itself");
-    const char *line = line_before(blob, &end, &len);
+    const char *line = read_previous_line(blob, &end, &len);
     owned_json *last = line ? json_in_parse(line, len, err) : NULL;
     if (!last)
         return err_set(err, ERR_INVALID, "it gave no report");
     if (verdict->outcome == OUTCOME_PASSED)
-        return read_end(out, batch, last, err);
+        return read_summary(out, batch, last, err);
     owned_json *failure = find_failure(blob, blob->len);
-    return failure ? read_end(out, batch, failure, err)
-                   : read_break(out, batch, verdict->outcome, last, err);
+    return failure ? read_summary(out, batch, failure, err)
+                   : read_aborted(out, batch, verdict->outcome, last, err);
 }
 
 void search_report_fini(struct search_report *self) { buf_fini(&self->texts); }

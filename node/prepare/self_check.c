@@ -11,8 +11,8 @@
 #include <event2/event.h>
 #include <string.h>
 
-#define PAUSE_S  10     /* between two rebuilds */
-#define SWEEP_US 100000 /* between two looks at an environment that the sweep is reading */
+#define PAUSE_S       10     /* between two rebuilds */
+#define SWEEP_POLL_US 100000 /* between two looks at an environment that the sweep is reading */
 
 struct request {
     struct request *next;
@@ -50,7 +50,7 @@ struct harness_task {
 
 /* ---- requests -------------------------------------------------------------------------------- */
 
-static const char *key_of(const struct env *env) { return env ? env->key : ""; }
+static const char *get_env_key(const struct env *env) { return env ? env->key : ""; }
 
 /* Must not run during a check, which borrows from its requests. */
 static void answer_requests(struct self_check *self)
@@ -74,9 +74,9 @@ static void begin_check(struct self_check *self)
     const struct prepared *last = NULL;
     self->env = self->requests->prepared->env;
     self->python = self->env ? self->env->interpreter->version : NULL;
-    const char *key = key_of(self->env);
+    const char *key = get_env_key(self->env);
     for (struct request *request = self->requests; request; request = request->next) {
-        request->is_covered = strcmp(key_of(request->prepared->env), key) == 0;
+        request->is_covered = strcmp(get_env_key(request->prepared->env), key) == 0;
         if (!request->is_covered)
             continue;
         wants_run |= request->wants_run;
@@ -103,16 +103,16 @@ static void on_answer(evutil_socket_t fd, short what, void *arg)
 /* ---- steps ----------------------------------------------------------------------------------- */
 
 /* `why` explains a finding that is not good. */
-static void end_step(struct self_check *self, enum health_finding finding, const char *why)
+static void end_step(struct self_check *self, enum health_finding finding, const char *reason)
 {
     enum health_step ended = self->health.step;
     bool was_sick = self_check_is_sick(self);
     health_next(&self->health, finding);
     bool is_paused = self->health.step == HEALTH_PAUSE;
     if (is_paused) {
-        log_warn("rebuild_failed", "%s", why);
+        log_warn("rebuild_failed", "%s", reason);
     } else if (!was_sick && self_check_is_sick(self)) {
-        log_error("self_check_failed", "%s", why);
+        log_error("self_check_failed", "%s", reason);
         self->has_stale_servers = ended != HEALTH_PACKAGES; /* those end with their environment */
         units_condemn_all(self->host);
         self->changed(self->arg, false);
@@ -120,9 +120,9 @@ static void end_step(struct self_check *self, enum health_finding finding, const
         log_info("rebuild_passed", "the node runs tests again");
         self->changed(self->arg, true);
     } else if (ended == HEALTH_CONTROL && finding == HEALTH_UNKNOWN) {
-        log_warn("self_check_incomplete", "%s", why);
+        log_warn("self_check_incomplete", "%s", reason);
     } else if (self->health.step == HEALTH_IDLE && self->health.has_run) {
-        log_info("self_check_passed", "key=%.12s", key_of(self->env));
+        log_info("self_check_passed", "key=%.12s", get_env_key(self->env));
     }
     event_active(self->answer, EV_TIMEOUT, 0);
     if (self->health.step != HEALTH_IDLE)
@@ -177,9 +177,9 @@ static void on_packages(void *arg, uint64_t bytes)
 static void check_packages(struct self_check *self)
 {
     struct env_store *envs = self->host->config.envs;
-    if (env_store_is_checking(envs, key_of(self->env)))
-        event_add(self->wake, &(struct timeval){.tv_usec = SWEEP_US});
-    else if (!env_store_check(envs, key_of(self->env), on_packages, self))
+    if (env_store_is_checking(envs, get_env_key(self->env)))
+        event_add(self->wake, &(struct timeval){.tv_usec = SWEEP_POLL_US});
+    else if (!env_store_check(envs, get_env_key(self->env), on_packages, self))
         on_packages(self, 0);
 }
 

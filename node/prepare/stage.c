@@ -120,15 +120,15 @@ const char *stage_tree(const struct prepare_work *work)
     return work->tree ? work->tree : work->src;
 }
 
-void stage_hash_words(struct hash_state *state, const char *const *words, size_t count)
+void stage_hash_strings(struct hash_state *state, const char *const *words, size_t count)
 {
     hash_update(state, &count, sizeof count);
     for (size_t i = 0; i < count; i++)
         hash_update(state, words[i], strlen(words[i]) + 1);
 }
 
-static char *layer_key(const struct prepare_work *work, const char *unit, const char *tree,
-                       const char *kind)
+static char *make_layer_key(const struct prepare_work *work, const char *unit, const char *tree,
+                            const char *kind)
 {
     assert(work->self.env);
     owned_mem char *names = mem_printf("%s%s", work->project, tree);
@@ -139,13 +139,13 @@ static char *layer_key(const struct prepare_work *work, const char *unit, const 
 
 char *stage_layer_key(const struct prepare_work *work, const char *kind)
 {
-    return layer_key(work, work->unit, work->tree ? work->tree : "", kind);
+    return make_layer_key(work, work->unit, work->tree ? work->tree : "", kind);
 }
 
 char *stage_base_layer_key(const struct prepare_work *work, const char *kind)
 {
     assert(work->base.unit);
-    return layer_key(work, work->base.unit, "", kind);
+    return make_layer_key(work, work->base.unit, "", kind);
 }
 
 void stage_name_output(struct prepare_work *work)
@@ -200,7 +200,7 @@ struct job_environment stage_environment(const struct env *env, struct job_bind 
                                     .bind_count = env->bind_count};
 }
 
-static struct job_environment environment_of(struct prepare_work *work, const struct env *env)
+static struct job_environment choose_environment(struct prepare_work *work, const struct env *env)
 {
     return env ? stage_environment(env, work->env_binds) : work->host->bare;
 }
@@ -209,7 +209,7 @@ struct job_spec stage_job(struct prepare_work *work, enum job_kind kind, const s
 {
     assert(order_slot(&work->order) != ORDER_SLOT_NONE);
     return (struct job_spec){.kind = kind,
-                             .environment = environment_of(work, env),
+                             .environment = choose_environment(work, env),
                              .layers = {stage_tree(work)},
                              .layer_count = 1,
                              .output_dir = work->output.fresh,
@@ -224,7 +224,7 @@ static void push_layer(struct job_spec *spec, const char *path)
     spec->layers[spec->layer_count++] = path;
 }
 
-static void push_existing(struct job_spec *spec, const struct opt_list *layers)
+static void push_existing_layers(struct job_spec *spec, const struct opt_list *layers)
 {
     for (size_t i = 0; i < layers->count; i++)
         if (file_exists(layers->items[i]))
@@ -235,15 +235,15 @@ void prepare_fill(const struct prepared *self, struct job_spec *spec)
 {
     struct prepare_work *work = self->work;
     assert(self->env || work->is_search);
-    spec->environment = environment_of(work, self->env);
+    spec->environment = choose_environment(work, self->env);
     spec->project = work->project;
     spec->services = work->services;
     spec->layer_count = 0;
-    push_existing(spec, &work->below);
+    push_existing_layers(spec, &work->below);
     if (work->run)
         push_layer(spec, work->run);
     push_layer(spec, stage_tree(work));
-    push_existing(spec, &work->above);
+    push_existing_layers(spec, &work->above);
 }
 
 enum stage_result stage_start_job(struct prepare_work *work, const struct job_spec *spec)

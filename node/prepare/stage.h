@@ -81,7 +81,7 @@ void stage_release_env(struct prepare_work *work);
 const char *stage_tree(const struct prepare_work *work);
 
 /* Adds a list of texts to the hash for a key. */
-void stage_hash_words(struct hash_state *state, const char *const *words, size_t count);
+void stage_hash_strings(struct hash_state *state, const char *const *words, size_t count);
 
 /* The key of a layer of the tree. It includes the environment and the project's name, since a job's
  * output may contain the paths of both. Returns owned. */

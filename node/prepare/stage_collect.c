@@ -54,14 +54,14 @@ static char *modules_path(struct prepare_work *work)
     if (work->secrets.len > 0 || !needs_pytest(work))
         return NULL;
     hash_init(&state);
-    stage_hash_words(&state, texts, countof(texts));
-    stage_hash_words(&state, recipe->pytest.args.items,
+    stage_hash_strings(&state, texts, countof(texts));
+    stage_hash_strings(&state, recipe->pytest.args.items,
                      recipe->pytest.is_command ? recipe->pytest.args.count : 0);
     size_t others = recipe->variables.count; /* the request's come last */
     while (others > 0 && recipe->variables.sources[others - 1] == RECIPE_REQUEST)
         others--;
-    stage_hash_words(&state, recipe->variables.items + others, recipe->variables.count - others);
-    stage_hash_words(&state, recipe->variables.items, others);
+    stage_hash_strings(&state, recipe->variables.items + others, recipe->variables.count - others);
+    stage_hash_strings(&state, recipe->variables.items, others);
     hash_final(&state, &key);
     return mem_printf("%s/collected-%.32s", work->unit, hash_hex(&key, hex));
 }

@@ -45,7 +45,7 @@ static char *key(struct prepare_work *work)
     return stage_layer_key(work, changed ? "new-pyc" : "pyc");
 }
 
-static enum stage_result go_without(const struct err *err)
+static enum stage_result skip_bytecode(const struct err *err)
 {
     log_warn("compile_not_kept", "%s", err->text);
     return STAGE_DONE;
@@ -64,7 +64,7 @@ static enum stage_result start_job(struct prepare_work *work, const char *source
     struct err err = ERR_INIT;
     codes_note(&work->host->codes, work->output.path);
     if (stage_open_output(work, &err))
-        return go_without(&err);
+        return skip_bytecode(&err);
     codes_offer(&work->host->codes, work->output.path, work->output.fresh);
     struct job_spec spec = stage_job(work, JOB_COMPILE, work->self.env);
     spec.layers[0] = sources;
@@ -89,7 +89,7 @@ static enum stage_result finish(struct prepare_work *work, const struct operatio
     if (verdict->outcome != OUTCOME_PASSED || !codes_keep(work->output.path, work->output.fresh))
         log_warn("compile_failed", "project=%s %s", work->project, verdict->message);
     else if (stage_keep_output(work, &err))
-        return go_without(&err);
+        return skip_bytecode(&err);
     return STAGE_DONE;
 }
 
@@ -100,10 +100,10 @@ static enum stage_result start_kept(struct prepare_work *work)
     struct err err = ERR_INIT;
     const char *code = work->output.origin = base_key(work);
     if (stage_open_output(work, &err))
-        return go_without(&err);
+        return skip_bytecode(&err);
     const char *const argv[] = {
         "share", "code", stage_tree(work), work->base.src, code, work->output.fresh, NULL};
-    return stage_start_helper(work, argv, &err) ? go_without(&err) : STAGE_PENDING;
+    return stage_start_helper(work, argv, &err) ? skip_bytecode(&err) : STAGE_PENDING;
 }
 
 static enum stage_result start_changed(struct prepare_work *work)
@@ -111,17 +111,17 @@ static enum stage_result start_changed(struct prepare_work *work)
     struct err err = ERR_INIT;
     const char *tree = work->output.origin = mem_strdup(stage_tree(work));
     if (stage_open_output(work, &err))
-        return go_without(&err);
+        return skip_bytecode(&err);
     const char *const argv[] = {"share", "changed", tree, work->base.src, work->output.fresh, NULL};
-    return stage_start_helper(work, argv, &err) ? go_without(&err) : STAGE_PENDING;
+    return stage_start_helper(work, argv, &err) ? skip_bytecode(&err) : STAGE_PENDING;
 }
 
 static enum stage_result finish_links(struct prepare_work *work, const struct operation_end *end)
 {
     struct err err = ERR_INIT;
     if (end->helper_error)
-        return go_without(end->helper_error);
-    return stage_keep_output(work, &err) ? go_without(&err) : STAGE_DONE;
+        return skip_bytecode(end->helper_error);
+    return stage_keep_output(work, &err) ? skip_bytecode(&err) : STAGE_DONE;
 }
 
 const struct stage stage_base_code = {.count = count_if_patched,

@@ -19,16 +19,16 @@ static void put_pythons(const struct prepare_work *work, struct buf *out)
 {
     const struct doc_words *mesh = &work->req->pythons;
     size_t count = 0;
-    const struct python *own = env_store_pythons(work->host->config.envs, &count);
+    const struct python *local = env_store_pythons(work->host->config.envs, &count);
     if (work->req->options.python || mesh->count == 0) {
         for (size_t i = 0; i < count; i++)
-            buf_printf(out, "%s\n", own[i].version);
+            buf_printf(out, "%s\n", local[i].version);
         return;
     }
     for (size_t i = 0; i < mesh->count; i++)
         buf_printf(out, "%s\n", mesh->items[i]);
     for (size_t i = 0; i < count; i++)
-        buf_printf(out, "--here=%s\n", own[i].version);
+        buf_printf(out, "--here=%s\n", local[i].version);
     if (work->has_given_tests)
         buf_printf(out, "--class-python=%s\n",
                    work->req->given_python ? work->req->given_python : "");
@@ -36,11 +36,11 @@ static void put_pythons(const struct prepare_work *work, struct buf *out)
 
 static void put_services(const struct prepare_work *work, struct buf *out)
 {
-    uint32_t asked = work->req->options.services | work->req->given_services;
+    uint32_t requested = work->req->options.services | work->req->given_services;
     size_t count;
     const struct service *all = service_all(&count);
     for (size_t i = 0; i < count; i++)
-        if (asked >> i & 1)
+        if (requested >> i & 1)
             buf_printf(out, "--service=%s\n", all[i].name);
 }
 
@@ -55,17 +55,17 @@ static void put_date(const struct prepare_work *work, struct buf *out)
     if (!date || named)
         return;
     size_t count = 0;
-    const struct python *own = env_store_pythons(work->host->config.envs, &count);
+    const struct python *local = env_store_pythons(work->host->config.envs, &count);
     if (work->plan.python)
         buf_printf(out, "--dated-python=%s\n", work->plan.python);
     for (size_t i = 0; i < count && !work->plan.python; i++)
-        buf_printf(out, "--dated-python=%s\n", own[i].version);
+        buf_printf(out, "--dated-python=%s\n", local[i].version);
 }
 
-static void put_words(const char *flag, struct doc_words words, struct buf *out)
+static void put_repeated_flag(const char *flag, struct doc_words values, struct buf *out)
 {
-    for (size_t i = 0; i < words.count; i++)
-        buf_printf(out, "--%s=%s\n", flag, words.items[i]);
+    for (size_t i = 0; i < values.count; i++)
+        buf_printf(out, "--%s=%s\n", flag, values.items[i]);
 }
 
 static void put_tox(const struct prepare_work *work, struct buf *out)
@@ -93,8 +93,8 @@ static void put_arguments(const struct prepare_work *work, struct buf *out)
         buf_printf(out, "--python=%s\n", options->python);
     if (options->prefer_python)
         buf_printf(out, "--prefer-python=%s\n", options->prefer_python);
-    put_words("extra", options->extras, out);
-    put_words("group", options->groups, out);
+    put_repeated_flag("extra", options->extras, out);
+    put_repeated_flag("group", options->groups, out);
     if (options->coverage != DOC_COVERAGE_AS_SET)
         buf_puts(out, "--coverage\n");
     if (work->has_given_tests)
@@ -126,7 +126,7 @@ static char *key(struct prepare_work *work)
     return mem_printf("%s/describe-%016" PRIx64 ".json", work->unit, work->description_key);
 }
 
-static bool decode(struct prepare_work *work, const struct buf *json)
+static bool decode_description(struct prepare_work *work, const struct buf *json)
 {
     struct err err = ERR_INIT;
     describe_fini(&work->self.describe);
@@ -140,7 +140,7 @@ static bool load(struct prepare_work *work)
 {
     owned_buf json = BUF_INIT;
     return file_read(work->output.path, (size_t)DESCRIBE_MAX_BYTES, &json, NULL) == 0 &&
-           decode(work, &json);
+           decode_description(work, &json);
 }
 
 /* Returns a layer with the answers, owned; or NULL. Errors: ERR_IO. */
@@ -188,7 +188,7 @@ static enum stage_result finish(struct prepare_work *work, const struct operatio
         return stage_fail(work, result->verdict.blame, "%s", result->verdict.message);
     if (stage_keep_file(work, &result->blob, &err))
         log_warn("describe_not_kept", "%s", err.text);
-    if (!decode(work, &result->blob))
+    if (!decode_description(work, &result->blob))
         return stage_fail(work, BLAME_CLUSTER, "the description of the project cannot be read");
     return STAGE_DONE;
 }

@@ -5,15 +5,15 @@
 #include "proto/base/mem.h"
 
 /* As `aged_imports.newer`. A rerun keeps its Python. */
-static uint64_t newer_pythons(const struct prepare_work *work)
+static uint64_t find_newer_pythons(const struct prepare_work *work)
 {
     if (!work->self.describe.may_need_newer || work->plan.python || !work->python)
         return 0;
     size_t count = 0;
     uint64_t minors = 0;
-    const struct python *own = env_store_pythons(work->host->config.envs, &count);
+    const struct python *local = env_store_pythons(work->host->config.envs, &count);
     for (size_t i = 0; i < count; i++) {
-        unsigned minor = doc_python_minor(own[i].version);
+        unsigned minor = doc_python_minor(local[i].version);
         if (minor > doc_python_minor(work->python) && minor < 64)
             minors |= UINT64_C(1) << minor;
     }
@@ -25,7 +25,7 @@ static size_t count_probes(const struct prepare_work *work)
     const struct aged *aged = &work->choices.aged;
     if (aged->state != AGED_OPEN)
         return aged->state == AGED_TRYING;
-    return work->self.describe.is_date_open && (*aged->date || newer_pythons(work) != 0);
+    return work->self.describe.is_date_open && (*aged->date || find_newer_pythons(work) != 0);
 }
 
 static enum stage_result start(struct prepare_work *work)
@@ -51,7 +51,7 @@ static enum stage_result finish(struct prepare_work *work, const struct operatio
                                          .failed = (size_t)json_in_int(report, "failed", 0),
                                          .error = error,
                                          .is_locked = work->self.describe.is_locked,
-                                         .newer = newer_pythons(work)};
+                                         .newer_pythons = find_newer_pythons(work)};
     struct aged *aged = &work->choices.aged;
     if (aged_take_imports(aged, &imports))
         return STAGE_REVISED;

@@ -32,7 +32,7 @@ static size_t count_lines(const char *text)
 }
 
 /* A text that jobs read: a layer of its own, for the requests that have one description. */
-static void keep_for_jobs(struct prepare_work *work, const char *name, const char *text)
+static void write_job_file(struct prepare_work *work, const char *name, const char *text)
 {
     if (!text || *text == '\0')
         return;
@@ -80,16 +80,16 @@ static enum stage_result end_trial(struct prepare_work *work, const char *why)
 static enum stage_result start(struct prepare_work *work)
 {
     const struct recipe_packages *packages = &work->self.recipe.packages;
-    const struct order *at = &work->order;
-    const struct describe_list *list = packages->lists[at->item];
+    const struct order *position = &work->order;
+    const struct describe_list *list = packages->lists[position->item];
     struct env_store *envs = work->host->config.envs;
     owned_buf wanted = BUF_INIT;
     owned_buf notes = BUF_INIT;
     struct err err = ERR_INIT;
-    if (at->item > 0)
-        note_fallback(work, packages->lists[at->item - 1]->source, list->source);
-    else if (at->attempt == 0)
-        keep_for_jobs(work, "run.json", work->self.recipe.project_settings);
+    if (position->item > 0)
+        note_fallback(work, packages->lists[position->item - 1]->source, list->source);
+    else if (position->attempt == 0)
+        write_job_file(work, "run.json", work->self.recipe.project_settings);
     free(work->self.requirements);
     work->self.requirements = recipe_name_list(list);
     if (env_store_read(envs, list, packages->is_strict, &wanted, &notes, &err))
@@ -101,7 +101,8 @@ static enum stage_result start(struct prepare_work *work)
                                   .overrides = list->overrides,
                                   .is_resolved = list->is_resolved,
                                   .mirror = list->mirror,
-                                  .python = at->attempt > 0 ? work->other_python : work->python,
+                                  .python =
+                                      position->attempt > 0 ? work->other_python : work->python,
                                   .name = work->project,
                                   .versions = packages->versions,
                                   .is_strict = packages->is_strict || is_trial(work),
@@ -115,10 +116,11 @@ static enum stage_result start(struct prepare_work *work)
  * other. Returns NULL if both attempts failed; the next list then gets the default Python. */
 static const struct env *choose_env(struct prepare_work *work, const struct env *second)
 {
-    const struct env *wished = work->held_env;
+    const struct env *preferred = work->held_env;
     const char *other = steal_ptr(&work->other_python);
     assert(other && work->order.attempt == 1);
-    if (wished && (!second || count_lines(second->left_out) >= count_lines(wished->left_out))) {
+    if (preferred &&
+        (!second || count_lines(second->left_out) >= count_lines(preferred->left_out))) {
         if (second)
             env_release(work->host->config.envs, second);
         return steal_ptr(&work->held_env);
@@ -130,7 +132,7 @@ static const struct env *choose_env(struct prepare_work *work, const struct env 
     return second;
 }
 
-static enum stage_result read_compared(struct prepare_work *work)
+static enum stage_result read_mirror_comparison(struct prepare_work *work)
 {
     owned_mem char *path = mem_printf("%s/" ENV_COMPARED, work->self.env->dir);
     struct err err = ERR_INIT;
@@ -151,12 +153,13 @@ static enum stage_result use_env(struct prepare_work *work, const struct env *en
                               work->self.python[0] ? "no node has" : "this node does not have",
                               env->python_version));
     note_lines(work, env->left_out);
-    keep_for_jobs(work, "left-out", env->left_out);
-    return work->req->options.is_mirror ? read_compared(work) : STAGE_DONE;
+    write_job_file(work, "left-out", env->left_out);
+    return work->req->options.is_mirror ? read_mirror_comparison(work) : STAGE_DONE;
 }
 
 /* The tools have answered for the wished Python, and may say something else for the default. */
-static enum stage_result ask_again(struct prepare_work *work, const struct env *env)
+static enum stage_result restart_with_default_python(struct prepare_work *work,
+                                                     const struct env *env)
 {
     if (env)
         env_release(work->host->config.envs, env);
@@ -174,7 +177,7 @@ static enum stage_result finish(struct prepare_work *work, const struct operatio
     if (work->order.attempt > 0) {
         env = choose_env(work, env);
         if (answers_are_stale(&work->answers, doc_python_minor(work->python)))
-            return ask_again(work, env);
+            return restart_with_default_python(work, env);
     } else if (lacks_packages && work->other_python) {
         work->held_env = env;
         return STAGE_AGAIN;

@@ -6,24 +6,24 @@
 #include <string.h>
 
 /* The equal version, else the first with the same minor one; borrowed. NULL if there is none. */
-static const char *own_python(const struct prepare_work *work, const char *version)
+static const char *find_local_python(const struct prepare_work *work, const char *version)
 {
     size_t count = 0;
-    const struct python *own = env_store_pythons(work->host->config.envs, &count);
+    const struct python *local = env_store_pythons(work->host->config.envs, &count);
     for (size_t i = 0; i < count; i++)
-        if (strcmp(own[i].version, version) == 0)
-            return own[i].version;
+        if (strcmp(local[i].version, version) == 0)
+            return local[i].version;
     for (size_t i = 0; i < count; i++)
-        if (doc_python_minor(own[i].version) == doc_python_minor(version))
-            return own[i].version;
+        if (doc_python_minor(local[i].version) == doc_python_minor(version))
+            return local[i].version;
     return NULL;
 }
 
-static const char *default_python(const struct prepare_work *work)
+static const char *find_default_python(const struct prepare_work *work)
 {
     size_t count = 0;
     if (work->req->pythons.count > 0)
-        return own_python(work, work->req->pythons.items[0]);
+        return find_local_python(work, work->req->pythons.items[0]);
     return env_store_pythons(work->host->config.envs, &count)->version;
 }
 
@@ -44,12 +44,12 @@ static enum stage_result start(struct prepare_work *work)
         return STAGE_DONE;
     stage_name_python(work, python->version);
     work->python =
-        work->req->pythons.count > 0 ? own_python(work, python->version) : python->version;
+        work->req->pythons.count > 0 ? find_local_python(work, python->version) : python->version;
     if (!work->python)
         return stage_fail(work, BLAME_CLUSTER,
                           "the project runs on Python %s, which this node does not have",
                           work->self.python);
-    const char *other = python->is_wish ? default_python(work) : NULL;
+    const char *other = python->is_wish ? find_default_python(work) : NULL;
     if (other && strcmp(other, work->python) != 0)
         work->other_python = other;
     if (work->other_python && doc_python_minor(work->python) == work->choices.unfit_python) {

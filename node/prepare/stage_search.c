@@ -54,28 +54,29 @@ static struct source find_source(const struct prepare_work *work)
 /* ---- compiling ------------------------------------------------------------------------------- */
 
 /* Another version of the compiler is another file. Errors: ERR_UNAVAILABLE. */
-static int add_compiler(struct hash_state *state, const struct language *language, struct err *err)
+static int hash_compiler(struct hash_state *state, const struct language *language, struct err *err)
 {
     owned_mem char *path = language_compiler(language);
     struct stat st;
     if (stat(path, &st))
         return err_set(err, ERR_UNAVAILABLE, "this node has no compiler for %s: %s: %m",
                        language->name, path);
-    const int64_t facts[] = {(int64_t)st.st_ino, st.st_size, st.st_mtim.tv_sec};
-    hash_update(state, facts, sizeof facts);
-    for (const char *const *word = language->compiler; *word; word++)
-        hash_update(state, *word, strlen(*word) + 1);
+    const int64_t identity[] = {(int64_t)st.st_ino, st.st_size, st.st_mtim.tv_sec};
+    hash_update(state, identity, sizeof identity);
+    for (const char *const *argument = language->compiler; *argument; argument++)
+        hash_update(state, *argument, strlen(*argument) + 1);
     return 0;
 }
 
-static char *unit_of(struct prepare_work *work, const struct source *source, struct err *err)
+static char *hold_program_unit(struct prepare_work *work, const struct source *source,
+                               struct err *err)
 {
     owned_mem char *path = mem_printf("%s/%s", work->src, source->file);
     owned_buf text = BUF_INIT;
     struct hash_state state;
     struct hash unit;
     hash_init(&state);
-    if (file_read(path, SOURCE_MAX, &text, err) || add_compiler(&state, source->language, err))
+    if (file_read(path, SOURCE_MAX, &text, err) || hash_compiler(&state, source->language, err))
         return NULL;
     hash_update(&state, source->file, strlen(source->file) + 1);
     hash_update(&state, text.data, text.len);
@@ -92,7 +93,7 @@ static size_t count_programs(const struct prepare_work *work)
 static char *key(struct prepare_work *work)
 {
     struct source source = find_source(work);
-    owned_mem char *unit = source.language ? unit_of(work, &source, NULL) : NULL;
+    owned_mem char *unit = source.language ? hold_program_unit(work, &source, NULL) : NULL;
     free(source.file);
     return unit ? mem_printf("%s/built", unit) : NULL;
 }
@@ -111,7 +112,7 @@ static enum stage_result start(struct prepare_work *work)
     struct err err = ERR_INIT;
     if (!source.language)
         return STAGE_DONE;
-    owned_mem char *unit = unit_of(work, &source, &err);
+    owned_mem char *unit = hold_program_unit(work, &source, &err);
     if (unit && !work->output.path)
         return stage_fail(work, BLAME_CLUSTER, "%s or its compiler could not be read", file);
     if (!unit || file_make_dirs(unit, 0755, &err) || stage_open_output(work, &err))
@@ -120,23 +121,24 @@ static enum stage_result start(struct prepare_work *work)
     spec.limits.cpu_ms = BUILD_CPU_MS;
     spec.limits.wall_ms = BUILD_WALL_MS;
     spec.args[spec.arg_count++] = search_programs[work->order.item];
-    for (const char *const *word = source.language->compiler; *word; word++)
-        spec.args[spec.arg_count++] = *word;
+    for (const char *const *argument = source.language->compiler; *argument; argument++)
+        spec.args[spec.arg_count++] = *argument;
     spec.args[spec.arg_count++] = file;
-    for (const char *const *word = source.language->libraries; word && *word; word++)
-        spec.args[spec.arg_count++] = *word;
+    for (const char *const *argument = source.language->libraries; argument && *argument;
+         argument++)
+        spec.args[spec.arg_count++] = *argument;
     return stage_start_job(work, &spec);
 }
 
 /* A compiler that was stopped has said nothing: its limit is told instead. */
-static int keep_words(const struct prepare_work *work, const char *limit, struct err *err)
+static int write_limit_error(const struct prepare_work *work, const char *limit, struct err *err)
 {
     owned_mem char *folder = mem_printf("%s/.built", work->output.fresh);
     owned_mem char *path = mem_printf("%s/%s.errors", folder, search_programs[work->order.item]);
-    owned_mem char *words = mem_printf("the compiler was stopped: %s", limit);
+    owned_mem char *message = mem_printf("the compiler was stopped: %s", limit);
     if (file_make_dirs(folder, 0755, err))
         return err->code;
-    return file_replace(path, words, strlen(words), 0644, err);
+    return file_replace(path, message, strlen(message), 0644, err);
 }
 
 static enum stage_result finish(struct prepare_work *work, const struct operation_end *end)
@@ -145,7 +147,7 @@ static enum stage_result finish(struct prepare_work *work, const struct operatio
     struct err err = ERR_INIT;
     if (verdict->blame == BLAME_CLUSTER || end->job->limit == JOB_LIMIT_WALL) /* a busy machine's */
         return stage_fail(work, BLAME_CLUSTER, "compiling: %s", verdict->message);
-    if ((verdict->outcome != OUTCOME_PASSED && keep_words(work, verdict->message, &err)) ||
+    if ((verdict->outcome != OUTCOME_PASSED && write_limit_error(work, verdict->message, &err)) ||
         stage_keep_output(work, &err))
         return stage_fail(work, BLAME_CLUSTER, "%s", err.text);
     return STAGE_DONE;
@@ -161,7 +163,7 @@ const struct stage stage_programs = {.count = count_programs,
 /* ---- the plan -------------------------------------------------------------------------------- */
 
 /* As many seeds as surely end within the time limit of a module. */
-static uint32_t batch_size(const struct prepare_work *work)
+static uint32_t choose_batch_size(const struct prepare_work *work)
 {
     uint64_t time_ms = work->search.time_limit_ms ? work->search.time_limit_ms : 1;
     uint64_t count = work->host->module_ms / BATCH_SHARE / time_ms;
@@ -170,9 +172,9 @@ static uint32_t batch_size(const struct prepare_work *work)
 
 static size_t once_for_search(const struct prepare_work *work) { return work->is_search; }
 
-static enum stage_result plan(struct prepare_work *work)
+static enum stage_result plan_batches(struct prepare_work *work)
 {
-    uint32_t size = batch_size(work);
+    uint32_t size = choose_batch_size(work);
     uint32_t rounds = work->search.rounds;
     size_t count = (rounds + size - 1) / size;
     owned_mem char(*names)[DOC_BATCH_PATH] = mem_new_array(count, sizeof *names);
@@ -187,4 +189,4 @@ static enum stage_result plan(struct prepare_work *work)
     return STAGE_DONE;
 }
 
-const struct stage stage_batches = {.count = once_for_search, .start = plan};
+const struct stage stage_batches = {.count = once_for_search, .start = plan_batches};

@@ -18,30 +18,31 @@
 #include <string.h>
 #include <sys/stat.h>
 
-static const struct service *row_of(uint32_t one)
+static const struct service *get_service(uint32_t service_bit)
 {
     size_t count;
-    return &service_all(&count)[__builtin_ctz(one)];
+    return &service_all(&count)[__builtin_ctz(service_bit)];
 }
 
 /* Returns why the mesh cannot start a service, to follow "the service NAME"; owned. */
-static char *say_absent(const struct prepare_work *work, uint32_t one)
+static char *explain_absence(const struct prepare_work *work, uint32_t service_bit)
 {
     owned_mem char *known = service_name_set(UINT32_MAX);
-    if (!one)
+    if (!service_bit)
         return mem_printf("is not supported; the services are %s", known);
     if (!work->req->rules)
         return mem_strdup("is not available while a node runs an earlier release");
-    return mem_printf("is on no node (package %s; see `testmesh doctor`)", row_of(one)->packages);
+    return mem_printf("is on no node (package %s; see `testmesh doctor`)",
+                      get_service(service_bit)->packages);
 }
 
 /* Adds what the script needs. Returns false if this node cannot start the service. */
-static bool complete(const struct prepare_work *work, uint32_t one, json_t *wanted)
+static bool add_local_details(const struct prepare_work *work, uint32_t service_bit, json_t *wanted)
 {
-    const struct service *service = row_of(one);
+    const struct service *service = get_service(service_bit);
     owned_mem char *program = service_find_program(service);
     struct stat st;
-    if (!(work->host->config.services & one) || !program || stat(program, &st) != 0)
+    if (!(work->host->config.services & service_bit) || !program || stat(program, &st) != 0)
         return false;
     uint64_t version = hash_u64(program, strlen(program)) ^ (uint64_t)st.st_mtime;
     json_object_set_new(wanted, "program", json_string(program));
@@ -50,7 +51,7 @@ static bool complete(const struct prepare_work *work, uint32_t one, json_t *want
     return true;
 }
 
-static char *say_started(const json_t *wanted)
+static char *format_start_note(const json_t *wanted)
 {
     const char *source = json_in_str(wanted, "source", "");
     return mem_printf("the service %s runs beside the tests%s%s: %.600s",
@@ -59,7 +60,7 @@ static char *say_started(const json_t *wanted)
 }
 
 /* Sets `self.services` and `services`, with notes. */
-static enum stage_result choose(struct prepare_work *work)
+static enum stage_result choose_services(struct prepare_work *work)
 {
     struct prepared *self = &work->self;
     const char *text = self->recipe.services.wanted;
@@ -71,8 +72,9 @@ static enum stage_result choose(struct prepare_work *work)
     for (size_t i = 0; i < json_array_size(all); i++) {
         json_t *wanted = json_array_get(all, i);
         const char *name = json_in_str(wanted, "name", "");
-        uint32_t one = service_find(name);
-        owned_mem char *absent = one & self->recipe.services.usable ? NULL : say_absent(work, one);
+        uint32_t service_bit = service_find(name);
+        owned_mem char *absent =
+            service_bit & self->recipe.services.usable ? NULL : explain_absence(work, service_bit);
         if (absent && json_in_bool(wanted, "is_explicit", false)) {
             self->services = 0;
             return stage_fail(work, BLAME_CLUSTER, "the service %.60s %s", name, absent);
@@ -82,10 +84,10 @@ static enum stage_result choose(struct prepare_work *work)
                                         json_in_str(wanted, "source", ""), name, absent));
             continue;
         }
-        self->services |= one;
-        lacking |= complete(work, one, wanted) ? 0 : one;
+        self->services |= service_bit;
+        lacking |= add_local_details(work, service_bit, wanted) ? 0 : service_bit;
         json_array_append(chosen, wanted);
-        stage_note(work, say_started(wanted));
+        stage_note(work, format_start_note(wanted));
     }
     if (lacking) {
         owned_mem char *names = service_name_set(lacking);
@@ -97,14 +99,14 @@ static enum stage_result choose(struct prepare_work *work)
     return STAGE_DONE;
 }
 
-const struct stage stage_services = {.count = stage_once_for_tests, .start = choose};
+const struct stage stage_services = {.count = stage_once_for_tests, .start = choose_services};
 
 /* ---- initial data ---------------------------------------------------------------------------- */
 
 static size_t count_services(const struct prepare_work *work) { return work->service_count; }
 
 /* Returns owned. */
-static json_t *current_service(const struct prepare_work *work)
+static json_t *get_current_service(const struct prepare_work *work)
 {
     assert(work->services);
     owned_json *all = json_in_parse(work->services, strlen(work->services), NULL);
@@ -113,7 +115,7 @@ static json_t *current_service(const struct prepare_work *work)
 
 static char *key(struct prepare_work *work)
 {
-    owned_json *service = current_service(work);
+    owned_json *service = get_current_service(work);
     return mem_printf("%s/%s", work->host->services_dir, json_in_str(service, "template", ""));
 }
 
@@ -122,7 +124,7 @@ static enum stage_result start(struct prepare_work *work)
     struct err err = ERR_INIT;
     if (file_make_dirs(work->host->services_dir, 0755, &err) || stage_open_output(work, &err))
         return stage_fail(work, BLAME_CLUSTER, "%s", err.text);
-    owned_json *only = json_pack("[o]", current_service(work));
+    owned_json *only = json_pack("[o]", get_current_service(work));
     owned_mem char *text = json_dumps(only, JSON_COMPACT);
     struct job_spec spec = stage_job(work, JOB_BUILD, NULL);
     spec.layer_count = 0; /* all projects share the data, so none has a file in this job */

@@ -12,14 +12,14 @@
 
 #include <string.h>
 
-#define TASK       ".testmesh-task" /* as in commands.py */
+#define TASK_FILE  ".testmesh-task" /* as in commands.py */
 #define TAIL_BYTES 500              /* of the output, in a message; the log has all of it */
 
-static void put_words(struct json_out *json, const char *name, struct doc_words words)
+static void put_strings(struct json_out *json, const char *name, struct doc_words strings)
 {
     json_out_key_array(json, name);
-    for (size_t i = 0; i < words.count; i++)
-        json_out_str(json, words.items[i]);
+    for (size_t i = 0; i < strings.count; i++)
+        json_out_str(json, strings.items[i]);
     json_out_close_array(json);
 }
 
@@ -29,12 +29,12 @@ static void put_task(const struct prepare_work *work, struct buf *out)
     struct json_out json;
     json_out_init(&json, out);
     json_out_open_object(&json);
-    put_words(&json, "commands", setup->commands);
+    put_strings(&json, "commands", setup->commands);
     json_out_key_str(&json, "folder", setup->folder ? setup->folder : "");
     json_out_key_uint(&json, "bytes_max", work->host->config.limits.tmp_bytes);
-    put_words(&json, "modules",
-              (struct doc_words){(const char *const *)work->given, work->given_count});
-    put_words(&json, "files", work->given_files);
+    put_strings(&json, "modules",
+                (struct doc_words){(const char *const *)work->given, work->given_count});
+    put_strings(&json, "files", work->given_files);
     json_out_key_bool(&json, "has_formats", work->has_formats);
     json_out_close_object(&json);
 }
@@ -60,8 +60,8 @@ static char *key(struct prepare_work *work)
     struct hash hash;
     char hex[HASH_HEX];
     hash_init(&state);
-    stage_hash_words(&state, texts, countof(texts));
-    stage_hash_words(&state, recipe->variables.items, recipe->variables.count);
+    stage_hash_strings(&state, texts, countof(texts));
+    stage_hash_strings(&state, recipe->variables.items, recipe->variables.count);
     hash_final(&state, &hash);
     return mem_printf("%s/set-up-%.32s", work->unit, hash_hex(&hash, hex));
 }
@@ -71,7 +71,7 @@ static enum stage_result start(struct prepare_work *work)
     struct err err = ERR_INIT;
     if (stage_open_output(work, &err))
         return stage_fail_modules(work, BLAME_CLUSTER, err.text);
-    owned_mem char *path = mem_printf("%s/" TASK, work->output.fresh);
+    owned_mem char *path = mem_printf("%s/" TASK_FILE, work->output.fresh);
     owned_buf task = BUF_INIT;
     put_task(work, &task);
     if (cache_write_file(path, task.data, task.len, 0644, &err))
@@ -87,7 +87,7 @@ static enum stage_result start(struct prepare_work *work)
 }
 
 /* Returns `why` and the last lines of the output; owned. */
-static char *with_tail(const char *why, const struct buf *output)
+static char *append_output_tail(const char *reason, const struct buf *output)
 {
     const char *text = buf_str(output), *end = text + output->len;
     while (end > text && end[-1] == '\n')
@@ -96,16 +96,17 @@ static char *with_tail(const char *why, const struct buf *output)
         const char *line = memchr(end - TAIL_BYTES, '\n', TAIL_BYTES);
         text = line ? line + 1 : end - TAIL_BYTES;
     }
-    return mem_printf("%s%s%.*s", why, end > text ? ": " : "", (int)(end - text), text);
+    return mem_printf("%s%s%.*s", reason, end > text ? ": " : "", (int)(end - text), text);
 }
 
 /* A secret's value may also stand in the project's files, so the output is masked. The tree of a
  * student's own tests lacks the instructor's files, which the command may need. */
-static enum stage_result fail(struct prepare_work *work, const char *why, struct buf *output)
+static enum stage_result fail_setup(struct prepare_work *work, const char *reason,
+                                    struct buf *output)
 {
     variables_mask(&work->secrets, output);
     buf_append(&work->self.setup_log, buf_str(output), output->len);
-    owned_mem char *message = with_tail(why, output);
+    owned_mem char *message = append_output_tail(reason, output);
     variables_mask_text(&work->secrets, message);
     if (!work->has_given_tests || work->given_count > 0)
         return stage_fail_modules(work, BLAME_PROJECT, message);
@@ -113,7 +114,7 @@ static enum stage_result fail(struct prepare_work *work, const char *why, struct
     return STAGE_DONE;
 }
 
-static enum stage_result keep(struct prepare_work *work)
+static enum stage_result keep_tree(struct prepare_work *work)
 {
     struct err err = ERR_INIT;
     return stage_keep_output(work, &err) ? stage_fail_modules(work, BLAME_CLUSTER, err.text)
@@ -121,32 +122,32 @@ static enum stage_result keep(struct prepare_work *work)
 }
 
 /* Links only save room, so the tree is also kept if the helper fails. */
-static enum stage_result share(struct prepare_work *work)
+static enum stage_result link_unchanged_files(struct prepare_work *work)
 {
     struct err err = ERR_INIT;
     const char *const argv[] = {"share", "equal", work->output.fresh, work->src, NULL};
     work->output.origin = mem_strdup(work->src);
-    return stage_start_helper(work, argv, &err) ? keep(work) : STAGE_PENDING;
+    return stage_start_helper(work, argv, &err) ? keep_tree(work) : STAGE_PENDING;
 }
 
 static enum stage_result finish(struct prepare_work *work, const struct operation_end *end)
 {
     struct job_result *job = end->job;
     if (!job)
-        return keep(work);
+        return keep_tree(work);
     if (job->verdict.outcome != OUTCOME_PASSED) {
-        owned_mem char *why = mem_printf("the set-up command: %s", job->verdict.message);
-        return job->verdict.blame == BLAME_CLUSTER ? stage_fail_modules(work, BLAME_CLUSTER, why)
-                                                   : fail(work, why, &job->output.kept);
+        owned_mem char *reason = mem_printf("the set-up command: %s", job->verdict.message);
+        return job->verdict.blame == BLAME_CLUSTER ? stage_fail_modules(work, BLAME_CLUSTER, reason)
+                                                   : fail_setup(work, reason, &job->output.kept);
     }
     owned_json *report = stage_read_report(job);
     const char *error = json_in_str(report, "error", NULL);
     const char *fault = json_in_str(report, "fault", report ? NULL : "the set-up gave no response");
     if (error)
-        return fail(work, error, &job->output.kept);
+        return fail_setup(work, error, &job->output.kept);
     if (fault)
         return stage_fail_modules(work, BLAME_CLUSTER, fault);
-    return work->base.src ? share(work) : keep(work);
+    return work->base.src ? link_unchanged_files(work) : keep_tree(work);
 }
 
 const struct stage stage_setup = {

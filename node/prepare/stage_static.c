@@ -6,9 +6,9 @@
 
 #include "proto/base/mem.h"
 
-static enum stage_result leave_out(struct prepare_work *work, const char *why)
+static enum stage_result skip_with_note(struct prepare_work *work, const char *reason)
 {
-    stage_note(work, mem_printf("collectstatic: %.800s", why));
+    stage_note(work, mem_printf("collectstatic: %.800s", reason));
     return STAGE_DONE;
 }
 
@@ -20,7 +20,7 @@ static enum stage_result start(struct prepare_work *work)
 {
     struct err err = ERR_INIT;
     if (stage_open_output(work, &err))
-        return leave_out(work, err.text);
+        return skip_with_note(work, err.text);
     struct job_spec spec = stage_job(work, JOB_COLLECT, work->self.env);
     prepare_fill(&work->self, &spec);
     spec.args[spec.arg_count++] = work->self.recipe.manage;
@@ -31,12 +31,12 @@ static enum stage_result finish(struct prepare_work *work, const struct operatio
 {
     struct err err = ERR_INIT;
     if (end->job->verdict.outcome != OUTCOME_PASSED)
-        return leave_out(work, end->job->verdict.message);
+        return skip_with_note(work, end->job->verdict.message);
     owned_json *report = stage_read_report(end->job);
     const char *error = json_in_str(report, "error", report ? NULL : "it gave no response");
     if (error)
-        return leave_out(work, error);
-    return stage_keep_output(work, &err) ? leave_out(work, err.text) : STAGE_DONE;
+        return skip_with_note(work, error);
+    return stage_keep_output(work, &err) ? skip_with_note(work, err.text) : STAGE_DONE;
 }
 
 const struct stage stage_static = {

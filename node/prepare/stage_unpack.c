@@ -13,7 +13,7 @@
 #define CLASHES_FILE_MAX (4u << 20)
 
 /* Returns owned; NULL if the overlay is not compared with the project. */
-static char *clashes_path(const struct prepare_work *work)
+static char *make_clashes_path(const struct prepare_work *work)
 {
     return work->compares || work->placement ? mem_printf("%s/clashes.json", work->unit) : NULL;
 }
@@ -21,7 +21,7 @@ static char *clashes_path(const struct prepare_work *work)
 /* Without that file there are none. Only the grading knows test modules with unusual names. */
 static void read_clashes(struct prepare_work *work)
 {
-    owned_mem char *path = clashes_path(work);
+    owned_mem char *path = make_clashes_path(work);
     owned_buf text = BUF_INIT;
     if (!path || file_read(path, CLASHES_FILE_MAX, &text, NULL))
         return;
@@ -55,7 +55,7 @@ static bool is_base(const struct prepare_work *work)
     return work->base.src && work->order.item == 0;
 }
 
-static const char *unit_of(const struct prepare_work *work)
+static const char *get_current_unit(const struct prepare_work *work)
 {
     return is_base(work) ? work->base.unit : work->unit;
 }
@@ -65,15 +65,15 @@ static char *key(struct prepare_work *work)
     return mem_strdup(is_base(work) ? work->base.src : work->src);
 }
 
-static char *settings_path(const struct prepare_work *work)
+static char *make_settings_path(const struct prepare_work *work)
 {
-    return mem_printf("%s/settings", unit_of(work));
+    return mem_printf("%s/settings", get_current_unit(work));
 }
 
 static bool load(struct prepare_work *work)
 {
     /* The least recently used is evicted first. */
-    (void)utimensat(AT_FDCWD, unit_of(work), NULL, 0);
+    (void)utimensat(AT_FDCWD, get_current_unit(work), NULL, 0);
     read_clashes(work);
     return true;
 }
@@ -81,8 +81,8 @@ static bool load(struct prepare_work *work)
 static enum stage_result start(struct prepare_work *work)
 {
     struct err err = ERR_INIT;
-    owned_mem char *clashes = clashes_path(work);
-    owned_mem char *settings = settings_path(work);
+    owned_mem char *clashes = make_clashes_path(work);
+    owned_mem char *settings = make_settings_path(work);
     stage_name_output(work);
     struct materialise_spec spec = {.bundle_path = work->bundle_path,
                                     .bundle = work->bundle,
@@ -102,7 +102,7 @@ static enum stage_result start(struct prepare_work *work)
         spec.base_path = work->base.bundle_path;
         spec.base_dir = work->output.origin = mem_strdup(work->base.src);
     }
-    if (file_make_dirs(unit_of(work), 0755, &err) ||
+    if (file_make_dirs(get_current_unit(work), 0755, &err) ||
         operation_unpack(&work->operation, work->host->config.base, &spec, &err))
         return stage_fail(work, BLAME_CLUSTER, "%s", err.text);
     return STAGE_PENDING;
@@ -115,10 +115,10 @@ static enum stage_result finish(struct prepare_work *work, const struct operatio
         return stage_fail(work, BLAME_CLUSTER, "%s", end->helper_error->text);
     if (stage_keep_output(work, &err))
         return stage_fail(work, BLAME_CLUSTER, "the tree of %s: %s", work->project, err.text);
-    owned_mem char *clashes = clashes_path(work);
+    owned_mem char *clashes = make_clashes_path(work);
     if (clashes && file_exists(clashes))
         units_record(work->host, clashes, NULL);
-    owned_mem char *settings = settings_path(work);
+    owned_mem char *settings = make_settings_path(work);
     if (file_exists(settings))
         units_record(work->host, settings, NULL);
     read_clashes(work);

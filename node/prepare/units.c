@@ -51,12 +51,12 @@ struct task {
 
 /* ---- the table ------------------------------------------------------------------------------- */
 
-static struct unit *find(const struct prepare_host *self, const char *dir)
+static struct unit *find_unit(const struct prepare_host *self, const char *dir)
 {
     return byid_find(self->units, self->unit_count, hash_u64(dir, strlen(dir)));
 }
 
-static struct unit *add(struct prepare_host *self, const char *dir, enum unit_state state)
+static struct unit *add_unit(struct prepare_host *self, const char *dir, enum unit_state state)
 {
     struct unit *unit = mem_new(sizeof *unit);
     *unit = (struct unit){.id = hash_u64(dir, strlen(dir)), .state = state};
@@ -64,21 +64,21 @@ static struct unit *add(struct prepare_host *self, const char *dir, enum unit_st
     return unit;
 }
 
-static void drop(struct prepare_host *self, struct unit *unit_owned)
+static void drop_unit(struct prepare_host *self, struct unit *unit_owned)
 {
     assert(unit_owned->tasks == 0);
     byid_remove(self->units, &self->unit_count, unit_owned->id);
     free(unit_owned);
 }
 
-static char *dir_of(const struct prepare_host *self, const struct hash *name)
+static char *make_unit_path(const struct prepare_host *self, const struct hash *name)
 {
     char hex[HASH_HEX];
     return mem_printf("%s/%s", self->dir, hash_hex(name, hex));
 }
 
 /* Returns the unit's folder that contains `output`, owned; NULL for the data of a service. */
-static char *dir_around(const struct prepare_host *self, const char *output)
+static char *find_enclosing_unit(const struct prepare_host *self, const char *output)
 {
     if (str_starts_with(output, self->services_dir))
         return NULL;
@@ -87,7 +87,7 @@ static char *dir_around(const struct prepare_host *self, const char *output)
 
 static bool is_condemned(const struct prepare_host *self, const char *dir)
 {
-    const struct unit *unit = find(self, dir);
+    const struct unit *unit = find_unit(self, dir);
     return unit && unit->state == UNIT_CONDEMNED;
 }
 
@@ -111,22 +111,22 @@ static bool is_in_use(const struct prepare_host *self, const char *dir)
 
 static void remove_if_due(struct prepare_host *self, const char *dir)
 {
-    struct unit *unit = find(self, dir);
+    struct unit *unit = find_unit(self, dir);
     if (!unit || unit->state != UNIT_CONDEMNED || unit->tasks > 0 || is_in_use(self, dir))
         return;
     prepare_remove(self, dir);
     if (!file_exists(dir))
-        drop(self, unit);
+        drop_unit(self, unit);
 }
 
 char *units_hold(struct prepare_work *work, struct hash name)
 {
-    char *dir = dir_of(work->host, &name);
+    char *dir = make_unit_path(work->host, &name);
     remove_if_due(work->host, dir);
     while (!is_held_by(work, dir) && is_condemned(work->host, dir)) {
         name = hash_of(name.bytes, HASH_BYTES);
         free(dir);
-        dir = dir_of(work->host, &name);
+        dir = make_unit_path(work->host, &name);
     }
     if (!is_held_by(work, dir))
         opt_list_add(&work->units, dir);
@@ -152,16 +152,16 @@ bool units_are_damaged(const struct prepare_work *work)
 
 bool prepare_host_needs(const struct prepare_host *self, const struct hash *tree)
 {
-    owned_mem char *dir = dir_of(self, tree);
+    owned_mem char *dir = make_unit_path(self, tree);
     return is_in_use(self, dir);
 }
 
 void prepare_host_forget(struct prepare_host *self, const struct hash *tree)
 {
-    owned_mem char *dir = dir_of(self, tree);
+    owned_mem char *dir = make_unit_path(self, tree);
     if (is_in_use(self, dir))
         return;
-    struct unit *unit = find(self, dir);
+    struct unit *unit = find_unit(self, dir);
     if (unit)
         unit->state = UNIT_CONDEMNED;
     else
@@ -196,7 +196,7 @@ static void end_first_check(struct prepare_host *self, const struct task *task)
         event_active(work->wake, EV_TIMEOUT, 0);
     }
     if (!is_in_use(self, task->dir))
-        drop(self, task->unit);
+        drop_unit(self, task->unit);
 }
 
 static void end_check(struct prepare_host *self, const struct task *task)
@@ -230,7 +230,7 @@ static void on_task(struct pool_job *job)
     free(task->origin);
 }
 
-static void submit(struct prepare_host *self, const char *dir, const struct task *spec)
+static void submit_task(struct prepare_host *self, const char *dir, const struct task *spec)
 {
     struct task *task = mem_dup(spec, sizeof *spec);
     task->job.step = run_task;
@@ -244,49 +244,49 @@ static void submit(struct prepare_host *self, const char *dir, const struct task
 bool units_admit(struct prepare_work *work, const char *output)
 {
     struct prepare_host *self = work->host;
-    owned_mem char *dir = dir_around(self, output);
+    owned_mem char *dir = find_enclosing_unit(self, output);
     if (!dir)
         return true;
     assert(is_held_by(work, dir));
-    struct unit *unit = find(self, dir);
+    struct unit *unit = find_unit(self, dir);
     if (!unit) {
-        unit = add(self, dir, file_exists(dir) ? UNIT_CHECKING : UNIT_TRUSTED);
+        unit = add_unit(self, dir, file_exists(dir) ? UNIT_CHECKING : UNIT_TRUSTED);
         if (unit->state == UNIT_CHECKING)
-            submit(self, dir, &(struct task){.unit = unit});
+            submit_task(self, dir, &(struct task){.unit = unit});
     }
     return unit->state != UNIT_CHECKING;
 }
 
 void units_record(struct prepare_host *self, const char *output, const char *origin)
 {
-    owned_mem char *dir = dir_around(self, output);
+    owned_mem char *dir = find_enclosing_unit(self, output);
     if (!dir)
         return;
-    struct unit *unit = find(self, dir);
+    struct unit *unit = find_unit(self, dir);
     assert(unit && unit->state != UNIT_CHECKING);
-    submit(self, dir,
-           &(struct task){
-               .unit = unit, .output = mem_strdup(output), .origin = str_dup_or_null(origin)});
+    submit_task(self, dir,
+                &(struct task){
+                    .unit = unit, .output = mem_strdup(output), .origin = str_dup_or_null(origin)});
 }
 
 bool prepare_host_check(struct prepare_host *self, const struct hash *tree, cache_checked_fn *done,
                         void *arg)
 {
-    owned_mem char *dir = dir_of(self, tree);
-    struct unit *unit = find(self, dir);
+    owned_mem char *dir = make_unit_path(self, tree);
+    struct unit *unit = find_unit(self, dir);
     if (unit && unit->state != UNIT_TRUSTED)
         return false;
-    unit = unit ? unit : add(self, dir, UNIT_CHECKING);
-    submit(self, dir, &(struct task){.unit = unit, .done = done, .arg = arg});
+    unit = unit ? unit : add_unit(self, dir, UNIT_CHECKING);
+    submit_task(self, dir, &(struct task){.unit = unit, .done = done, .arg = arg});
     return true;
 }
 
 void units_check(const struct prepare_work *work)
 {
     for (size_t i = 0; i < work->units.count; i++) {
-        struct unit *unit = find(work->host, work->units.items[i]);
+        struct unit *unit = find_unit(work->host, work->units.items[i]);
         if (unit && unit->state == UNIT_TRUSTED)
-            submit(work->host, work->units.items[i], &(struct task){.unit = unit});
+            submit_task(work->host, work->units.items[i], &(struct task){.unit = unit});
     }
 }
 

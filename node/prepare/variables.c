@@ -18,21 +18,21 @@ bool variables_is_name(const char *name, size_t len)
     return len > 0 && len <= 255 && (name[0] < '0' || name[0] > '9');
 }
 
-static int refuse(struct err *err, const char *why)
+static int refuse_env(struct err *err, const char *why)
 {
     return err_refuse(err, ERR_UNPROCESSABLE, "bad-option", "env: %s", why);
 }
 
 /* `out` has room for all of it, so that it never moves and leaves no copy behind. */
-static int add(struct buf *out, const char *name, const json_t *value, struct err *err)
+static int append_variable(struct buf *out, const char *name, const json_t *value, struct err *err)
 {
     const char *text = json_string_value(value);
     if (!variables_is_name(name, strlen(name)))
-        return refuse(err, "a name may have only letters, digits and underscores");
+        return refuse_env(err, "a name may have only letters, digits and underscores");
     if (!text || strlen(text) != json_string_length(value))
-        return refuse(err, "each value must be a string");
+        return refuse_env(err, "each value must be a string");
     if (out->len + strlen(name) + strlen(text) + 2 > VARIABLES_BYTES)
-        return refuse(err, "names and values have more than 32 KiB in total");
+        return refuse_env(err, "names and values have more than 32 KiB in total");
     buf_puts(out, name);
     buf_putc(out, '=');
     buf_append(out, text, strlen(text) + 1);
@@ -45,23 +45,23 @@ int variables_read(struct variables *out, char *json, size_t len, struct err *er
     owned_json *object = json_in_saved(json, len, NULL);
     int rc = json_is_object(object) && json_object_size(object) <= VARIABLES_MAX
                  ? 0
-                 : refuse(err, "must be a JSON object with at most 128 names and their values");
+                 : refuse_env(err, "must be a JSON object with at most 128 names and their values");
     *out = (struct variables){0};
     explicit_bzero(json, len);
     buf_reserve(&bytes, VARIABLES_BYTES + 1);
     for (void *at = json_object_iter(object); at; at = json_object_iter_next(object, at)) {
         const json_t *value = json_object_iter_value(at);
-        rc = rc ? rc : add(&bytes, json_object_iter_key(at), value, err);
+        rc = rc ? rc : append_variable(&bytes, json_object_iter_key(at), value, err);
         if (json_is_string(value))
             explicit_bzero((char *)(uintptr_t)json_string_value(value), json_string_length(value));
     }
     if (!rc)
-        (void)variables_take(out, bytes.data, bytes.len);
+        (void)variables_copy(out, bytes.data, bytes.len);
     explicit_bzero(bytes.data, bytes.len);
     return rc;
 }
 
-bool variables_take(struct variables *out, const char *bytes, size_t len)
+bool variables_copy(struct variables *out, const char *bytes, size_t len)
 {
     *out = (struct variables){0};
     if (len == 0 || len > VARIABLES_BYTES || bytes[len - 1] != '\0')
@@ -100,18 +100,20 @@ static bool is_cut_before(const struct buf *text, size_t at)
            (at >= 2 && memcmp(text->data + at - 2, "]\n", 2) == 0);
 }
 
-static size_t find(const struct buf *text, size_t from, const char *bytes)
+static size_t find_fragment(const struct buf *text, size_t from, const char *bytes)
 {
     const char *at = memmem(text->data + from, text->len - from, bytes, VARIABLES_MASK_MIN);
     return at ? (size_t)(at - text->data) : SIZE_MAX;
 }
 
 /* Sets `is_secret` for the bytes of `text` that are all of `piece`, or one of its ends at a cut. */
-static void mark(const struct buf *text, const char *piece, size_t len, bool *is_secret)
+static void mark_secret_bytes(const struct buf *text, const char *piece, size_t len,
+                              bool *is_secret)
 {
     if (len < VARIABLES_MASK_MIN)
         return;
-    for (size_t at = find(text, 0, piece); at != SIZE_MAX; at = find(text, at + 1, piece)) {
+    for (size_t at = find_fragment(text, 0, piece); at != SIZE_MAX;
+         at = find_fragment(text, at + 1, piece)) {
         size_t count = VARIABLES_MASK_MIN;
         while (count < len && at + count < text->len && text->data[at + count] == piece[count])
             count++;
@@ -120,7 +122,8 @@ static void mark(const struct buf *text, const char *piece, size_t len, bool *is
             memset(is_secret + at, true, count);
     }
     const char *last = piece + len - VARIABLES_MASK_MIN;
-    for (size_t at = find(text, 0, last); at != SIZE_MAX; at = find(text, at + 1, last)) {
+    for (size_t at = find_fragment(text, 0, last); at != SIZE_MAX;
+         at = find_fragment(text, at + 1, last)) {
         size_t end = at + VARIABLES_MASK_MIN, count = VARIABLES_MASK_MIN;
         while (count < len && count < end && text->data[end - count - 1] == piece[len - count - 1])
             count++;
@@ -137,10 +140,10 @@ void variables_mask(const struct variables *self, struct buf *text)
     owned_mem bool *is_secret = mem_new_array(text->len, sizeof *is_secret);
     for (const char *at = variables_next(self, NULL); at; at = variables_next(self, at)) {
         const char *value = strchr(at, '=') + 1;
-        mark(text, value, strlen(value), is_secret);
+        mark_secret_bytes(text, value, strlen(value), is_secret);
         for (const char *part = value; strpbrk(value, ESCAPED) && *part;) {
             size_t len = strcspn(part, ESCAPED);
-            mark(text, part, len, is_secret);
+            mark_secret_bytes(text, part, len, is_secret);
             part += len + (part[len] != '\0');
         }
     }

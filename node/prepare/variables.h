@@ -28,7 +28,7 @@ int variables_read(struct variables *out, char *json, size_t len, struct err *er
 
 /* Copies the `bytes` of another node's or of a file's. Returns false, and leaves `out` empty, if
  * they have another form. */
-bool variables_take(struct variables *out, const char *bytes, size_t len);
+bool variables_copy(struct variables *out, const char *bytes, size_t len);
 
 void variables_fini(struct variables *self);
 

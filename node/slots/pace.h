@@ -25,12 +25,12 @@ struct pace {
     unsigned least; /* ≥ 1; so many may run however much they compute */
     unsigned most;
     unsigned cores;
-    unsigned slots;     /* the number now; `least` at first */
-    unsigned held;      /* thousandths of cores, smoothed */
-    uint64_t full_ms;   /* for so long they wanted more than there are */
-    uint64_t known_ms;  /* of work since the last rest */
-    uint64_t all_bytes; /* free when it began */
-    uint64_t job_bytes; /* the largest module of late */
+    unsigned slots;           /* the number now; `least` at first */
+    unsigned held;            /* thousandths of cores, smoothed */
+    uint64_t overloaded_ms;   /* for so long they wanted more than there are */
+    uint64_t busy_ms;         /* of work since the last rest */
+    uint64_t peak_free_bytes; /* free when it began */
+    uint64_t job_bytes;       /* the largest module of late */
 };
 
 struct pace_sample {
@@ -47,6 +47,6 @@ struct pace_sample {
 unsigned pace_step(struct pace *self, const struct pace_sample *sample);
 
 /* Nothing runs: it is as at first. */
-void pace_rest(struct pace *self);
+void pace_reset(struct pace *self);
 
 #endif

@@ -8,9 +8,9 @@
 #define SLOTS_PER_CORE 8
 
 /* One for so much memory of the machine, of which it takes less than a tenth. */
-#define SERVER_BYTES  ((uint64_t)512 << 20)
-#define SERVERS_LEAST 8
-#define SERVERS_MOST  32
+#define SERVER_BYTES ((uint64_t)512 << 20)
+#define SERVERS_MIN  8
+#define SERVERS_MAX  32
 
 #define PRELOAD_PARTS 6 /* servers with heavy packages get one such part of the memory */
 
@@ -21,8 +21,8 @@ void slots_init(struct slots *self, unsigned fixed, unsigned nodes)
 {
     *self = (struct slots){.pace = {.least = fixed, .most = fixed, .slots = fixed}};
     gauge_open(&self->gauge);
-    unsigned servers = at_most(self->gauge.memory_bytes / nodes / SERVER_BYTES, SERVERS_MOST);
-    self->servers = servers > SERVERS_LEAST ? servers : SERVERS_LEAST;
+    unsigned servers = at_most(self->gauge.memory_bytes / nodes / SERVER_BYTES, SERVERS_MAX);
+    self->servers = servers > SERVERS_MIN ? servers : SERVERS_MIN;
     self->preload_bytes = self->gauge.memory_bytes / nodes / PRELOAD_PARTS;
     if (fixed)
         return;
@@ -43,7 +43,7 @@ unsigned slots_for_calls(const struct slots *self, uint64_t memory_bytes)
 }
 
 /* A slot whose module has no process yet is taken to hold a core. */
-static void measure(struct slots *self, unsigned busy, uint64_t now_ms)
+static void sample_load(struct slots *self, unsigned busy, uint64_t now_ms)
 {
     struct engine_load load = engine_load(self->engine);
     unsigned starting = busy > load.jobs ? busy - load.jobs : 0;
@@ -64,9 +64,9 @@ static void on_timer(evutil_socket_t fd, short what, void *arg)
     struct mesh_load load = host_load(self->host);
     uint64_t now_ms = clock_mono_ms();
     if (load.running > 0)
-        measure(self, (unsigned)load.running, now_ms);
+        sample_load(self, (unsigned)load.running, now_ms);
     else
-        pace_rest(&self->pace);
+        pace_reset(&self->pace);
     self->measured_ms = now_ms;
     if (self->pace.slots != load.slots)
         host_set_slots(self->host, self->pace.slots);

@@ -19,7 +19,7 @@ struct census_row {
 };
 
 /* A project has one tree for its own tests, and one for the instructor's. */
-static void each_name(const struct doc *doc, doc_blob_fn *fn, void *arg)
+static void visit_names(const struct doc *doc, doc_blob_fn *fn, void *arg)
 {
     doc_each_blob(doc, fn, arg);
     for (uint32_t p = 0; doc->req && p < doc->req->project_count; p++) {
@@ -62,7 +62,7 @@ struct census_row *census_row_new(const struct doc *doc)
     struct census_row *row = mem_new(sizeof *row);
     *row = (struct census_row){.id = doc->id, .digest = doc->digest};
     find_patch(row, doc);
-    each_name(doc, add_name, row);
+    visit_names(doc, add_name, row);
     for (size_t p = 0; row->user && p < doc->req->project_count; p++)
         id_set_add_hash(&row->names, &doc->req->projects[p].bundle); /* may equal the base */
     id_set_sort(&row->names);
@@ -84,7 +84,7 @@ void census_add(struct census *self, struct census_row *row_owned)
         byid_remove(self->rows, &self->count, old->id);
         free_row(old);
     }
-    self->rows = byid_add(self->rows, &self->count, &self->room, row_owned);
+    self->rows = byid_add(self->rows, &self->count, &self->capacity, row_owned);
 }
 
 void census_fini(struct census *self)
@@ -95,7 +95,8 @@ void census_fini(struct census *self)
     *self = (struct census){0};
 }
 
-static const struct census_row *current_row(const struct census *self, const struct docs_info *info)
+static const struct census_row *find_current_row(const struct census *self,
+                                                 const struct docs_info *info)
 {
     const struct census_row *row = byid_find(self->rows, self->count, info->id);
     return row && row->digest == info->digest ? row : NULL;
@@ -109,7 +110,7 @@ struct listing {
 static void list_if_unread(void *arg, const struct docs_info *info)
 {
     const struct listing *self = arg;
-    if (info->is_final && !info->is_gone && !current_row(self->census, info))
+    if (info->is_final && !info->is_gone && !find_current_row(self->census, info))
         id_set_add(self->unread, info->id);
 }
 
@@ -118,8 +119,8 @@ void census_list_unread(const struct census *self, const struct docs *docs, stru
     docs->each(docs->arg, list_if_unread, &(struct listing){.census = self, .unread = out});
 }
 
-struct census_users census_users_of(const struct census *self, const struct docs *docs,
-                                    const struct hash *base)
+struct census_users census_find_users(const struct census *self, const struct docs *docs,
+                                      const struct hash *base)
 {
     struct census_users users = {0};
     for (size_t i = 0; i < self->count; i++) {
@@ -128,7 +129,7 @@ struct census_users census_users_of(const struct census *self, const struct docs
         if (!row->user || !id_set_has(&row->bases, hash_short(base)) ||
             !docs->info(docs->arg, row->id, &info) || info.is_gone || info.digest != row->digest)
             continue;
-        array_append(users.items, users.count, users.room, *row->user);
+        array_append(users.items, users.count, users.capacity, *row->user);
         users.digest ^= hash_u64(&row->id, sizeof row->id);
     }
     return users;
@@ -145,22 +146,22 @@ struct search {
     bool is_complete;
 };
 
-static void meet_name(struct search *self, uint64_t name)
+static void mark_name(struct search *self, uint64_t name)
 {
     if (self->is_sought[name % FILTER_SIZE])
         id_set_add(&self->named, name);
 }
 
-static void meet_hash(void *self, const struct hash *hash) { meet_name(self, hash_short(hash)); }
+static void mark_hash(void *self, const struct hash *hash) { mark_name(self, hash_short(hash)); }
 
 /* The unpacked base serves later edits. It may have deleted files, so it leaves with its bundle. */
-static void meet_patch(struct search *self, const struct census_row *row)
+static void mark_patch_bases(struct search *self, const struct census_row *row)
 {
     const struct doc_base *base = &row->user->base;
     struct hash tree = unit_name(&base->tree, NULL, NULL);
     if (self->is_sought[hash_short(&tree) % FILTER_SIZE] &&
         self->docs->has_blob(self->docs->arg, &base->bundle))
-        meet_hash(self, &tree);
+        mark_hash(self, &tree);
     for (size_t i = 0; i < row->bases.count; i++)
         if (self->is_sought[row->bases.ids[i] % FILTER_SIZE])
             id_set_add(&self->bases, row->bases.ids[i]);
@@ -171,14 +172,14 @@ static void search_document(void *arg, const struct docs_info *info)
     struct search *self = arg;
     if (info->is_gone || !self->is_complete)
         return;
-    const struct census_row *row = info->is_final ? current_row(self->census, info) : NULL;
+    const struct census_row *row = info->is_final ? find_current_row(self->census, info) : NULL;
     const struct doc *open = info->is_final ? NULL : self->docs->find(self->docs->arg, info->id);
     for (size_t i = 0; row && i < row->names.count; i++)
-        meet_name(self, row->names.ids[i]);
+        mark_name(self, row->names.ids[i]);
     if (row && row->user)
-        meet_patch(self, row);
+        mark_patch_bases(self, row);
     if (open) {
-        each_name(open, meet_hash, self);
+        visit_names(open, mark_hash, self);
         doc_each_base(open, id_set_add_hash, &self->open_bases);
     }
     self->is_complete = row || open;
@@ -197,13 +198,13 @@ static enum census_verdict judge_base(const struct search *self, const struct ce
 {
     if (!self->docs->has_blob(self->docs->arg, &file->hash))
         return CENSUS_REMOVE; /* from the quarantine */
-    struct census_users users = census_users_of(self->census, self->docs, &file->hash);
+    struct census_users users = census_find_users(self->census, self->docs, &file->hash);
     free(users.items);
     return users.digest == file->released_by ? CENSUS_REMOVE : CENSUS_REPACK;
 }
 
-static enum census_verdict judge(const struct search *self, const struct census_node *node,
-                                 const struct census_file *file)
+static enum census_verdict judge_file(const struct search *self, const struct census_node *node,
+                                      const struct census_file *file)
 {
     uint64_t name = hash_short(&file->hash);
     if (id_set_has(&self->open_bases, name))
@@ -229,7 +230,7 @@ bool census_judge(const struct census *self, const struct census_node *node,
     id_set_sort(&search.bases);
     id_set_sort(&search.open_bases);
     for (size_t i = 0; i < count; i++)
-        files[i].verdict = search.is_complete ? judge(&search, node, &files[i]) : CENSUS_KEEP;
+        files[i].verdict = search.is_complete ? judge_file(&search, node, &files[i]) : CENSUS_KEEP;
     id_set_fini(&search.bases);
     id_set_fini(&search.open_bases);
     id_set_fini(&search.named);

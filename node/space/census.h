@@ -19,7 +19,7 @@ struct census_row;
 /* Zero is empty. */
 struct census {
     struct census_row **rows; /* by id; owned */
-    size_t count, room;
+    size_t count, capacity;
 };
 
 void census_fini(struct census *self); /* leaves it empty */
@@ -77,12 +77,12 @@ struct census_user {
 
 struct census_users {
     struct census_user *items; /* owned */
-    size_t count, room;
+    size_t count, capacity;
     uint64_t digest; /* of their ids */
 };
 
 /* Returns the users of a blob that has just got CENSUS_REPACK. */
-struct census_users census_users_of(const struct census *self, const struct docs *docs,
-                                    const struct hash *base);
+struct census_users census_find_users(const struct census *self, const struct docs *docs,
+                                      const struct hash *base);
 
 #endif

@@ -30,7 +30,7 @@
 
 struct queue {
     struct census_file *files; /* `arg` is the deletion that named the blob, or NULL */
-    size_t count, room;
+    size_t count, capacity;
 };
 
 struct collector {
@@ -44,7 +44,7 @@ struct collector {
     struct id_set unread;
     bool has_failed; /* to read one of these */
     bool is_flushing;
-    bool is_held; /* the log has said so */
+    bool has_logged_hold; /* the log has said so */
 
     struct repack *repack; /* no step runs meanwhile; or NULL */
     struct census_file repacked;
@@ -60,19 +60,19 @@ struct collector {
     uint64_t bytes;
 };
 
-static void push(struct queue *self, struct census_file file)
+static void push_file(struct queue *self, struct census_file file)
 {
-    array_append(self->files, self->count, self->room, file);
+    array_append(self->files, self->count, self->capacity, file);
 }
 
-static void go_on(void *arg)
+static void schedule_step(void *arg)
 {
     const struct collector *self = arg;
     event_add(self->timer, &(struct timeval){0});
 }
 
-static void submit(struct collector *self, bool (*step)(struct pool_job *),
-                   void (*done)(struct pool_job *))
+static void submit_job(struct collector *self, bool (*step)(struct pool_job *),
+                       void (*done)(struct pool_job *))
 {
     self->job.step = step;
     self->job.done = done;
@@ -90,7 +90,7 @@ static bool list_trees(struct pool_job *job)
     struct walk_file tree;
     struct err err = ERR_INIT;
     while (!self->config->keeps_trees && walk_next(&walk, &tree, &err) > 0)
-        push(&self->trees, (struct census_file){.kind = CENSUS_TREE, .hash = tree.hash});
+        push_file(&self->trees, (struct census_file){.kind = CENSUS_TREE, .hash = tree.hash});
     self->has_trees_left = err.code != ERR_NONE;
     return false;
 }
@@ -99,8 +99,8 @@ static void on_trees(struct pool_job *job)
 {
     struct collector *self = (struct collector *)job;
     while (self->trees.count > 0)
-        push(&self->queue, self->trees.files[--self->trees.count]);
-    go_on(self);
+        push_file(&self->queue, self->trees.files[--self->trees.count]);
+    schedule_step(self);
 }
 
 static bool is_round_due(const struct collector *self)
@@ -118,20 +118,20 @@ static void begin_round(struct collector *self)
         at->is_begun = true;
         while (at->count > 0) {
             struct hash blob = at->blobs[--at->count];
-            push(&self->queue,
-                 (struct census_file){.kind = CENSUS_DELETED_BLOB, .hash = blob, .arg = at});
+            push_file(&self->queue,
+                      (struct census_file){.kind = CENSUS_DELETED_BLOB, .hash = blob, .arg = at});
         }
     }
-    submit(self, list_trees, on_trees);
+    submit_job(self, list_trees, on_trees);
 }
 
-static void postpone(struct collector *self, const struct census_file *file)
+static void postpone_file(struct collector *self, const struct census_file *file)
 {
     struct store_deletion *deletion = file->arg;
     self->has_trees_left |= file->kind == CENSUS_TREE;
     if (!deletion)
         return;
-    assert(deletion->count < deletion->room);
+    assert(deletion->count < deletion->capacity);
     deletion->blobs[deletion->count++] = file->hash;
 }
 
@@ -164,7 +164,7 @@ static bool read_result(struct pool_job *job)
 }
 
 /* The store has the document in memory, or else reacts to its unreadable file. */
-static void ask_store(struct collector *self, uint64_t id)
+static void read_from_store(struct collector *self, uint64_t id)
 {
     const struct doc *doc = self->docs.find(self->docs.arg, id);
     if (doc)
@@ -182,21 +182,21 @@ static void on_result(struct pool_job *job)
     if (self->row)
         census_add(self->census, steal_ptr(&self->row));
     else
-        ask_store(self, id);
+        read_from_store(self, id);
     event_add(self->timer, self->is_deleting ? &(struct timeval){0} : &pause);
 }
 
 /* Returns false if no listed document needs the thread. */
-static bool read_next(struct collector *self)
+static bool read_next_document(struct collector *self)
 {
     for (; self->unread.count > 0; self->unread.count--) {
         uint64_t id = self->unread.ids[self->unread.count - 1];
         self->path = store_document_path(self->config->store, id);
         if (self->path) {
-            submit(self, read_result, on_result);
+            submit_job(self, read_result, on_result);
             return true;
         }
-        ask_store(self, id);
+        read_from_store(self, id);
     }
     return false;
 }
@@ -205,10 +205,10 @@ static bool read_next(struct collector *self)
 
 static bool has_all_documents(const struct collector *self)
 {
-    return host_has_caught_up(self->config->host) && store_knows_all(self->config->store);
+    return host_has_caught_up(self->config->host) && store_has_all_documents(self->config->store);
 }
 
-static bool judge(const struct collector *self, struct census_file *files, size_t count)
+static bool judge_files(const struct collector *self, struct census_file *files, size_t count)
 {
     owned_id_set in_use = {0};
     store_each_blob_in_use(self->config->store, id_set_add_hash, &in_use);
@@ -241,7 +241,7 @@ static size_t remove_file(const struct collector *self, const struct census_file
 }
 
 /* Deleted patches of one base have each queued it, and one repack answers for all. */
-static void drop_twins(struct collector *self)
+static void drop_duplicate_bases(struct collector *self)
 {
     struct queue *queue = &self->queue;
     size_t kept = 0;
@@ -258,18 +258,18 @@ static void on_repacked(void *arg, enum census_verdict verdict)
     struct collector *self = arg;
     self->repack = NULL;
     if (verdict == CENSUS_LATER)
-        postpone(self, &self->repacked);
+        postpone_file(self, &self->repacked);
     if (verdict == CENSUS_REMOVE) {
-        push(&self->queue, self->repacked);
+        push_file(&self->queue, self->repacked);
         self->is_flushing = self->has_trees_left = true;
     }
-    go_on(self);
+    schedule_step(self);
 }
 
 static void begin_repack(struct collector *self)
 {
-    drop_twins(self);
-    struct census_users users = census_users_of(self->census, &self->docs, &self->repacked.hash);
+    drop_duplicate_bases(self);
+    struct census_users users = census_find_users(self->census, &self->docs, &self->repacked.hash);
     self->repacked.released_by = users.digest;
     self->repack = repack_start(&(struct repack_spec){.config = self->config,
                                                       .pool = self->pool,
@@ -284,7 +284,7 @@ static bool collect_batch(struct collector *self)
 {
     struct queue *queue = &self->queue;
     size_t end = queue->count, first = end > BATCH ? end - BATCH : 0, unlinks = 0;
-    if (!judge(self, queue->files + first, end - first))
+    if (!judge_files(self, queue->files + first, end - first))
         return false;
     queue->count = first;
     for (size_t i = first; i < end; i++) {
@@ -292,7 +292,7 @@ static bool collect_batch(struct collector *self)
         if (file->verdict == CENSUS_REPACK && self->config->keeps_trees)
             continue; /* a worker does not know all patches */
         if (file->verdict == CENSUS_LATER)
-            postpone(self, file);
+            postpone_file(self, file);
         else if (file->verdict == CENSUS_REMOVE && unlinks < UNLINKS_MAX)
             unlinks += remove_file(self, file);
         else if (file->verdict != CENSUS_KEEP)
@@ -307,18 +307,18 @@ static bool collect_batch(struct collector *self)
 
 /* ---- steps ----------------------------------------------------------------------------------- */
 
-static bool hold(struct collector *self)
+static bool suspend_removal(struct collector *self)
 {
-    if (!self->is_held && host_has_caught_up(self->config->host)) {
+    if (!self->has_logged_hold && host_has_caught_up(self->config->host)) {
         log_warn("sweep_held", "no file is removed while a document is lost or unreadable");
-        self->is_held = true;
+        self->has_logged_hold = true;
     }
     self->has_failed = false;
     return false;
 }
 
 /* Returns true if it has started something that sets the timer when it ends. */
-static bool step(struct collector *self)
+static bool run_step(struct collector *self)
 {
     if (self->repack)
         return true;
@@ -328,22 +328,22 @@ static bool step(struct collector *self)
     }
     if (!self->is_deleting && !self->is_flushing && self->queue.count < BATCH)
         return false;
-    if (read_next(self))
+    if (read_next_document(self))
         return true;
     if (self->has_failed || !has_all_documents(self))
-        return hold(self);
+        return suspend_removal(self);
     census_list_unread(self->census, &self->docs, &self->unread);
-    if (read_next(self))
+    if (read_next_document(self))
         return true;
     if (self->queue.count > 0 && !collect_batch(self))
-        return hold(self);
-    self->is_held = false;
+        return suspend_removal(self);
+    self->has_logged_hold = false;
     if (self->repack)
         return true;
     self->is_flushing &= self->queue.count > 0;
     if (self->is_deleting && self->queue.count == 0)
         end_round(self);
-    store_after(self->config->store, go_on, self);
+    store_after(self->config->store, schedule_step, self);
     return true;
 }
 
@@ -352,14 +352,14 @@ static void on_timer(evutil_socket_t fd, short what, void *arg)
     (void)fd;
     (void)what;
     struct collector *self = arg;
-    if (!step(self))
+    if (!run_step(self))
         event_add(self->timer, &(struct timeval){.tv_sec = 1});
 }
 
 void collector_offer(struct collector *self, const struct census_file *file)
 {
     if (self->queue.count < OFFERS_MAX && !(file->kind == CENSUS_TREE && self->config->keeps_trees))
-        push(&self->queue, *file);
+        push_file(&self->queue, *file);
 }
 
 void collector_flush(struct collector *self) { self->is_flushing = true; }
@@ -373,7 +373,7 @@ struct collector *collector_new(const struct sweep_config *config, struct pool *
     self->census = census;
     store_docs(config->store, &self->docs);
     self->timer = evtimer_new(config->base, on_timer, self);
-    go_on(self);
+    schedule_step(self);
     return self;
 }
 
@@ -387,7 +387,7 @@ void collector_free(struct collector *self_owned)
         pool_flush(self->pool);
         store_flush(self->config->store);
         self->retry_ms = UINT64_MAX;
-    } while ((self->repack || self->is_deleting || is_round_due(self)) && step(self));
+    } while ((self->repack || self->is_deleting || is_round_due(self)) && run_step(self));
     event_free(self->timer);
     id_set_fini(&self->unread);
     free(self->queue.files);

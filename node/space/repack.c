@@ -13,7 +13,7 @@ struct repack {
     struct pool_job job;
     struct repack_spec spec; /* writing drops the users that do not need the result */
     struct store *store;
-    enum { STARTING, FETCHING, WRITING, NOTING } stage;
+    enum { STARTING, FETCHING, WRITING, UPDATING } stage;
     bool is_offline;
     size_t next;    /* blob to fetch, or user to note */
     size_t waiting; /* calls of the host */
@@ -28,7 +28,7 @@ static bool is_same(const struct hash *a, const struct hash *b)
     return memcmp(a, b, sizeof *a) == 0;
 }
 
-static void finish(struct repack *self_owned)
+static void finish_repack(struct repack *self_owned)
 {
     owned_mem struct repack *self = self_owned;
     char from[HASH_HEX], to[HASH_HEX];
@@ -42,49 +42,49 @@ static void finish(struct repack *self_owned)
         store_unpin_blob(self->store, &self->result.bundle);
     free(self->path);
     free(self->spec.users.items);
-    bool stays = is_same(&self->result.bundle, &self->spec.base);
+    bool is_unchanged = is_same(&self->result.bundle, &self->spec.base);
     self->spec.done(self->spec.arg, self->err.code ? CENSUS_LATER
-                                    : stays        ? CENSUS_KEEP
+                                    : is_unchanged ? CENSUS_KEEP
                                                    : CENSUS_REMOVE);
 }
 
 /* ---- the documents --------------------------------------------------------------------------- */
 
-static void note_next(struct repack *self);
+static void update_next_document(struct repack *self);
 
-static void on_noted(void *arg, bool is_kept)
+static void on_updated(void *arg, bool is_kept)
 {
     struct repack *self = arg;
     if (!is_kept)
         err_set(&self->err, ERR_UNAVAILABLE, "the new base could not be recorded");
     self->next++;
-    note_next(self);
+    update_next_document(self);
 }
 
 static void on_applied(void *arg, const struct err *err, unsigned changed)
 {
     (void)changed;
-    on_noted(arg, err->code == ERR_NONE);
+    on_updated(arg, err->code == ERR_NONE);
 }
 
-static void note_next(struct repack *self)
+static void update_next_document(struct repack *self)
 {
     const struct census_users *users = &self->spec.users;
     while (self->next < users->count &&
            is_same(&users->items[self->next].base.bundle, &self->result.bundle))
         self->next++;
     if (self->err.code || self->next == users->count) {
-        finish(self);
+        finish_repack(self);
         return;
     }
     const struct census_user *user = &users->items[self->next];
     const struct delta delta = {.id = user->id, .bases = &self->result, .base_count = 1};
     self->result.gen = user->base.gen + 1;
-    self->stage = NOTING;
+    self->stage = UPDATING;
     if (self->is_offline)
         store_apply(self->store, &delta, on_applied, self);
     else
-        host_note(self->spec.config->host, &delta, on_noted, self);
+        host_note(self->spec.config->host, &delta, on_updated, self);
 }
 
 static void on_adopted(void *arg, const struct err *err, const struct hash *hash)
@@ -92,7 +92,7 @@ static void on_adopted(void *arg, const struct err *err, const struct hash *hash
     struct repack *self = arg;
     (void)hash;
     self->err = *err;
-    note_next(self);
+    update_next_document(self);
 }
 
 static void on_written(struct pool_job *job)
@@ -103,7 +103,7 @@ static void on_written(struct pool_job *job)
     self->is_pinned =
         !self->err.code && doc_hash_is_set(result) && !is_same(result, &self->spec.base);
     if (!self->is_pinned) {
-        note_next(self);
+        update_next_document(self);
         return;
     }
     store_pin_blob(self->store, result);
@@ -123,27 +123,29 @@ static int open_blob(struct repack *self, const struct hash *hash)
 }
 
 /* `sound` remembers the last base that was verified, which most users share. */
-static bool has_other_base(struct repack *self, const struct census_user *user, struct hash *sound)
+static bool has_other_base(struct repack *self, const struct census_user *user,
+                           struct hash *verified)
 {
     const struct hash *base = &user->base.bundle;
-    if (!is_same(base, &self->spec.base) && !is_same(base, sound)) {
+    if (!is_same(base, &self->spec.base) && !is_same(base, verified)) {
         owned_fd int fd = open_blob(self, base);
         if (fd >= 0)
-            *sound = *base;
+            *verified = *base;
     }
-    return is_same(base, sound);
+    return is_same(base, verified);
 }
 
-static void find_used(struct repack *self, struct patched *tree, struct listing *out)
+static void find_used_files(struct repack *self, struct patched *tree, struct listing *out)
 {
     const struct listing *base = &tree->own[PATCHED_BASE];
     struct census_users *users = &self->spec.users;
     owned_mem bool *is_used = mem_new_array(base->count + 1, sizeof *is_used);
-    struct hash sound = {0};
+    struct hash verified = {0};
     size_t kept = 0;
     for (size_t i = 0; i < users->count; i++) {
         const struct census_user *user = &users->items[i];
-        owned_fd int fd = has_other_base(self, user, &sound) ? -1 : open_blob(self, &user->patch);
+        owned_fd int fd =
+            has_other_base(self, user, &verified) ? -1 : open_blob(self, &user->patch);
         if (fd < 0 || patched_set(tree, PATCHED_PATCH, fd, &self->err))
             continue;
         listing_mark_used(base, &tree->own[PATCHED_PATCH], is_used);
@@ -167,7 +169,7 @@ static void write_trimmed(struct repack *self, const struct patched *tree,
     self->result.bundle = facts.bundle;
 }
 
-static bool trim(struct pool_job *job)
+static bool trim_base(struct pool_job *job)
 {
     struct repack *self = (struct repack *)job;
     owned_patched tree = {0};
@@ -175,7 +177,7 @@ static bool trim(struct pool_job *job)
     owned_fd int fd = open_blob(self, &self->spec.base);
     if (fd < 0 || patched_open(&tree, fd, -1, &self->err))
         self->spec.users.count = 0;
-    find_used(self, &tree, &used);
+    find_used_files(self, &tree, &used);
     if (self->err.code || self->spec.users.count == 0)
         return false;
     self->result = (struct doc_base){.bundle = self->spec.base, .tree = listing_hash(&used)};
@@ -219,7 +221,7 @@ struct repack *repack_start(const struct repack_spec *spec)
 {
     struct store *store = spec->config->store;
     struct repack *self = mem_new(sizeof *self);
-    *self = (struct repack){.job = {.step = trim, .done = on_written},
+    *self = (struct repack){.job = {.step = trim_base, .done = on_written},
                             .spec = *spec,
                             .store = store,
                             .path = mem_printf("%s/repack", store_tmp_dir(store))};
@@ -235,6 +237,6 @@ void repack_go_offline(struct repack *self)
     host_forget(self->spec.config->host, self);
     if (self->stage == FETCHING)
         fetch_more(self);
-    else if (self->stage == NOTING)
-        note_next(self);
+    else if (self->stage == UPDATING)
+        update_next_document(self);
 }

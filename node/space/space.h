@@ -1,7 +1,7 @@
 /* space: keeps room on the disk of the data folder. What no unfinished evaluation needs is given
  * back before anybody is refused; where that is not enough, the node says that it is short of it.
  *
- * room.h says when, node/store/keep.h what goes first. */
+ * watermark.h says when, node/store/eviction.h what goes first. */
 #ifndef NODE_SPACE_SPACE_H
 #define NODE_SPACE_SPACE_H
 

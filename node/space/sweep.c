@@ -78,7 +78,7 @@ static time_t load_cursor(struct sweep *self)
 
 /* ---- in the thread --------------------------------------------------------------------------- */
 
-static void verify(struct finding *found)
+static void verify_file(struct finding *found)
 {
     owned_walk_content content = {0};
     struct stat st;
@@ -89,7 +89,7 @@ static void verify(struct finding *found)
 }
 
 /* Trees and environments are verified by their owners, which know when they are being built. */
-static bool read_next(struct pool_job *job)
+static bool read_next_file(struct pool_job *job)
 {
     struct sweep *self = (struct sweep *)job;
     struct finding *found = &self->found;
@@ -104,7 +104,7 @@ static bool read_next(struct pool_job *job)
         save_cursor(self, found->file.name);
     }
     if (found->file.kind <= WALK_BLOB)
-        verify(found);
+        verify_file(found);
     return false;
 }
 
@@ -136,14 +136,14 @@ static void report_fault(const struct sweep *self, const struct finding *found)
     if (found->err.code != ERR_CORRUPT)
         return;
     if (found->file.kind == WALK_RECORDS)
-        store_mend_records(store);
+        store_rewrite_records(store);
     else if (found->file.kind == WALK_RESULT)
-        store_mend_result(store, found->file.id);
+        store_rewrite_result(store, found->file.id);
     else
         blob_check_start(store, &found->file.hash, found->file.ext, BLOB_INSPECT, NULL, NULL);
 }
 
-static void offer(const struct sweep *self, const struct finding *found)
+static void offer_to_collector(const struct sweep *self, const struct finding *found)
 {
     const struct walk_file *file = &found->file;
     const struct census_file offered = {.kind = file->kind == WALK_TREE ? CENSUS_TREE : CENSUS_BLOB,
@@ -187,7 +187,7 @@ static void on_read(struct pool_job *job)
         return;
     }
     if (found->err.code == ERR_NONE)
-        offer(self, found);
+        offer_to_collector(self, found);
     else if (found->err.code != ERR_NOT_FOUND)
         report_fault(self, found);
     if (found->listed < 0 || !hand_to_owner(self, &found->file))
@@ -210,7 +210,7 @@ struct sweep *sweep_new(const struct sweep_config *config, struct err *err)
     if (!pool)
         return NULL;
     struct sweep *self = mem_new(sizeof *self);
-    self->job.step = read_next;
+    self->job.step = read_next_file;
     self->job.done = on_read;
     self->config = *config;
     self->pool = pool;

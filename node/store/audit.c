@@ -32,11 +32,11 @@ void audit_fini(struct audit *self)
     id_set_fini(&self->blobs);
 }
 
-void audit_fault(struct audit *self, const struct err *why)
+void audit_fault(struct audit *self, const struct err *cause)
 {
     self->faults++;
-    buf_printf(self->said, "%s: %s\n", why->code == ERR_CORRUPT ? "damaged" : "not verified",
-               why->text);
+    buf_printf(self->report, "%s: %s\n", cause->code == ERR_CORRUPT ? "damaged" : "not verified",
+               cause->text);
 }
 
 int audit_verdict(const struct audit *self, struct err *err)
@@ -51,9 +51,9 @@ static size_t count_files(struct audit *self)
 {
     owned_walk walk = {.root = self->root, .last = self->last};
     struct walk_file file;
-    struct err why = ERR_INIT;
+    struct err cause = ERR_INIT;
     size_t count = 0;
-    for (int rc; (rc = walk_next(&walk, &file, &why)) != 0;)
+    for (int rc; (rc = walk_next(&walk, &file, &cause)) != 0;)
         count += rc > 0;
     return count;
 }
@@ -79,13 +79,13 @@ static void read_index(const char *root, struct id_set *out)
     id_set_sort(out);
 }
 
-static uint64_t key_of(const char *name) { return hash_u64(name, strlen(name)); }
+static uint64_t hash_name(const char *name) { return hash_u64(name, strlen(name)); }
 
 /* A new record may name the blob that has replaced another one (node/space/repack.h). */
 static bool has_grown(const struct rounds *self, const struct walk_file *file)
 {
     struct stat st;
-    return key_of(file->name) == self->tail &&
+    return hash_name(file->name) == self->tail &&
            (stat(file->path, &st) || (uint64_t)st.st_size != self->tail_bytes);
 }
 
@@ -93,24 +93,24 @@ static int check_file(struct rounds *self, const struct walk_file *file, struct 
 {
     struct audit *audit = self->audit;
     owned_walk_content content = {0};
-    struct err why = ERR_INIT;
-    int rc = walk_verify(file, &content, &why);
+    struct err cause = ERR_INIT;
+    int rc = walk_verify(file, &content, &cause);
     if (rc == ERR_NOT_FOUND || (rc && file->kind >= WALK_TREE && !file_exists(file->path))) {
         self->has_missed |= file->kind <= WALK_RESULT;
         return 0;
     }
-    bool is_again = key_of(file->name) == self->tail;
+    bool is_again = hash_name(file->name) == self->tail;
     audit->files += !is_again;
     audit->bytes += content.bytes - (is_again ? self->tail_bytes : 0);
     if (file->may_be_torn) {
-        self->tail = rc ? 0 : key_of(file->name);
+        self->tail = rc ? 0 : hash_name(file->name);
         self->tail_bytes = content.bytes;
     }
     audit->progress(audit->files, audit->files > self->total ? audit->files : self->total);
     if (file->kind == WALK_RESULT)
         id_set_add(&self->present, file->id);
     if (rc)
-        audit_fault(audit, &why);
+        audit_fault(audit, &cause);
     if (rc && file->kind != WALK_RECORDS)
         return 0;
     rc = audit->on_file(audit->arg, file, &content, err);
@@ -127,17 +127,17 @@ static int run_round(struct rounds *self, struct err *err)
     owned_walk walk = {.root = self->audit->root, .last = self->audit->last};
     owned_id_set earlier = self->read;
     struct walk_file file;
-    struct err why = ERR_INIT;
+    struct err cause = ERR_INIT;
     self->read = (struct id_set){0};
     self->has_missed = false;
     id_set_sort(&earlier);
-    for (int rc; (rc = walk_next(&walk, &file, &why)) != 0;) {
-        uint64_t key = key_of(rc > 0 ? file.name : why.text);
+    for (int rc; (rc = walk_next(&walk, &file, &cause)) != 0;) {
+        uint64_t key = hash_name(rc > 0 ? file.name : cause.text);
         id_set_add(&self->read, key);
         if (id_set_has(&earlier, key) && !(rc > 0 && has_grown(self, &file)))
             continue;
         if (rc < 0)
-            audit_fault(self->audit, &why);
+            audit_fault(self->audit, &cause);
         else if (check_file(self, &file, err))
             return err->code;
     }
@@ -160,7 +160,7 @@ static void report_gap(void *arg, const char *file)
 {
     struct audit *self = arg;
     self->faults++;
-    buf_printf(self->said, "missing: records of %s/%s\n", self->root, file);
+    buf_printf(self->report, "missing: records of %s/%s\n", self->root, file);
 }
 
 /* Lost records, and results without a line in the index, leave no other trace after a start. */
@@ -195,7 +195,7 @@ int audit_run(struct audit *self, struct err *err)
         if (id_set_has(&rounds.present, indexed.ids[i]))
             continue;
         self->faults++;
-        buf_printf(self->said, "missing: the file of evaluation %" PRIu64 " in %s/evals\n",
+        buf_printf(self->report, "missing: the file of evaluation %" PRIu64 " in %s/evals\n",
                    indexed.ids[i], self->root);
     }
     id_set_fini(&rounds.read);

@@ -21,7 +21,7 @@ struct audit {
     audit_file_fn *on_file;
     void *arg;
     audit_progress_fn *progress;
-    struct buf *said; /* gets a line for each fault */
+    struct buf *report; /* gets a line for each fault */
 
     size_t files, faults;
     uint64_t bytes;
@@ -36,7 +36,7 @@ void audit_fini(struct audit *self);
 int audit_run(struct audit *self, struct err *err) ERR_CHECKED;
 
 /* Reports a file that is damaged (ERR_CORRUPT), or that cannot be verified. */
-void audit_fault(struct audit *self, const struct err *why);
+void audit_fault(struct audit *self, const struct err *cause);
 
 /* Errors: ERR_CORRUPT there were faults. */
 int audit_verdict(const struct audit *self, struct err *err) ERR_CHECKED;

@@ -94,8 +94,8 @@ static bool is_expiry(const struct walk_content *content)
  * and the restored node merges them as a mesh does. Only the tombstone of an expired result has the
  * name of another file, that result. A damaged file that is larger than the tombstone may be the
  * last copy of the marks. */
-static bool replaces(const struct walk_content *ours, const struct walk_content *saved,
-                     bool is_saved_sound)
+static bool should_replace(const struct walk_content *ours, const struct walk_content *saved,
+                           bool is_saved_sound)
 {
     if (is_expiry(ours))
         return !is_saved_sound && saved->bytes <= ours->bytes;
@@ -117,20 +117,20 @@ static int on_file(void *arg, const struct walk_file *file, const struct walk_co
         id_set_add(is_expiry(content) ? &self->expired : &self->results, file->id);
     }
     owned_mem char *path = mem_printf("%s/%s", self->to, file->name);
-    owned_walk_content there = {0};
-    struct err why = ERR_INIT;
+    owned_walk_content existing = {0};
+    struct err cause = ERR_INIT;
     struct walk_file target = *file;
     target.path = path;
-    int rc = walk_verify(&target, &there, &why);
-    if (!replaces(content, &there, rc == 0)) {
+    int rc = walk_verify(&target, &existing, &cause);
+    if (!should_replace(content, &existing, rc == 0)) {
         if (rc)
-            audit_fault(&self->audit, &why);
+            audit_fault(&self->audit, &cause);
         return 0;
     }
     if (copy_file(file->path, path, err))
         return err->code;
     if (rc == ERR_CORRUPT)
-        buf_printf(self->audit.said, "repaired: %s\n", path);
+        buf_printf(self->audit.report, "repaired: %s\n", path);
     self->files++;
     self->bytes += content->bytes;
     return 0;
@@ -160,7 +160,7 @@ static int write_records(const struct copy *self, const char *folder, struct err
 static int update_records(struct copy *self, const char *folder, struct err *err)
 {
     const struct records_filed filed = {&self->audit.results, &self->audit.blobs};
-    __attribute__((cleanup(opt_list_fini))) struct opt_list further = {0};
+    __attribute__((cleanup(opt_list_fini))) struct opt_list extra_files = {0};
     owned_walk walk = {.root = self->to, .last = WALK_RECORDS};
     struct walk_file file;
     int rc;
@@ -170,17 +170,17 @@ static int update_records(struct copy *self, const char *folder, struct err *err
         owned_walk_content old = {0};
         rc = walk_verify(&file, &old, err);
         if (rc == ERR_CORRUPT)
-            buf_printf(self->audit.said, "repaired: %s\n", file.path);
+            buf_printf(self->audit.report, "repaired: %s\n", file.path);
         else if (rc)
             return rc;
         records_add(&self->records, &old.records, &filed);
         if (segments_number_of(path_base_name(file.path)) > 1)
-            opt_list_add(&further, file.path);
+            opt_list_add(&extra_files, file.path);
     }
     if (rc || write_records(self, folder, err))
         return err->code;
-    for (size_t i = 0; i < further.count; i++)
-        (void)unlink(further.items[i]); /* a file that stays is only read again */
+    for (size_t i = 0; i < extra_files.count; i++)
+        (void)unlink(extra_files.items[i]); /* a file that stays is only read again */
     return 0;
 }
 
@@ -188,7 +188,7 @@ static int update_records(struct copy *self, const char *folder, struct err *err
  */
 
 /* Returns owned, NULL where no node has been. */
-static char *node_of(const char *data)
+static char *read_node_id(const char *data)
 {
     static const char *const files[] = {"node.a.json", "node.b.json"};
     struct id_node node;
@@ -234,18 +234,19 @@ static int write_format(const char *folder, struct err *err)
     return file_replace(path, text.data, text.len, 0600, err);
 }
 
-static int conclude(const struct copy *self, const char *what, struct err *err)
+static int report_summary(const struct copy *self, const char *verb, struct err *err)
 {
-    buf_printf(self->audit.said, "%s %s to %s: %zu new files, %.1f MB\n", what, self->audit.root,
+    buf_printf(self->audit.report, "%s %s to %s: %zu new files, %.1f MB\n", verb, self->audit.root,
                self->to, self->files, (double)self->bytes / 1e6);
     return audit_verdict(&self->audit, err);
 }
 
-int backup_save(const char *data, const char *folder, audit_progress_fn *progress, struct buf *said,
-                struct err *err)
+int backup_save(const char *data, const char *folder, audit_progress_fn *progress,
+                struct buf *report, struct err *err)
 {
-    owned_copy copy = {.audit = {.root = data, .progress = progress, .said = said}, .to = folder};
-    owned_mem char *node = node_of(data);
+    owned_copy copy = {.audit = {.root = data, .progress = progress, .report = report},
+                       .to = folder};
+    owned_mem char *node = read_node_id(data);
     if (!node)
         return err_set(err, ERR_NOT_FOUND, "%s is not the data folder of a node: set --data", data);
     owned_mem char *records = mem_printf("%s/nodes/%s", folder, node);
@@ -255,7 +256,7 @@ int backup_save(const char *data, const char *folder, audit_progress_fn *progres
     for (size_t i = 0; i < copy.records.count; i++)
         needed_bases_add(&copy.bases, copy.records.docs[i]);
     needed_bases_check(&copy.bases, &copy.audit, folder);
-    return conclude(&copy, "saved", err);
+    return report_summary(&copy, "saved", err);
 }
 
 /* ---- restoring ------------------------------------------------------------------------------- */
@@ -282,10 +283,11 @@ static int remove_expiries(struct copy *self, struct err *err)
 }
 
 int backup_restore(const char *data, const char *folder, audit_progress_fn *progress,
-                   struct buf *said, struct err *err)
+                   struct buf *report, struct err *err)
 {
-    owned_copy copy = {.audit = {.root = folder, .progress = progress, .said = said}, .to = data};
-    owned_mem char *node = node_of(data), *log = mem_printf("%s/log", data);
+    owned_copy copy = {.audit = {.root = folder, .progress = progress, .report = report},
+                       .to = data};
+    owned_mem char *node = read_node_id(data), *log = mem_printf("%s/log", data);
     int rc = backup_check_format(folder, err);
     if (rc == ERR_CORRUPT)
         audit_fault(&copy.audit, err);
@@ -296,5 +298,5 @@ int backup_restore(const char *data, const char *folder, audit_progress_fn *prog
                        "%s has the data of a node: restore into a new folder with --data", data);
     if (copy_files(&copy, err) || remove_expiries(&copy, err) || write_records(&copy, log, err))
         return err->code;
-    return conclude(&copy, "restored", err);
+    return report_summary(&copy, "restored", err);
 }

@@ -18,14 +18,14 @@
  * Appends a line for each fault and a summary to `said`. Errors: ERR_CORRUPT there were faults, but
  * the rest is copied; ERR_NOT_FOUND no node has been there, ERR_IO, ERR_BUSY it changes all the
  * time. */
-int backup_save(const char *data, const char *folder, audit_progress_fn *progress, struct buf *said,
-                struct err *err) ERR_CHECKED;
+int backup_save(const char *data, const char *folder, audit_progress_fn *progress,
+                struct buf *report, struct err *err) ERR_CHECKED;
 
 /* Makes a data folder, for a new node. Errors: ERR_CORRUPT as above, ERR_NOT_FOUND there is no
  * backup, ERR_CONFLICT a node has its data there, ERR_INVALID a later release made the backup,
  * ERR_IO. */
 int backup_restore(const char *data, const char *folder, audit_progress_fn *progress,
-                   struct buf *said, struct err *err) ERR_CHECKED;
+                   struct buf *report, struct err *err) ERR_CHECKED;
 
 /* Reads backup.json. Errors: ERR_NOT_FOUND, ERR_CORRUPT, ERR_INVALID a later release wrote it. */
 int backup_check_format(const char *folder, struct err *err) ERR_CHECKED;

@@ -47,14 +47,14 @@ struct blob_check {
     void *arg;
 };
 
-static struct blob_check *check_of(struct disk_job *moving)
+static struct blob_check *get_check(struct disk_job *moving)
 {
     return (struct blob_check *)(void *)((char *)moving - offsetof(struct blob_check, moving));
 }
 
 /* ---- in the threads -------------------------------------------------------------------------- */
 
-static void verify(struct blob_check *self)
+static void verify_file(struct blob_check *self)
 {
     struct stat st;
     self->result.err = (struct err)ERR_INIT;
@@ -67,7 +67,7 @@ static void verify(struct blob_check *self)
 
 static bool read_small(struct pool_job *job)
 {
-    verify((struct blob_check *)job);
+    verify_file((struct blob_check *)job);
     return false;
 }
 
@@ -94,7 +94,7 @@ static bool read_large(struct pool_job *job)
         self->result.fd = self->access == BLOB_USE ? steal_fd(&fd) : -1;
         return false;
     }
-    verify(self);
+    verify_file(self);
     if (self->result.err.code == ERR_NONE)
         checks->recent[checks->recent_count++ % RECENT_COUNT] =
             (struct recent){self->hash, st.st_ctim, clock_mono_ms() + RECENT_MS};
@@ -102,11 +102,11 @@ static bool read_large(struct pool_job *job)
 }
 
 /* The move needs no sync: a file that returns after a crash is found damaged again. */
-static void move(struct disk_job *job, struct segments *log)
+static void quarantine_file(struct disk_job *job, struct segments *log)
 {
-    struct blob_check *self = check_of(job);
+    struct blob_check *self = get_check(job);
     const struct disk_ops *ops = log->ops;
-    verify(self);
+    verify_file(self);
     if (self->result.err.code != ERR_CORRUPT)
         return;
     owned_mem char *to = mem_printf("%s/quarantine%s", self->store->dir, strrchr(self->path, '/'));
@@ -117,7 +117,7 @@ static void move(struct disk_job *job, struct segments *log)
 
 /* ---- on the loop ----------------------------------------------------------------------------- */
 
-static void finish(struct blob_check *self_owned)
+static void finish_check(struct blob_check *self_owned)
 {
     if (self_owned->result.err.code == ERR_NONE)
         self_owned->result.path = self_owned->path;
@@ -130,7 +130,7 @@ static void finish(struct blob_check *self_owned)
 
 static void on_moved(struct disk_job *job)
 {
-    struct blob_check *self = check_of(job);
+    struct blob_check *self = get_check(job);
     const struct blob_checks *checks = self->store->checks;
     if (self->result.err.code == ERR_CORRUPT) {
         if (job->err.code != ERR_NONE)
@@ -139,17 +139,17 @@ static void on_moved(struct disk_job *job)
         if (job->err.code == ERR_NONE && !self->is_disposable && checks->watch)
             checks->watch(checks->watch_arg, &self->hash);
     }
-    finish(self);
+    finish_check(self);
 }
 
 static void on_read(struct pool_job *job)
 {
     struct blob_check *self = (struct blob_check *)job;
     if (self->result.err.code != ERR_CORRUPT) {
-        finish(self);
+        finish_check(self);
         return;
     }
-    self->moving = (struct disk_job){.run = move, .done = on_moved};
+    self->moving = (struct disk_job){.run = quarantine_file, .done = on_moved};
     disk_submit(self->store->disk, &self->moving);
 }
 

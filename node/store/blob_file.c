@@ -11,7 +11,7 @@
 
 #define PIECE_BYTES 65536
 
-static int open_for(const char *path, enum blob_access access)
+static int open_blob(const char *path, enum blob_access access)
 {
     const int flags = O_RDONLY | O_CLOEXEC | O_NONBLOCK;
     int fd = open(path, access != BLOB_USE ? flags | O_NOATIME : flags);
@@ -21,7 +21,7 @@ static int open_for(const char *path, enum blob_access access)
 int blob_file_open(const char *path, const struct hash *hash, enum blob_access access,
                    struct err *err)
 {
-    owned_fd int fd = open_for(path, access);
+    owned_fd int fd = open_blob(path, access);
     if (fd < 0)
         return disk_fail_to_read(path, err);
     struct hash_state state;

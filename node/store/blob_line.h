@@ -23,7 +23,7 @@ void blob_line_encode(const struct hash *hash, const char *ext, const void *byte
                       struct buf *out);
 
 /* Says whether a record's JSON is one of these, and no delta. */
-bool blob_line_is(const char *json, size_t len);
+bool blob_line_matches(const char *json, size_t len);
 
 /* Reads one; `out` is empty or zero before, and the caller's to blob_line_fini() afterwards in any
  * case. Errors: ERR_INVALID: a member is missing or malformed, or the bytes are not what the hash

@@ -25,7 +25,7 @@ struct blob_job {
     bool adopt;
     struct buf bytes;
     bool is_in_log;
-    struct err found; /* why the file at `path` could not be kept */
+    struct err existing_err; /* why the file at `path` could not be kept */
     store_blob_fn *done;
     void *arg;
 };
@@ -49,14 +49,17 @@ static int sync_file(const struct disk_ops *ops, const char *path, struct err *e
 }
 
 /* Used just now, for who collects. */
-static void touch(const struct blob_job *self) { (void)utimensat(AT_FDCWD, self->path, NULL, 0); }
+static void touch_blob(const struct blob_job *self)
+{
+    (void)utimensat(AT_FDCWD, self->path, NULL, 0);
+}
 
 static void run_synced(struct disk_job *job, struct segments *log)
 {
     struct blob_job *self = (struct blob_job *)job;
     const struct disk_ops *ops = log->ops;
-    if (is_sound(self->path, &self->hash, &self->found)) {
-        touch(self);
+    if (is_sound(self->path, &self->hash, &self->existing_err)) {
+        touch_blob(self);
         /* Its name may not be on disk yet. */
         if (disk_sync_parent(ops, self->path, &job->err) == 0 && self->adopt)
             (void)ops->unlink(ops->self, self->from);
@@ -86,11 +89,11 @@ static void place_logged(struct disk_job *job, struct segments *log)
     struct blob_job *self = (struct blob_job *)job;
     log->has_blobs = true;
     self->is_in_log = true;
-    if (!is_sound(self->path, &self->hash, &self->found)) {
+    if (!is_sound(self->path, &self->hash, &self->existing_err)) {
         (void)!place_unsynced(log->ops, self, &job->err);
         return;
     }
-    touch(self);
+    touch_blob(self);
     if (self->adopt)
         (void)log->ops->unlink(log->ops->self, self->from);
 }
@@ -117,8 +120,8 @@ static void done_blob(struct disk_job *job)
         store_give_up(store, job->err.text); /* as for any other line that the log did not take */
     if (job->err.code == ERR_NONE)
         store_end_blob_loss(store, &self->hash);
-    if (self->found.code == ERR_CORRUPT)
-        log_error("blob_damaged", "%s", self->found.text);
+    if (self->existing_err.code == ERR_CORRUPT)
+        log_error("blob_damaged", "%s", self->existing_err.text);
     if (self->done)
         self->done(self->arg, &job->err, &self->hash);
     buf_fini(&self->bytes);
@@ -135,7 +138,7 @@ static bool is_logged(const char *ext, size_t len)
     return len <= LOGGED_MAX_BYTES && strcmp(ext, STORE_EXT_SECRET) != 0;
 }
 
-static void submit(struct blob_job *job, const char *ext, const void *bytes, size_t len)
+static void submit_blob_job(struct blob_job *job, const char *ext, const void *bytes, size_t len)
 {
     if (bytes && is_logged(ext, len)) {
         blob_line_encode(&job->hash, ext, bytes, len, &job->job.line);
@@ -172,7 +175,7 @@ void store_put_blob(struct store *self, const void *bytes, size_t len, const cha
     struct blob_job *job = new_blob_job(self, &hash, ext, done, arg);
     job->from = mem_printf("%s/put-%" PRIu64, self->tmp_dir, ++self->put_count);
     buf_append(&job->bytes, bytes, len);
-    submit(job, ext, buf_str(&job->bytes), len);
+    submit_blob_job(job, ext, buf_str(&job->bytes), len);
 }
 
 void store_adopt_blob(struct store *self, const char *path, const struct hash *hash,
@@ -183,7 +186,7 @@ void store_adopt_blob(struct store *self, const char *path, const struct hash *h
     bool is_small = is_logged(ext, 0) && file_read(path, LOGGED_MAX_BYTES, &small, NULL) == 0;
     job->from = mem_strdup(path);
     job->adopt = true;
-    submit(job, ext, is_small ? buf_str(&small) : NULL, small.len);
+    submit_blob_job(job, ext, is_small ? buf_str(&small) : NULL, small.len);
 }
 
 void store_adopt_copy(struct store *self, const char *path, const struct hash *hash,

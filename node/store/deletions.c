@@ -21,7 +21,7 @@ struct list_job {
     struct buf text;
 };
 
-static char *path_of(const struct store *store, uint64_t id)
+static char *make_list_path(const struct store *store, uint64_t id)
 {
     return mem_printf("%s/deleted/%" PRIu64, store->dir, id);
 }
@@ -33,13 +33,16 @@ static struct store_deletion *add_deletion(struct store *store, uint64_t id)
     return store->deletions = self;
 }
 
-static uint64_t id_of_base(const struct hash *base) { return hash_short(base) % ID_EVAL_MAX + 1; }
+static uint64_t derive_base_id(const struct hash *base)
+{
+    return hash_short(base) % ID_EVAL_MAX + 1;
+}
 
 static void add_blob(void *arg, const struct hash *blob)
 {
     struct store_deletion *self = arg;
-    array_append(self->blobs, self->count, self->room, *blob);
-    self->is_of_base = self->id == id_of_base(blob);
+    array_append(self->blobs, self->count, self->capacity, *blob);
+    self->is_of_base = self->id == derive_base_id(blob);
 }
 
 static void remove_deletion(struct store *store, struct store_deletion *self_owned)
@@ -84,7 +87,7 @@ static void run_write(struct disk_job *job, struct segments *log)
 {
     (void)log;
     const struct list_job *self = (struct list_job *)job;
-    owned_mem char *path = path_of(self->store, self->id);
+    owned_mem char *path = make_list_path(self->store, self->id);
     owned_mem char *tmp = mem_printf("%s/deleted", self->store->tmp_dir);
     (void)!disk_place_file(self->store->ops, tmp, path, self->text.data, self->text.len, &job->err);
 }
@@ -152,12 +155,12 @@ static void retire_base(void *arg, const struct hash *base)
 {
     const struct retiring *self = arg;
     for (const struct store_deletion *at = self->store->deletions; at; at = at->next)
-        if (at->id == id_of_base(base) && !at->is_begun)
+        if (at->id == derive_base_id(base) && !at->is_begun)
             return;
     if (memcmp(base, self->current, sizeof *base) == 0 ||
         !store_has_blob(self->store, base, STORE_EXT_BUNDLE))
         return;
-    struct store_deletion *deletion = add_deletion(self->store, id_of_base(base));
+    struct store_deletion *deletion = add_deletion(self->store, derive_base_id(base));
     add_blob(deletion, base);
     write_list(self->store, deletion);
 }
@@ -185,7 +188,7 @@ void store_name_copy(struct store *self, const struct hash *hash, uint64_t id)
 static void run_unlink(struct disk_job *job, struct segments *log)
 {
     const struct list_job *self = (struct list_job *)job;
-    owned_mem char *path = path_of(self->store, self->id);
+    owned_mem char *path = make_list_path(self->store, self->id);
     (void)log->ops->unlink(log->ops->self, path); /* a list that stays is only read again */
 }
 

@@ -14,7 +14,7 @@ void id_set_fini(struct id_set *self)
 
 void id_set_add(struct id_set *self, uint64_t id)
 {
-    array_append(self->ids, self->count, self->room, id);
+    array_append(self->ids, self->count, self->capacity, id);
     self->is_unsorted = true;
 }
 
@@ -30,7 +30,7 @@ void id_set_sort(struct id_set *self)
         if (self->ids[i] != self->ids[kept - 1])
             self->ids[kept++] = self->ids[i];
     self->ids = mem_resize(self->ids, kept, sizeof *self->ids);
-    self->count = self->room = kept;
+    self->count = self->capacity = kept;
     self->is_unsorted = false;
 }
 

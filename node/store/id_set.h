@@ -8,7 +8,7 @@
 
 struct id_set {
     uint64_t *ids; /* owned */
-    size_t count, room;
+    size_t count, capacity;
     bool is_unsorted;
 };
 

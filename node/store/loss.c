@@ -37,19 +37,19 @@ void loss_encode(const struct store_loss *self, struct buf *out)
     json_out_close_object(&json);
 }
 
-static uint64_t take_number(const json_t *json, const char *key, uint64_t otherwise)
+static uint64_t read_number(const json_t *json, const char *key, uint64_t fallback)
 {
     int64_t value = json_in_int(json, key, -1);
-    return value >= 0 && (uint64_t)value <= ID_EVAL_MAX ? (uint64_t)value : otherwise;
+    return value >= 0 && (uint64_t)value <= ID_EVAL_MAX ? (uint64_t)value : fallback;
 }
 
 bool loss_decode(const char *json, size_t len, struct store_loss *out)
 {
     owned_json *object = json_in_parse(json, len, NULL);
-    *out = (struct store_loss){.id = take_number(object, "id", 0),
-                               .eval = take_number(object, "eval", 0),
-                               .assignment = take_number(object, "assignment", LOSS_ANY_ASSIGNMENT),
-                               .found_ms = take_number(object, "found_ms", 0),
+    *out = (struct store_loss){.id = read_number(object, "id", 0),
+                               .eval = read_number(object, "eval", 0),
+                               .assignment = read_number(object, "assignment", LOSS_ANY_ASSIGNMENT),
+                               .found_ms = read_number(object, "found_ms", 0),
                                .is_blocking = json_in_bool(object, "blocking", false),
                                .was_only_copy = json_in_bool(object, "only_copy", false),
                                .is_acknowledged = json_in_bool(object, "acknowledged", false)};

@@ -18,7 +18,7 @@
 
 typedef bool is_over_fn(const struct store *self, const struct store_loss *loss, const void *arg);
 
-static struct store_loss *find(const struct loss_list *list, uint64_t id)
+static struct store_loss *find_loss(const struct loss_list *list, uint64_t id)
 {
     for (size_t i = 0; i < list->count; i++)
         if (list->items[i].id == id)
@@ -26,7 +26,7 @@ static struct store_loss *find(const struct loss_list *list, uint64_t id)
     return NULL;
 }
 
-static void append(struct losses *losses, const struct store_loss *loss)
+static void append_loss(struct losses *losses, const struct store_loss *loss)
 {
     struct loss_list *list = loss->is_acknowledged ? &losses->acknowledged : &losses->open;
     if (loss->kind == LOSS_OF_RECORDS && loss->found_ms > losses->records_ms)
@@ -44,7 +44,7 @@ const struct store_loss *store_losses(const struct store *self, size_t *count)
 
 static bool lists_result(const struct loss_list *list, uint64_t eval)
 {
-    const struct store_loss *loss = find(list, eval);
+    const struct store_loss *loss = find_loss(list, eval);
     return loss && loss->kind == LOSS_OF_EVALUATION;
 }
 
@@ -77,7 +77,7 @@ static void encode_list(const struct loss_list *list, struct buf *out)
     }
 }
 
-static void encode(struct losses *losses, struct buf *out)
+static void encode_losses(struct losses *losses, struct buf *out)
 {
     encode_list(&losses->open, out);
     encode_list(&losses->acknowledged, out);
@@ -105,7 +105,7 @@ int store_save_losses(struct store *self, struct err *err)
     assert(!self->disk);
     if (!self->losses.has_changed)
         return 0;
-    encode(&self->losses, &text);
+    encode_losses(&self->losses, &text);
     return write_file(self, &text, err);
 }
 
@@ -115,7 +115,7 @@ struct save_job {
     struct buf text;
 };
 
-static void save_soon(struct store *self);
+static void schedule_save(struct store *self);
 
 static void run_save(struct disk_job *job, struct segments *log)
 {
@@ -132,18 +132,18 @@ static void done_save(struct disk_job *job)
     buf_fini(&self->text);
     self->store->losses.is_saving = false;
     if (self->store->losses.has_changed)
-        save_soon(self->store);
+        schedule_save(self->store);
 }
 
 /* All changes that happen during one write share the next one. */
-static void save_soon(struct store *self)
+static void schedule_save(struct store *self)
 {
     self->losses.has_changed = true;
     if (!self->disk || self->losses.is_saving)
         return;
     struct save_job *job = mem_new(sizeof *job);
     *job = (struct save_job){.job = {.run = run_save, .done = done_save}, .store = self};
-    encode(&self->losses, &job->text);
+    encode_losses(&self->losses, &job->text);
     self->losses.is_saving = true;
     disk_submit(self->disk, &job->job);
 }
@@ -164,7 +164,7 @@ int store_load_losses(struct store *self, struct err *err)
     line_scan_init(&scan, text.data, text.len);
     while (line_scan_next(&scan, &json, &len)) {
         if (loss_decode(json, len, &loss))
-            append(&self->losses, &loss);
+            append_loss(&self->losses, &loss);
         else
             is_damaged = true;
     }
@@ -178,13 +178,13 @@ int store_load_losses(struct store *self, struct err *err)
 /* ---- new losses ------------------------------------------------------------------------------ */
 
 /* Returns the entry, which may have been listed before; NULL for an acknowledged blob. */
-static struct store_loss *add(struct store *self, struct store_loss loss, const char *file)
+static struct store_loss *add_loss(struct store *self, struct store_loss loss, const char *file)
 {
     struct losses *losses = &self->losses;
     if (loss.id == 0)
         loss.id = (hash_u64(file, strlen(file)) ^ loss.eval) % ID_EVAL_MAX + 1;
-    struct store_loss *known = find(&losses->open, loss.id);
-    if (known || (loss.kind == LOSS_OF_BLOB && find(&losses->acknowledged, loss.id)))
+    struct store_loss *known = find_loss(&losses->open, loss.id);
+    if (known || (loss.kind == LOSS_OF_BLOB && find_loss(&losses->acknowledged, loss.id)))
         return known;
     struct entry *entry = entries_find(&self->entries, loss.eval);
     if (entry)
@@ -194,8 +194,8 @@ static struct store_loss *add(struct store *self, struct store_loss loss, const 
     (void)snprintf(loss.file, sizeof loss.file, "%s", file);
     log_error("loss_found", "id=%" PRIu64 " kind=%s file=%s", loss.id, loss_kind_name(loss.kind),
               file);
-    append(losses, &loss);
-    save_soon(self);
+    append_loss(losses, &loss);
+    schedule_save(self);
     return &losses->open.items[losses->open.count - 1];
 }
 
@@ -203,7 +203,7 @@ void store_lose_result(struct store *self, const struct entry *entry)
 {
     owned_mem char *file = mem_printf("evals/%s", entry->file);
     uint64_t id = entry->shown.id;
-    add(self, (struct store_loss){.id = id, .kind = LOSS_OF_EVALUATION, .eval = id}, file);
+    add_loss(self, (struct store_loss){.id = id, .kind = LOSS_OF_EVALUATION, .eval = id}, file);
 }
 
 void store_lose_blob(struct store *self, const struct hash *blob, uint64_t eval)
@@ -212,21 +212,23 @@ void store_lose_blob(struct store *self, const struct hash *blob, uint64_t eval)
     hash_hex(blob, hex);
     owned_mem char *file = mem_printf("blobs/%.2s/%s", hex, hex);
     if (store_has(self, eval) && !store_has_any_blob(self, blob))
-        add(self, (struct store_loss){.kind = LOSS_OF_BLOB, .eval = eval, .blob = *blob}, file);
+        add_loss(self, (struct store_loss){.kind = LOSS_OF_BLOB, .eval = eval, .blob = *blob},
+                 file);
 }
 
 void store_lose_records(struct store *self, const char *file, bool is_blocking)
 {
     assert(!self->disk);
-    struct store_loss *loss = add(self, (struct store_loss){.kind = LOSS_OF_RECORDS}, file);
+    struct store_loss *loss = add_loss(self, (struct store_loss){.kind = LOSS_OF_RECORDS}, file);
     if (loss)
         loss->is_blocking |= is_blocking;
-    save_soon(self);
+    schedule_save(self);
 }
 
 /* ---- the end of losses ----------------------------------------------------------------------- */
 
-static void end_in(struct store *self, struct loss_list *list, is_over_fn *is_over, const void *arg)
+static void end_listed_losses(struct store *self, struct loss_list *list, is_over_fn *is_over,
+                              const void *arg)
 {
     size_t count = list->count, kept = 0;
     for (size_t i = 0; i < count; i++) {
@@ -238,17 +240,17 @@ static void end_in(struct store *self, struct loss_list *list, is_over_fn *is_ov
     }
     list->count = kept;
     if (kept < count)
-        save_soon(self);
+        schedule_save(self);
 }
 
-static void end_where(struct store *self, is_over_fn *is_over, const void *arg)
+static void end_losses(struct store *self, is_over_fn *is_over, const void *arg)
 {
-    end_in(self, &self->losses.open, is_over, arg);
-    end_in(self, &self->losses.acknowledged, is_over, arg);
+    end_listed_losses(self, &self->losses.open, is_over, arg);
+    end_listed_losses(self, &self->losses.acknowledged, is_over, arg);
 }
 
 /* `arg` is the id of an evaluation, or 0 for all. */
-static bool is_back(const struct store *self, const struct store_loss *loss, const void *arg)
+static bool is_resolved(const struct store *self, const struct store_loss *loss, const void *arg)
 {
     uint64_t eval = *(const uint64_t *)arg;
     if (loss->kind == LOSS_OF_RECORDS || (eval != 0 && loss->eval != eval))
@@ -259,7 +261,10 @@ static bool is_back(const struct store *self, const struct store_loss *loss, con
     return entry && !entry->lost && (!entry->doc || doc_is_final(entry->doc));
 }
 
-void store_review_losses(struct store *self, uint64_t eval) { end_where(self, is_back, &eval); }
+void store_review_losses(struct store *self, uint64_t eval)
+{
+    end_losses(self, is_resolved, &eval);
+}
 
 static bool is_of_blob(const struct store *self, const struct store_loss *loss, const void *blob)
 {
@@ -269,7 +274,7 @@ static bool is_of_blob(const struct store *self, const struct store_loss *loss, 
 
 void store_end_blob_loss(struct store *self, const struct hash *blob)
 {
-    end_where(self, is_of_blob, blob);
+    end_losses(self, is_of_blob, blob);
 }
 
 void store_had_no_peers(struct store *self)
@@ -278,7 +283,7 @@ void store_had_no_peers(struct store *self)
         struct store_loss *loss = &self->losses.open.items[i];
         if (loss->kind == LOSS_OF_RECORDS && !loss->was_only_copy) {
             loss->was_only_copy = true;
-            save_soon(self);
+            schedule_save(self);
         }
     }
 }
@@ -289,10 +294,11 @@ void store_unblock(struct store *self)
         return;
     for (size_t i = 0; i < self->losses.open.count; i++)
         self->losses.open.items[i].is_blocking = false;
-    save_soon(self);
+    schedule_save(self);
 }
 
-static bool is_with_peers(const struct store *self, const struct store_loss *loss, const void *arg)
+static bool is_repairable_by_peers(const struct store *self, const struct store_loss *loss,
+                                   const void *arg)
 {
     (void)self;
     (void)arg;
@@ -301,7 +307,7 @@ static bool is_with_peers(const struct store *self, const struct store_loss *los
 
 void store_repaired(struct store *self)
 {
-    end_where(self, is_with_peers, NULL);
+    end_losses(self, is_repairable_by_peers, NULL);
     store_unblock(self);
 }
 
@@ -318,7 +324,7 @@ static bool is_acknowledged(const struct store *self, const struct store_loss *l
 int store_acknowledge(struct store *self, uint64_t id, struct err *err)
 {
     struct loss_list *open = &self->losses.open;
-    if (id != 0 && !find(open, id))
+    if (id != 0 && !find_loss(open, id))
         return err_set(err, ERR_NOT_FOUND, "this node has no loss %" PRIu64, id);
     if (self->failed)
         return err_set(err, ERR_UNAVAILABLE, "%s", self->why.text);
@@ -328,7 +334,7 @@ int store_acknowledge(struct store *self, uint64_t id, struct err *err)
         loss->is_acknowledged = id == 0 || loss->id == id;
         if (!loss->is_acknowledged)
             continue;
-        append(&self->losses, loss);
+        append_loss(&self->losses, loss);
         if (loss->kind == LOSS_OF_EVALUATION && entry && entry->lost) {
             store_uncount(self, entry);
             store_uncache(self, entry);
@@ -336,6 +342,6 @@ int store_acknowledge(struct store *self, uint64_t id, struct err *err)
         }
     }
     store_write_index(self);
-    end_in(self, open, is_acknowledged, NULL);
+    end_listed_losses(self, open, is_acknowledged, NULL);
     return 0;
 }

@@ -31,9 +31,9 @@ static bool lacks_base(const struct doc_project *project, const struct id_set *c
     if (!doc_hash_is_set(base) || !id_set_has(copied, hash_short(&project->bundle)) ||
         id_set_has(copied, hash_short(base)))
         return false;
-    struct err why = ERR_INIT;
+    struct err cause = ERR_INIT;
     owned_mem char *path = store_blob_path_in(backup, base, STORE_EXT_BUNDLE);
-    owned_fd int fd = blob_file_open(path, base, BLOB_INSPECT, &why);
+    owned_fd int fd = blob_file_open(path, base, BLOB_INSPECT, &cause);
     return fd < 0;
 }
 
@@ -51,7 +51,7 @@ void needed_bases_check(struct needed_bases *self, struct audit *source, const c
             if (!lacks_base(&project, &source->blobs, backup))
                 continue;
             source->faults++;
-            buf_printf(source->said,
+            buf_printf(source->report,
                        "missing: the base of the sources of evaluation %" PRIu64
                        "; repeat the backup, or first save a node that has it\n",
                        doc->id);

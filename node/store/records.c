@@ -27,7 +27,7 @@ bool records_join(struct records *self, const struct delta *delta)
     struct doc *doc = byid_find(self->docs, self->count, delta->id);
     if (!doc) {
         doc = doc_new(delta->id);
-        self->docs = byid_add(self->docs, &self->count, &self->room, doc);
+        self->docs = byid_add(self->docs, &self->count, &self->capacity, doc);
     }
     return doc_apply(doc, delta, &changed, &err) == 0 && changed;
 }
@@ -45,7 +45,7 @@ static bool is_wanted(struct records *self, const char *json, size_t len,
     __attribute__((cleanup(blob_line_fini))) struct blob_line blob = {0};
     owned_delta delta = {0};
     struct err err = ERR_INIT;
-    if (blob_line_is(json, len)) {
+    if (blob_line_matches(json, len)) {
         if (!filed)
             return true;
         if (blob_line_decode(json, len, &blob, &err) == 0 &&

@@ -9,7 +9,7 @@
 /* Zero is empty. */
 struct records {
     struct doc **docs; /* by id; owned */
-    size_t count, room;
+    size_t count, capacity;
     struct buf text; /* the lines that give all of this */
 };
 

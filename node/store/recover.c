@@ -333,7 +333,7 @@ static int replay_file(struct store *self, const char *path, bool newest, struct
     line_scan_init(&scan, text.data, text.len);
     while (line_scan_next(&scan, &json, &len)) {
         bool is_readable;
-        if (!blob_line_is(json, len))
+        if (!blob_line_matches(json, len))
             is_readable = replay_line(self, json, len);
         else if (replay_blob(self, json, len, &is_readable, err))
             return err->code;

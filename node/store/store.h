@@ -34,7 +34,7 @@
 
 #include "node/doc/doc.h"
 #include "node/store/ext.h"
-#include "node/store/keep.h"
+#include "node/store/eviction.h"
 #include "node/score/marking.h"
 #include "node/score/summary.h"
 #include "node/score/totals.h"
@@ -205,9 +205,9 @@ typedef void store_done_fn(void *arg, const struct err *err, unsigned changed);
  * `done` may be NULL. */
 void store_apply(struct store *self, const struct delta *delta, store_done_fn *done, void *arg);
 
-/* Forgets evaluations that are over by what keep_choose_runs() says, a few at a time: their documents
+/* Forgets evaluations that are over by what eviction_choose_evals() says, a few at a time: their documents
  * go, and what they add to the totals stays. Nobody else is told. Returns how many. */
-size_t store_let_go(struct store *self, const struct keep_run_rules *rules);
+size_t store_let_go(struct store *self, const struct eviction_eval_rules *rules);
 
 /* Told of every document that changed, after its done_fn: for those who publish news. One at most;
  * NULL takes it away. */
@@ -284,7 +284,7 @@ void store_unpin_blob(struct store *self, const struct hash *hash);
 
 /* Something that takes room below the data folder. */
 struct store_found {
-    struct keep_thing thing; /* a blob's `use` is filled; a tree's is KEEP_REMADE */
+    struct eviction_item thing; /* a blob's `use` is filled; a tree's is EVICTION_REBUILDABLE */
     struct hash hash;        /* a blob's; a tree's folder is called so */
     const char *ext;         /* a blob's, static; NULL: a tree */
 };

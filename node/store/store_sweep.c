@@ -16,11 +16,12 @@ bool store_discard_blob(struct store *self, const struct hash *hash, const char 
         store_remove_tmp(self, trash);
     if (!store_has_blob(self, hash, ext))
         return false;
-    store_drop_blobs(self, &(struct store_found){.thing.goes = true, .hash = *hash, .ext = ext}, 1);
+    store_drop_blobs(self,
+                     &(struct store_found){.thing.is_chosen = true, .hash = *hash, .ext = ext}, 1);
     return true;
 }
 
-bool store_knows_all(const struct store *self)
+bool store_has_all_documents(const struct store *self)
 {
     for (size_t i = 0; i < self->losses.open.count; i++)
         if (self->losses.open.items[i].kind != LOSS_OF_BLOB)
@@ -30,9 +31,9 @@ bool store_knows_all(const struct store *self)
 
 const struct unnamed *store_unnamed(const struct store *self) { return &self->unnamed; }
 
-void store_mend_records(struct store *self) { store_compact_now(self); }
+void store_rewrite_records(struct store *self) { store_compact_now(self); }
 
-void store_mend_result(struct store *self, uint64_t id)
+void store_rewrite_result(struct store *self, uint64_t id)
 {
     struct entry *entry = entries_find(&self->entries, id);
     struct err err = ERR_INIT;

@@ -11,7 +11,7 @@ struct store_deletion {
     struct store_deletion *next; /* an older one */
     uint64_t id;
     struct hash *blobs; /* the sweep may shorten this list */
-    size_t count, room;
+    size_t count, capacity;
     bool is_of_base; /* of a replaced base, not of an evaluation; `id` derives from its hash */
     bool is_begun;   /* set by the sweep */
 };
@@ -26,7 +26,7 @@ bool store_discard_blob(struct store *self, const struct hash *hash, const char 
 void store_end_deletion(struct store *self, struct store_deletion *deletion);
 
 /* False if a document or record is lost or unreadable, so that it may name any file. */
-bool store_knows_all(const struct store *self);
+bool store_has_all_documents(const struct store *self);
 
 /* Calls `fn` with the blobs that are pinned, or named by a record on its way to the disk. */
 void store_each_blob_in_use(const struct store *self, doc_blob_fn *fn, void *arg);
@@ -36,7 +36,7 @@ const struct unnamed *store_unnamed(const struct store *self);
 
 /* Call these for a file that did not verify. The store writes it again if it has the content in
  * memory; otherwise the evaluation is lost, as in store_find(). */
-void store_mend_records(struct store *self);
-void store_mend_result(struct store *self, uint64_t id);
+void store_rewrite_records(struct store *self);
+void store_rewrite_result(struct store *self, uint64_t id);
 
 #endif

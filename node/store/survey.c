@@ -24,7 +24,7 @@ struct survey {
     char *trees;
     unsigned next; /* folder of blobs; then all trees are named */
     struct store_found *found;
-    size_t count, room;
+    size_t count, capacity;
     size_t measured; /* of the trees, which come last */
     size_t blob_count;
     store_found_fn *done;
@@ -33,7 +33,7 @@ struct survey {
 
 /* ---- in the thread --------------------------------------------------------------------------- */
 
-static const char *ext_of(const char *name)
+static const char *parse_extension(const char *name)
 {
     static const char *const exts[] = {STORE_EXTS};
     const char *ext = name[HASH_HEX - 1] == '.' ? name + HASH_HEX : name + HASH_HEX - 1;
@@ -43,54 +43,54 @@ static const char *ext_of(const char *name)
     return NULL;
 }
 
-static bool hash_of_name(const char *name, struct hash *out)
+static bool parse_hash(const char *name, struct hash *out)
 {
     owned_mem char *hex = mem_strndup(name, HASH_HEX - 1);
     return hash_from_hex(out, hex) == 0;
 }
 
 /* What has no name of ours is not ours to remove. */
-static void look_at(struct survey *self, int folder, const char *name, enum keep_group group)
+static void add_entry(struct survey *self, int folder, const char *name, enum eviction_group group)
 {
     struct stat st;
     struct store_found found = {.thing = {.group = group}};
-    bool is_tree = group == KEEP_TREES;
-    if (strlen(name) < HASH_HEX - 1 || !hash_of_name(name, &found.hash) ||
+    bool is_tree = group == EVICTION_TREES;
+    if (strlen(name) < HASH_HEX - 1 || !parse_hash(name, &found.hash) ||
         fstatat(folder, name, &st, AT_SYMLINK_NOFOLLOW) ||
         !(is_tree ? S_ISDIR(st.st_mode) && !name[HASH_HEX - 1] : S_ISREG(st.st_mode)))
         return;
-    found.ext = is_tree ? NULL : ext_of(name);
+    found.ext = is_tree ? NULL : parse_extension(name);
     if (!is_tree && !found.ext)
         return;
     found.thing.bytes = is_tree ? 0 : (uint64_t)st.st_blocks * 512;
     found.thing.used_s = st.st_mtime;
     if (!is_tree && st.st_atime > st.st_mtime)
         found.thing.used_s = st.st_atime;
-    array_append(self->found, self->count, self->room, found);
+    array_append(self->found, self->count, self->capacity, found);
 }
 
-static void look_through(struct survey *self, const char *path, enum keep_group group)
+static void scan_folder(struct survey *self, const char *path, enum eviction_group group)
 {
     owned_dir DIR *folder = opendir(path);
     for (const char *name; (name = dir_next_name(folder));)
-        look_at(self, dirfd(folder), name, group);
+        add_entry(self, dirfd(folder), name, group);
 }
 
 /* A file's blocks are divided among its links. */
-static uint64_t share_of(const struct stat *file)
+static uint64_t count_shared_bytes(const struct stat *file)
 {
     uint64_t links = S_ISDIR(file->st_mode) || file->st_nlink == 0 ? 1 : file->st_nlink;
     return (uint64_t)file->st_blocks * 512 / u64_min(links, SHARERS_MAX);
 }
 
-static uint64_t measure(const char *tree)
+static uint64_t measure_tree(const char *tree)
 {
     owned_mem char *path = mem_strdup(tree);
     FTS *walk = fts_open((char *[]){path, NULL}, FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV, NULL);
     uint64_t bytes = 0;
     for (const FTSENT *entry; walk && (entry = fts_read(walk)) != NULL;)
         if (entry->fts_info != FTS_DP && entry->fts_info != FTS_NS && entry->fts_info != FTS_ERR)
-            bytes += share_of(entry->fts_statp);
+            bytes += count_shared_bytes(entry->fts_statp);
     if (walk)
         fts_close(walk);
     return bytes;
@@ -102,16 +102,16 @@ static void run_survey(struct disk_job *job, struct segments *log)
     struct survey *self = (struct survey *)job;
     if (self->next < BLOB_FOLDERS) {
         owned_mem char *path = mem_printf("%s/blobs/%02x", self->store->dir, self->next);
-        look_through(self, path, KEEP_FILES);
+        scan_folder(self, path, EVICTION_FILES);
     } else if (self->next == BLOB_FOLDERS) {
         self->blob_count = self->measured = self->count;
         if (self->trees)
-            look_through(self, self->trees, KEEP_TREES);
+            scan_folder(self, self->trees, EVICTION_TREES);
     } else if (self->measured < self->count) {
         char hex[HASH_HEX];
         struct store_found *tree = &self->found[self->measured++];
         owned_mem char *path = mem_printf("%s/%s", self->trees, hash_hex(&tree->hash, hex));
-        tree->thing.bytes = measure(path);
+        tree->thing.bytes = measure_tree(path);
     }
     self->next += self->next <= BLOB_FOLDERS;
 }
@@ -141,34 +141,35 @@ static void find_needed(const struct store *store, struct id_set *out)
 
 static void find_latest(const struct store *store, struct id_set *out)
 {
-    owned_mem struct keep_run *runs = mem_new_array(store->entries.count + 1, sizeof *runs);
+    owned_mem struct eviction_eval *runs = mem_new_array(store->entries.count + 1, sizeof *runs);
     for (size_t i = 0; i < store->entries.count; i++) {
         struct entry *entry = store->entries.order[i];
         if (entry_is_shown(entry))
             entry_derive(entry);
-        runs[i] = (struct keep_run){.name = entry->shown.name, .order_ms = entry->shown.order_ms};
+        runs[i] =
+            (struct eviction_eval){.name = entry->shown.name, .order_ms = entry->shown.order_ms};
     }
-    keep_mark_latest(runs, store->entries.count);
+    eviction_mark_latest(runs, store->entries.count);
     for (size_t i = 0; i < store->entries.count; i++)
         for (size_t s = 0; runs[i].is_latest && s < store->entries.order[i]->source_count; s++)
             id_set_add(out, store->entries.order[i]->sources[s]);
     id_set_sort(out);
 }
 
-static int by_name(const void *name, const void *found)
+static int compare_short_hash(const void *name, const void *found)
 {
     uint64_t a = *(const uint64_t *)name;
     uint64_t b = hash_short(&((const struct store_found *)found)->hash);
     return u64_compare(a, b);
 }
 
-static int by_hash(const void *a, const void *b)
+static int compare_found(const void *a, const void *b)
 {
-    return by_name(&(uint64_t){hash_short(&((const struct store_found *)a)->hash)}, b);
+    return compare_short_hash(&(uint64_t){hash_short(&((const struct store_found *)a)->hash)}, b);
 }
 
 /* A base is used whenever one of its patches is, so it is not evicted before them. */
-static void date_bases(const struct store *store, struct store_found *blobs, size_t count)
+static void update_base_times(const struct store *store, struct store_found *blobs, size_t count)
 {
     bool is_sorted = false;
     for (size_t i = 0; count > 0 && i < store->entries.count; i++) {
@@ -176,23 +177,25 @@ static void date_bases(const struct store *store, struct store_found *blobs, siz
         if (!entry->base)
             continue;
         if (!is_sorted)
-            qsort(blobs, count, sizeof *blobs, by_hash);
+            qsort(blobs, count, sizeof *blobs, compare_found);
         is_sorted = true;
-        struct store_found *base = bsearch(&entry->base, blobs, count, sizeof *blobs, by_name);
-        struct store_found *patch = bsearch(&entry->patch, blobs, count, sizeof *blobs, by_name);
+        struct store_found *base =
+            bsearch(&entry->base, blobs, count, sizeof *blobs, compare_short_hash);
+        struct store_found *patch =
+            bsearch(&entry->patch, blobs, count, sizeof *blobs, compare_short_hash);
         if (base && patch && base->thing.used_s < patch->thing.used_s)
             base->thing.used_s = patch->thing.used_s;
     }
 }
 
-static void rate(struct survey *self)
+static void rank_blobs(struct survey *self)
 {
     struct store *store = self->store;
     owned_id_set needed = {0};
     owned_id_set latest = {0};
     find_needed(store, &needed);
     find_latest(store, &latest);
-    date_bases(store, self->found, self->blob_count);
+    update_base_times(store, self->found, self->blob_count);
     unnamed_expire(&store->unnamed, time(NULL));
     store->blob_bytes = store->needed_bytes = 0;
     for (size_t i = 0; i < self->blob_count; i++) {
@@ -201,10 +204,10 @@ static void rate(struct survey *self)
         bool is_secret = strcmp(found->ext, STORE_EXT_SECRET) == 0; /* forget.c looks after those */
         store->blob_bytes += found->thing.bytes;
         if (is_secret || id_set_has(&needed, name) || unnamed_has(&store->unnamed, &found->hash))
-            found->thing.use = KEEP_NEEDED;
+            found->thing.use = EVICTION_NEVER;
         else
-            found->thing.use = id_set_has(&latest, name) ? KEEP_LATEST : KEEP_ENDED;
-        store->needed_bytes += found->thing.use == KEEP_NEEDED ? found->thing.bytes : 0;
+            found->thing.use = id_set_has(&latest, name) ? EVICTION_LATEST : EVICTION_FINISHED;
+        store->needed_bytes += found->thing.use == EVICTION_NEVER ? found->thing.bytes : 0;
     }
 }
 
@@ -215,7 +218,7 @@ static void done_survey(struct disk_job *job)
         disk_submit(self->store->disk, job);
         return;
     }
-    rate(self);
+    rank_blobs(self);
     self->done(self->arg, self->found, self->count);
     free(self->found);
     free(self->trees);
@@ -247,11 +250,11 @@ struct drop_job {
 };
 
 /* The file is empty and says it by its date, so that a full disk can store it. */
-static char *evicted_path(const char *dir) { return mem_printf("%s/EVICTED", dir); }
+static char *make_evicted_path(const char *dir) { return mem_printf("%s/EVICTED", dir); }
 
 int64_t store_read_evicted(const char *dir)
 {
-    owned_mem char *path = evicted_path(dir);
+    owned_mem char *path = make_evicted_path(dir);
     struct stat st;
     return stat(path, &st) == 0 ? st.st_mtime : 0;
 }
@@ -259,7 +262,7 @@ int64_t store_read_evicted(const char *dir)
 /* If this fails, files may be copied here again after a restart, and evicted again. */
 static void save_evicted(const struct store *store, int64_t used_s)
 {
-    owned_mem char *path = evicted_path(store->dir);
+    owned_mem char *path = make_evicted_path(store->dir);
     owned_fd int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd >= 0)
         (void)futimens(fd, (const struct timespec[]){{.tv_sec = used_s}, {.tv_sec = used_s}});
@@ -303,7 +306,7 @@ void store_drop_blobs(struct store *self, const struct store_found *found, size_
     *job = (struct drop_job){.job = {.run = run_drop, .done = done_drop}, .store = self};
     job->paths = mem_new_array(count + 1, sizeof *job->paths);
     for (size_t i = 0; i < count; i++) {
-        if (!found[i].thing.goes || !found[i].ext)
+        if (!found[i].thing.is_chosen || !found[i].ext)
             continue;
         job->paths[job->count++] = store_blob_path(self, &found[i].hash, found[i].ext);
         job->bytes += found[i].thing.bytes;

@@ -9,7 +9,7 @@
 struct unnamed_blob {
     uint64_t id; /* first: see byid.h. hash_short(): of two alike both are kept for longer */
     int64_t put_s;
-    uint32_t times;
+    uint32_t put_count;
     uint32_t copies; /* of `times` */
 };
 
@@ -23,34 +23,34 @@ void unnamed_fini(struct unnamed *self)
 
 void unnamed_put(struct unnamed *self, const struct hash *blob, int64_t now_s)
 {
-    struct unnamed_blob *at = byid_find(self->blobs, self->count, hash_short(blob));
-    if (!at) {
-        at = mem_new(sizeof *at);
-        at->id = hash_short(blob);
-        self->blobs = byid_add(self->blobs, &self->count, &self->room, at);
+    struct unnamed_blob *entry = byid_find(self->blobs, self->count, hash_short(blob));
+    if (!entry) {
+        entry = mem_new(sizeof *entry);
+        entry->id = hash_short(blob);
+        self->blobs = byid_add(self->blobs, &self->count, &self->capacity, entry);
     }
-    at->put_s = now_s;
-    at->times++;
+    entry->put_s = now_s;
+    entry->put_count++;
 }
 
 void unnamed_mark_copy(struct unnamed *self, const struct hash *blob)
 {
-    struct unnamed_blob *at = byid_find(self->blobs, self->count, hash_short(blob));
-    assert(at && at->copies < at->times);
-    at->copies++;
+    struct unnamed_blob *entry = byid_find(self->blobs, self->count, hash_short(blob));
+    assert(entry && entry->copies < entry->put_count);
+    entry->copies++;
 }
 
 void unnamed_name(struct unnamed *self, const struct hash *blob)
 {
-    struct unnamed_blob *at = byid_find(self->blobs, self->count, hash_short(blob));
-    if (!at)
+    struct unnamed_blob *entry = byid_find(self->blobs, self->count, hash_short(blob));
+    if (!entry)
         return;
-    if (at->copies == at->times)
-        at->copies--;
-    if (--at->times > 0)
+    if (entry->copies == entry->put_count)
+        entry->copies--;
+    if (--entry->put_count > 0)
         return;
-    byid_remove(self->blobs, &self->count, at->id);
-    free(at);
+    byid_remove(self->blobs, &self->count, entry->id);
+    free(entry);
 }
 
 void unnamed_expire(struct unnamed *self, int64_t now_s)
@@ -72,6 +72,6 @@ bool unnamed_has(const struct unnamed *self, const struct hash *blob)
 
 bool unnamed_has_original(const struct unnamed *self, const struct hash *blob)
 {
-    const struct unnamed_blob *at = byid_find(self->blobs, self->count, hash_short(blob));
-    return at && at->times > at->copies;
+    const struct unnamed_blob *entry = byid_find(self->blobs, self->count, hash_short(blob));
+    return entry && entry->put_count > entry->copies;
 }

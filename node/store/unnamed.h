@@ -16,7 +16,7 @@ struct unnamed_blob;
 
 struct unnamed {
     struct unnamed_blob **blobs; /* by id */
-    size_t count, room;
+    size_t count, capacity;
 };
 
 void unnamed_fini(struct unnamed *self);

@@ -48,20 +48,20 @@ static size_t count_absent(struct verify *self)
 static int check_kind(struct audit *audit, struct err *err)
 {
     owned_mem char *log = mem_printf("%s/log", audit->root);
-    struct err why = ERR_INIT;
+    struct err cause = ERR_INIT;
     if (access(log, F_OK) && errno == EACCES)
         return err_set(err, ERR_FORBIDDEN, "read %s: %m", audit->root);
-    int rc = backup_check_format(audit->root, &why);
+    int rc = backup_check_format(audit->root, &cause);
     if (rc == ERR_INVALID)
-        return err_set(err, ERR_INVALID, "%s", why.text);
+        return err_set(err, ERR_INVALID, "%s", cause.text);
     if (rc == ERR_NOT_FOUND && !file_exists(log))
         return err_set(err, ERR_NOT_FOUND, "%s is neither a data folder nor a backup", audit->root);
-    if (rc == ERR_CORRUPT || nodefile_verify(audit->root, &why))
-        audit_fault(audit, &why);
+    if (rc == ERR_CORRUPT || nodefile_verify(audit->root, &cause))
+        audit_fault(audit, &cause);
     return 0;
 }
 
-int verify_folder(const char *folder, audit_progress_fn *progress, struct buf *said,
+int verify_folder(const char *folder, audit_progress_fn *progress, struct buf *report,
                   struct err *err)
 {
     __attribute__((cleanup(verify_fini))) struct verify self = {0};
@@ -70,14 +70,15 @@ int verify_folder(const char *folder, audit_progress_fn *progress, struct buf *s
                                 .on_file = on_file,
                                 .arg = &self,
                                 .progress = progress,
-                                .said = said};
+                                .report = report};
     if (check_kind(&self.audit, err) || audit_run(&self.audit, err))
         return err->code;
     size_t absent = count_absent(&self);
-    buf_printf(said, "checked %s: %zu files, %.1f MB\n", folder, self.audit.files,
+    buf_printf(report, "checked %s: %zu files, %.1f MB\n", folder, self.audit.files,
                (double)self.audit.bytes / 1e6);
     if (absent > 0)
-        buf_printf(said, "absent sources and outputs: %zu; they may be evicted or on other nodes\n",
+        buf_printf(report,
+                   "absent sources and outputs: %zu; they may be evicted or on other nodes\n",
                    absent);
     return audit_verdict(&self.audit, err);
 }

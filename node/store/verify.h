@@ -7,7 +7,7 @@
 /* Checks a data folder or a backup. Appends a line for each fault and a summary to `said`. Blocks.
  * Errors: ERR_CORRUPT there are faults, ERR_NOT_FOUND the folder is neither, ERR_INVALID a later
  * release made the backup, ERR_FORBIDDEN, ERR_BUSY. */
-int verify_folder(const char *folder, audit_progress_fn *progress, struct buf *said,
+int verify_folder(const char *folder, audit_progress_fn *progress, struct buf *report,
                   struct err *err) ERR_CHECKED;
 
 #endif

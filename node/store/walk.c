@@ -34,7 +34,7 @@ static const struct area {
 
 /* ---- names ----------------------------------------------------------------------------------- */
 
-static const char *ext_of(const char *suffix)
+static const char *parse_extension(const char *suffix)
 {
     static const char *const exts[] = {STORE_EXTS};
     for (size_t i = 0; *suffix == '.' && i < countof(exts); i++)
@@ -55,12 +55,12 @@ static bool parse_name(struct walk_file *file)
     owned_mem char *hex = mem_strndup(name, strnlen(name, HASH_HEX - 1));
     if (hash_from_hex(&file->hash, hex))
         return false;
-    file->ext = ext_of(name + HASH_HEX - 1);
+    file->ext = parse_extension(name + HASH_HEX - 1);
     return file->kind == WALK_BLOB ? file->ext != NULL : name[HASH_HEX - 1] == '\0';
 }
 
 /* A name in no area counts as one in the first. */
-static size_t area_of(const char *name)
+static size_t find_area(const char *name)
 {
     size_t i = countof(areas) - 1;
     while (i > 0 && !str_starts_with(name, areas[i].name))
@@ -70,7 +70,7 @@ static size_t area_of(const char *name)
 
 static bool comes_after(const char *name, const char *cursor)
 {
-    size_t own = area_of(name), other = area_of(cursor);
+    size_t own = find_area(name), other = find_area(cursor);
     return own != other ? own > other : strcmp(name, cursor) > 0;
 }
 
@@ -82,15 +82,15 @@ static int is_finished(const struct dirent *entry)
     return entry->d_name[0] != '.' && strcmp(dot ? dot + 1 : entry->d_name, "tmp") != 0;
 }
 
-static int by_name(const struct dirent **a, const struct dirent **b)
+static int compare_names(const struct dirent **a, const struct dirent **b)
 {
     return strcmp((*a)->d_name, (*b)->d_name);
 }
 
-static int list(const char *folder, struct opt_list *out, struct err *err)
+static int list_folder(const char *folder, struct opt_list *out, struct err *err)
 {
     owned_mem struct dirent **entries = NULL;
-    int count = scandir(folder, &entries, is_finished, by_name);
+    int count = scandir(folder, &entries, is_finished, compare_names);
     if (count < 0 && errno != ENOENT && errno != ENOTDIR)
         return err_set(err, ERR_IO, "list %s: %m", folder);
     if (count > 0)
@@ -110,14 +110,14 @@ static int enter_area(struct walk *self, struct err *err)
     self->next_folder = self->next_file = 0;
     if (area->kind < self->first || area->kind > self->last)
         return 0;
-    return list(path, area->has_folders ? &self->folders : &self->files, err);
+    return list_folder(path, area->has_folders ? &self->folders : &self->files, err);
 }
 
 static int enter_folder(struct walk *self, struct err *err)
 {
     opt_list_fini(&self->files);
     self->next_file = 0;
-    return list(self->folders.items[self->next_folder++], &self->files, err);
+    return list_folder(self->folders.items[self->next_folder++], &self->files, err);
 }
 
 static bool take_file(struct walk *self, struct walk_file *out)

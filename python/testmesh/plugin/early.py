@@ -17,7 +17,7 @@ from testmesh.plugin.reports import Translator
 Record = dict[str, Any]
 
 KEY = "testmesh/independent"  # the whole suite has run, and no verdict has depended on the order of the files
-DEFERRED = "lacked the files before"  # in the reason for a repeat (node/eval/shift.c)
+DEFERRED = "lacked the files before"  # in the reason for a repeat (node/eval/slot_run.c)
 SHOWN_MAX = 20
 MESSAGE_MAX = 200
 SHORT_S = 60  # of a longer suite the mesh does not repeat a failure after the files before it

@@ -19,7 +19,7 @@ static void expect(bool ok)
 static void check(const struct variables *variables, const uint8_t *data, size_t size)
 {
     struct variables copy;
-    expect(variables_take(&copy, variables->bytes, variables->len) == (variables->len > 0));
+    expect(variables_copy(&copy, variables->bytes, variables->len) == (variables->len > 0));
     variables_fini(&copy);
     owned_buf text = BUF_INIT;
     buf_append(&text, data, size);
@@ -40,7 +40,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         return 0;
     owned_mem char *json = mem_dup(data, size);
     if (variables_read(&variables, json, size, &err) == 0 ||
-        variables_take(&variables, (const char *)data, size))
+        variables_copy(&variables, (const char *)data, size))
         check(&variables, data, size);
     variables_fini(&variables);
     return 0;

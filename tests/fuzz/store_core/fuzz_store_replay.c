@@ -40,7 +40,7 @@ static void replay(const char *bytes, size_t size, struct doc **docs, size_t cou
         if (loss_decode(json, len, &loss))
             (void)loss_kind_name(loss.kind);
         (void)extent_decode(json - LINE_HEAD, LINE_HEAD + len + 1);
-        if (blob_line_is(json, len)) {
+        if (blob_line_matches(json, len)) {
             read_blob(json, len);
             continue;
         }

@@ -44,7 +44,8 @@ static void fill(enum version version)
     if (version == CHANGED_AND_EXPIRED)
         apply(&(struct delta){.id = ID, .cancel = true});
     if (version == EXPIRED || version == CHANGED_AND_EXPIRED)
-        assert_int_equal(store_let_go(store, &(struct keep_run_rules){.old_ms = UINT64_MAX}), 1);
+        assert_int_equal(
+            store_let_go(store, &(struct eviction_eval_rules){.cutoff_ms = UINT64_MAX}), 1);
     if (version == DELETED)
         apply(&purge);
     store_flush(store);

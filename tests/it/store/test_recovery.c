@@ -313,9 +313,9 @@ static void damaged_files_are_written_again_from_memory(void **unused)
     reopened();
     assert_non_null(store_find(store, 4, NULL));
     in_folder("truncate -s 99 snap/* evals/2*/*");
-    store_mend_result(store, 4);
+    store_rewrite_result(store, 4);
     store_flush(store);
-    store_mend_records(store);
+    store_rewrite_records(store);
     reopened();
     assert_true(knows(3, 2) && knows(4, WORLD_STEPS - 1) && losses() == 0);
 }
@@ -329,7 +329,7 @@ static void a_blob_that_is_stored_again_is_here_while_others_go(void **unused)
 {
     (void)unused;
     bool is_here = false;
-    struct store_found blob = {.thing.goes = true, .hash = hash_of("1", 1), .ext = STORE_EXT_CASES};
+    struct store_found blob = {.thing.is_chosen = true, .hash = hash_of("1", 1), .ext = STORE_EXT_CASES};
     opened();
     store_drop_blobs(store, &blob, 1);
     store_put_blob(store, "1", 1, STORE_EXT_CASES, note_presence, &is_here);

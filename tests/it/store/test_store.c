@@ -263,7 +263,7 @@ static void small_blobs_are_in_the_log_until_it_is_compacted(void **unused)
 
 struct survey {
     struct hash hash;
-    enum keep_use use;
+    enum eviction_rank use;
     uint64_t bytes;
     size_t blobs, trees;
 };
@@ -271,7 +271,7 @@ struct survey {
 static void on_found(void *arg, struct store_found *found, size_t count)
 {
     struct survey *self = arg;
-    self->use = KEEP_USES;
+    self->use = EVICTION_RANKS;
     self->blobs = self->trees = 0;
     for (size_t i = 0; i < count; i++) {
         self->blobs += found[i].ext != NULL;
@@ -283,8 +283,8 @@ static void on_found(void *arg, struct store_found *found, size_t count)
     }
 }
 
-/* What a blob, or a tree, is good for; KEEP_USES: it is not there. */
-static enum keep_use use_of(const struct hash *hash, const char *trees)
+/* What a blob, or a tree, is good for; EVICTION_RANKS: it is not there. */
+static enum eviction_rank use_of(const struct hash *hash, const char *trees)
 {
     struct survey survey = {.hash = *hash};
     store_survey(store, trees, on_found, &survey);
@@ -295,7 +295,7 @@ static enum keep_use use_of(const struct hash *hash, const char *trees)
 static void drop_all(void *arg, struct store_found *found, size_t count)
 {
     for (size_t i = 0; i < count; i++)
-        found[i].thing.goes = found[i].thing.use != KEEP_NEEDED;
+        found[i].thing.is_chosen = found[i].thing.use != EVICTION_NEVER;
     store_drop_blobs(store, found, count);
     *(bool *)arg = store_has_blob(store, &found[0].hash, "txt");
 }
@@ -311,17 +311,17 @@ static void a_survey_tells_what_blobs_are_good_for(void **unused)
     store_apply(store, &delta, NULL, NULL);
     store_flush(store);
     store_pin_blob(store, &pinned);
-    assert_int_equal(use_of(&named, NULL), KEEP_NEEDED);
-    assert_int_equal(use_of(&pinned, NULL), KEEP_NEEDED);
-    assert_int_equal(use_of(&young, NULL), KEEP_NEEDED); /* its document may be on its way */
+    assert_int_equal(use_of(&named, NULL), EVICTION_NEVER);
+    assert_int_equal(use_of(&pinned, NULL), EVICTION_NEVER);
+    assert_int_equal(use_of(&young, NULL), EVICTION_NEVER); /* its document may be on its way */
     store_unpin_blob(store, &pinned);
     reopened(); /* whoever had put them is no more */
-    assert_int_equal(use_of(&named, NULL), KEEP_NEEDED);
-    assert_int_equal(use_of(&pinned, NULL), KEEP_ENDED);
+    assert_int_equal(use_of(&named, NULL), EVICTION_NEVER);
+    assert_int_equal(use_of(&pinned, NULL), EVICTION_FINISHED);
     bool has_first = true;
     store_survey(store, NULL, drop_all, &has_first);
     store_flush(store);
-    assert_int_equal(use_of(&young, NULL), KEEP_USES);
+    assert_int_equal(use_of(&young, NULL), EVICTION_RANKS);
     assert_false(store_has_blob(store, &pinned, "txt"));
     assert_true(store_has_blob(store, &named, "txt"));
     put("young"); /* once more */
@@ -333,7 +333,7 @@ static void expect_recent(void *unused, struct store_found *found, size_t count)
     (void)unused;
     assert_int_equal(count, 2);
     for (size_t i = 0; i < count; i++)
-        assert_true(found[i].thing.use == KEEP_LATEST && found[i].thing.used_s > 1000);
+        assert_true(found[i].thing.use == EVICTION_LATEST && found[i].thing.used_s > 1000);
 }
 
 static void a_base_is_kept_as_long_as_its_patch(void **unused)
@@ -378,7 +378,7 @@ static void a_replaced_base_that_arrives_late_is_deleted(void **unused)
 static void evict_as_of(void *used_s, struct store_found *found, size_t count)
 {
     for (size_t i = 0; i < count; i++)
-        found[i].thing = (struct keep_thing){.goes = true, .used_s = *(int64_t *)used_s};
+        found[i].thing = (struct eviction_item){.is_chosen = true, .used_s = *(int64_t *)used_s};
     store_drop_blobs(store, found, count);
 }
 
@@ -483,9 +483,9 @@ static void what_is_let_go_stays_in_the_totals(void **unused)
     store_docs(store, &docs);
     struct sums before = sums_now();
     uint64_t root = docs_root(&docs, DOC_VERSION);
-    assert_int_equal(store_let_go(store, &(struct keep_run_rules){0}), 0);
+    assert_int_equal(store_let_go(store, &(struct eviction_eval_rules){0}), 0);
     size_t rounds = 0;
-    for (; store_let_go(store, &(struct keep_run_rules){.old_ms = UINT64_MAX}) > 0; rounds++)
+    for (; store_let_go(store, &(struct eviction_eval_rules){.cutoff_ms = UINT64_MAX}) > 0; rounds++)
         store_flush(store);
     assert_int_equal(rounds, 2); /* a few at a time, and none that is open */
     for (int life = 0; life < 3; life++) {
@@ -525,7 +525,7 @@ static void a_survey_measures_trees(void **unused)
     store_survey(store, trees, on_found, &survey);
     store_flush(store);
     assert_int_equal(survey.trees, 1); /* and not what has a name of somebody else's */
-    assert_int_equal(survey.use, KEEP_REMADE);
+    assert_int_equal(survey.use, EVICTION_REBUILDABLE);
     assert_in_range(survey.bytes, 100000, 200000);
     owned_mem char *shared = mem_printf("%s/a.py", strange);
     assert_int_equal(link(file, shared), 0);

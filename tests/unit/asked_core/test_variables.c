@@ -80,10 +80,10 @@ static void bytes_of_another_form_are_not_taken(void **unused)
 {
     (void)unused;
     struct variables taken;
-    assert_false(variables_take(&taken, "A=b", 3)); /* without its zero byte */
-    assert_false(variables_take(&taken, "A=b\0C", 6));
-    assert_false(variables_take(&taken, "=b", 3));
-    assert_true(variables_take(&taken, "A=b\0C=", 7));
+    assert_false(variables_copy(&taken, "A=b", 3)); /* without its zero byte */
+    assert_false(variables_copy(&taken, "A=b\0C", 6));
+    assert_false(variables_copy(&taken, "=b", 3));
+    assert_true(variables_copy(&taken, "A=b\0C=", 7));
     variables_fini(&taken);
 }
 

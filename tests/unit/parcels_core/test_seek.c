@@ -67,7 +67,7 @@ static void step(struct world *self, uint64_t id, uint64_t peer, enum wire_parce
     struct member *node = &self->nodes[id];
     if (node->state != WIRE_PARCEL_SOUGHT)
         return;
-    enum seek_act act = seek_step(&node->seek, &(struct seek_event){self->now_ms, peer, state});
+    enum seek_action act = seek_step(&node->seek, &(struct seek_event){self->now_ms, peer, state});
     if (act == SEEK_ASK) {
         for (size_t i = 0; i < node->seek.peer_count; i++)
             ask(self, id, node->seek.peers[i]);

@@ -102,7 +102,7 @@ static void a_lock_gets_a_date_only_if_another_python_could_help(void **unused)
 }
 
 static const struct aged_imports newer_syntax = {
-    .modules = 4, .failed = 3, .error = "SyntaxError: x", .newer = 7 << 12};
+    .modules = 4, .failed = 3, .error = "SyntaxError: x", .newer_pythons = 7 << 12};
 
 static void a_syntax_error_gets_the_python_of_the_commit(void **unused)
 {
@@ -126,7 +126,7 @@ static void other_errors_and_locks_keep_the_python(void **unused)
     struct aged_imports cases[] = {newer_syntax, newer_syntax, newer_syntax};
     cases[0].error = "ImportError: x";
     cases[1].is_locked = true;
-    cases[2].newer = 0;
+    cases[2].newer_pythons = 0;
     for (size_t i = 0; i < 3; i++) {
         struct aged aged = begin(a_year_later, 0);
         assert_false(aged_take_imports(&aged, &cases[i]));

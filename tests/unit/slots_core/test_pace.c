@@ -223,7 +223,7 @@ static void a_burst_finds_no_more_slots_than_cores(void **unused)
     for (unsigned i = 0; i < 50; i++)
         sample.busy = pace_step(&pace, &sample);
     assert_int_equal(sample.busy, 16);
-    pace_rest(&pace);
+    pace_reset(&pace);
     assert_int_equal(pace.slots, 2);
     sample.busy = 2;
     sample.held = 2 * PACE_CORE;

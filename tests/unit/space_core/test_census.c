@@ -259,7 +259,7 @@ static void a_base_stays_until_all_its_users_have_released_it(void **unused)
         .id = 2, .bases = &(struct doc_base){.bundle = hash_for(LOG)}, .base_count = 1});
     end(2);
     assert_int_equal(judge(base), CENSUS_REPACK); /* the new base may be on other nodes only */
-    struct census_users users = census_users_of(&world.census, &docs, &base.hash);
+    struct census_users users = census_find_users(&world.census, &docs, &base.hash);
     free(users.items);
     base.released_by = users.digest;
     assert_int_equal(judge(base), CENSUS_REMOVE);

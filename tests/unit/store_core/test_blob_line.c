@@ -30,7 +30,7 @@ static void any_bytes_come_back_from_a_line(void **unused)
         line_scan_init(&scan, text.data, text.len);
         assert_true(line_scan_next(&scan, &json, &json_len));
         assert_int_equal(scan.good_end, text.len);
-        assert_true(blob_line_is(json, json_len));
+        assert_true(blob_line_matches(json, json_len));
         assert_int_equal(blob_line_decode(json, json_len, &back, NULL), 0);
         assert_memory_equal(&back.hash, &hash, sizeof hash);
         assert_string_equal(back.ext, "jsonl");
@@ -45,7 +45,7 @@ static void a_delta_is_no_blob(void **unused)
     static const char *const deltas[] = {"{\"id\":1}", "{}", "", "{\"blob",
                                          "{\"id\":2,\"blob\":1}"};
     for (size_t i = 0; i < countof(deltas); i++)
-        assert_false(blob_line_is(deltas[i], strlen(deltas[i])));
+        assert_false(blob_line_matches(deltas[i], strlen(deltas[i])));
 }
 
 #define HASH "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"

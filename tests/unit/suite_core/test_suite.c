@@ -35,18 +35,19 @@ static void test_which_modules_share_a_session(void **unused)
     (void)unused;
     for (size_t i = 0; i < countof(modules); i++)
         for (size_t k = 0; k < countof(modules); k++)
-            assert_int_equal(suite_of(&grading, modules[i]) == suite_of(&grading, modules[k]),
+            assert_int_equal(suite_classify(&grading, modules[i]) ==
+                                 suite_classify(&grading, modules[k]),
                              groups[i] == groups[k]);
-    assert_int_equal(suite_of(&grading, "test_own.py"), SUITE_OWN);
+    assert_int_equal(suite_classify(&grading, "test_own.py"), SUITE_OWN);
 }
 
 static void test_a_group_has_the_rules_of_its_kind(void **unused)
 {
     struct suite_rules visible, pair, twin;
     (void)unused;
-    suite_rules_init(&visible, &grading, suite_of(&grading, "test_a.py"));
-    suite_rules_init(&pair, &grading, suite_of(&grading, "1.in"));
-    suite_rules_init(&twin, &grading, suite_of(&grading, ".hidden/test_a.py"));
+    suite_rules_init(&visible, &grading, suite_classify(&grading, "test_a.py"));
+    suite_rules_init(&pair, &grading, suite_classify(&grading, "1.in"));
+    suite_rules_init(&twin, &grading, suite_classify(&grading, ".hidden/test_a.py"));
     assert_int_equal(pair.given.hidden_count, 3);
     assert_int_equal(twin.given.hidden_count, 0);
     assert_true(pair.given.seed == visible.given.seed && twin.given.seed != visible.given.seed);
@@ -64,11 +65,12 @@ static void test_only_a_complete_run_has_the_hidden_seed(void **unused)
     struct suite_rules complete, second;
     (void)unused;
     whole.runs = (uint32_t[countof(modules)]){0, 1, 2, 2, 0, 1, 1};
-    enum suite first = suite_of(&whole, "test_b.py"), again = suite_of(&whole, ".second/test_b.py");
-    assert_int_equal(suite_of(&whole, ".hidden/test_a.py"), first);
-    assert_int_equal(suite_of(&whole, ".second/test_a.py"), again);
-    assert_int_not_equal(suite_of(&whole, "1.in"), again);
-    assert_int_equal(suite_of(&whole, ".second/1.in"), SUITE_OWN); /* its run hides nothing */
+    enum suite first = suite_classify(&whole, "test_b.py"),
+               again = suite_classify(&whole, ".second/test_b.py");
+    assert_int_equal(suite_classify(&whole, ".hidden/test_a.py"), first);
+    assert_int_equal(suite_classify(&whole, ".second/test_a.py"), again);
+    assert_int_not_equal(suite_classify(&whole, "1.in"), again);
+    assert_int_equal(suite_classify(&whole, ".second/1.in"), SUITE_OWN); /* its run hides nothing */
     suite_rules_init(&complete, &whole, first);
     suite_rules_init(&second, &whole, again);
     assert_true(complete.given.is_whole && second.given.is_whole);

@@ -1,4 +1,4 @@
-/* peek: what a module has printed so far, and early failures, from the node that runs it. */
+/* live_output: what a module has printed so far, and early failures, from the node that runs it. */
 #include "node/host/host_inner.h"
 
 #include "node/eval/early.h"
@@ -6,8 +6,8 @@
 
 #include <event2/event.h>
 
-#define ANSWER_S 2          /* a node of an earlier release never answers */
-#define EARLY    UINT32_MAX /* in place of a module: the early failures */
+#define RESPONSE_TIMEOUT_S 2          /* a node of an earlier release never answers */
+#define EARLY_FAILURES     UINT32_MAX /* in place of a module: the early failures */
 
 struct peek {
     struct host *host;
@@ -29,7 +29,7 @@ static void peek_free(struct peek *self)
     free(self);
 }
 
-static void finish(struct peek *self, bool is_running, const struct capture_piece *piece)
+static void finish_peek(struct peek *self, bool is_running, const struct capture_piece *piece)
 {
     host_printed_fn *done = self->done;
     void *arg = self->arg;
@@ -37,23 +37,23 @@ static void finish(struct peek *self, bool is_running, const struct capture_piec
     done(arg, is_running, piece);
 }
 
-static void on_late(evutil_socket_t fd, short what, void *arg)
+static void on_timeout(evutil_socket_t fd, short what, void *arg)
 {
     (void)fd;
     (void)what;
-    finish(arg, true, &(struct capture_piece){0});
+    finish_peek(arg, true, &(struct capture_piece){0});
 }
 
 /* ---- here ------------------------------------------------------------------------------------ */
 
-static bool look_early(const struct host *self, const struct host_peek *what,
-                       struct capture_piece *piece)
+static bool read_early_failures(const struct host *self, const struct host_peek *query,
+                                struct capture_piece *piece)
 {
-    const struct buf *lines = early_lines(self->executor, what->eval);
+    const struct buf *lines = early_lines(self->executor, query->eval);
     *piece = (struct capture_piece){0};
     if (!lines)
         return false;
-    size_t from = what->from <= lines->len ? (size_t)what->from : 0;
+    size_t from = query->from <= lines->len ? (size_t)query->from : 0;
     size_t len = lines->len - from < HOST_EARLY_BYTES ? lines->len - from : HOST_EARLY_BYTES;
     *piece = (struct capture_piece){
         .from = from, .next = from + len, .bytes = buf_str(lines) + from, .len = len};
@@ -61,28 +61,29 @@ static bool look_early(const struct host *self, const struct host_peek *what,
 }
 
 /* Writes all that is kept to `text`, from which the piece borrows. Returns whether it runs here. */
-static bool look_here(const struct host *self, const struct host_peek *what, struct buf *text,
-                      struct capture_piece *piece)
+static bool read_local_output(const struct host *self, const struct host_peek *query,
+                              struct buf *text, struct capture_piece *piece)
 {
-    if (what->m == EARLY)
-        return look_early(self, what, piece);
-    const struct capture *printed = executor_printed(self->executor, what->eval, what->p, what->m);
+    if (query->m == EARLY_FAILURES)
+        return read_early_failures(self, query, piece);
+    const struct capture *printed =
+        executor_printed(self->executor, query->eval, query->p, query->m);
     *piece = (struct capture_piece){0};
     if (!printed)
         return false;
     capture_text(printed, text);
-    capture_cut(buf_str(text), text->len, what->from, piece);
+    capture_cut(buf_str(text), text->len, query->from, piece);
     return true;
 }
 
-static void answer(struct host *self, uint64_t peer, const struct wire_peek *asked)
+static void serve_peek(struct host *self, uint64_t peer, const struct wire_peek *request)
 {
     owned_buf text = BUF_INIT;
     struct capture_piece piece;
-    const struct host_peek what = {asked->eid, asked->p, asked->m, asked->from};
-    bool is_running = look_here(self, &what, &text, &piece);
+    const struct host_peek query = {request->eid, request->p, request->m, request->from};
+    bool is_running = read_local_output(self, &query, &text, &piece);
     struct wire_msg msg = {.kind = WIRE_OUTPUT,
-                           .output = {.rid = asked->rid,
+                           .output = {.rid = request->rid,
                                       .is_running = is_running,
                                       .from = piece.from,
                                       .left_out = piece.left_out,
@@ -94,44 +95,44 @@ static void answer(struct host *self, uint64_t peer, const struct wire_peek *ask
 
 /* ---- there ----------------------------------------------------------------------------------- */
 
-static void take(struct host *self, uint64_t peer, const struct wire_output *said)
+static void handle_response(struct host *self, uint64_t peer, const struct wire_output *response)
 {
     struct peek *at = self->peeks;
-    while (at && (at->rid != said->rid || at->peer != peer))
+    while (at && (at->rid != response->rid || at->peer != peer))
         at = at->next;
     if (at)
-        finish(at, said->is_running,
-               &(struct capture_piece){.from = said->from,
-                                       .left_out = said->left_out,
-                                       .next = said->next,
-                                       .bytes = (const char *)said->bytes.data,
-                                       .len = said->bytes.len});
+        finish_peek(at, response->is_running,
+                    &(struct capture_piece){.from = response->from,
+                                            .left_out = response->left_out,
+                                            .next = response->next,
+                                            .bytes = (const char *)response->bytes.data,
+                                            .len = response->bytes.len});
 }
 
 bool host_hear_peek(struct host *self, uint64_t peer, const struct wire_msg *msg)
 {
     if (msg->kind == WIRE_PEEK)
-        answer(self, peer, &msg->peek);
+        serve_peek(self, peer, &msg->peek);
     else if (msg->kind == WIRE_OUTPUT)
-        take(self, peer, &msg->output);
+        handle_response(self, peer, &msg->output);
     else
         return false;
     return true;
 }
 
 /* Returns 0 where nobody runs it. */
-static uint64_t runner_of(const struct host *self, const struct host_peek *what)
+static uint64_t find_running_node(const struct host *self, const struct host_peek *query)
 {
     owned_mem struct mesh_running *running = NULL;
-    size_t count = mesh_running(self->mesh, what->eval, &running);
+    size_t count = mesh_running(self->mesh, query->eval, &running);
     for (size_t i = 0; i < count; i++)
-        if (running[i].work.p == what->p && running[i].work.m == what->m)
+        if (running[i].work.p == query->p && running[i].work.m == query->m)
             return running[i].peer;
     return 0;
 }
 
-static void ask(struct host *self, uint64_t peer, const struct host_peek *what,
-                host_printed_fn *done, void *arg)
+static void send_peek(struct host *self, uint64_t peer, const struct host_peek *query,
+                      host_printed_fn *done, void *arg)
 {
     struct peek *peek = mem_new(sizeof *peek);
     *peek = (struct peek){.host = self,
@@ -141,34 +142,35 @@ static void ask(struct host *self, uint64_t peer, const struct host_peek *what,
                           .arg = arg,
                           .next = self->peeks};
     self->peeks = peek;
-    peek->timer = evtimer_new(self->config.base, on_late, peek);
-    event_add(peek->timer, &(struct timeval){.tv_sec = ANSWER_S});
+    peek->timer = evtimer_new(self->config.base, on_timeout, peek);
+    event_add(peek->timer, &(struct timeval){.tv_sec = RESPONSE_TIMEOUT_S});
     const struct wire_msg msg = {.kind = WIRE_PEEK,
-                                 .peek = {peek->rid, what->eval, what->p, what->m, what->from}};
+                                 .peek = {peek->rid, query->eval, query->p, query->m, query->from}};
     if (host_send(self, peer, &msg))
-        finish(peek, true, &(struct capture_piece){0});
+        finish_peek(peek, true, &(struct capture_piece){0});
 }
 
-static void peek_at(struct host *self, uint64_t peer, const struct host_peek *what,
-                    host_printed_fn *done, void *arg)
+static void read_output_at(struct host *self, uint64_t peer, const struct host_peek *query,
+                           host_printed_fn *done, void *arg)
 {
     owned_buf text = BUF_INIT;
     struct capture_piece piece;
     if (peer && peer != self->self)
-        ask(self, peer, what, done, arg);
+        send_peek(self, peer, query, done, arg);
     else
-        done(arg, look_here(self, what, &text, &piece) || peer != 0, &piece);
+        done(arg, read_local_output(self, query, &text, &piece) || peer != 0, &piece);
 }
 
-void host_peek(struct host *self, const struct host_peek *what, host_printed_fn *done, void *arg)
+void host_peek(struct host *self, const struct host_peek *query, host_printed_fn *done, void *arg)
 {
-    peek_at(self, runner_of(self, what), what, done, arg);
+    read_output_at(self, find_running_node(self, query), query, done, arg);
 }
 
 void host_peek_early(struct host *self, uint64_t eval, uint64_t peer, uint64_t from,
                      host_printed_fn *done, void *arg)
 {
-    peek_at(self, peer, &(struct host_peek){.eval = eval, .m = EARLY, .from = from}, done, arg);
+    read_output_at(self, peer, &(struct host_peek){.eval = eval, .m = EARLY_FAILURES, .from = from},
+                   done, arg);
 }
 
 size_t host_runners(const struct host *self, uint64_t eval, uint64_t **out_owned)

@@ -1,4 +1,4 @@
-#include "node/space/room.h"
+#include "node/space/watermark.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -8,38 +8,38 @@
 
 #define MB (UINT64_C(1) << 20)
 
-static struct room_disk disk_of(uint64_t free_mb)
+static struct disk_space disk_of(uint64_t free_mb)
 {
-    return (struct room_disk){.total_bytes = 320 * MB, .free_bytes = free_mb * MB};
+    return (struct disk_space){.total_bytes = 320 * MB, .free_bytes = free_mb * MB};
 }
 
-static uint64_t look(struct room *room, uint64_t free_mb, uint64_t now_ms)
+static uint64_t look(struct watermark *room, uint64_t free_mb, uint64_t now_ms)
 {
-    struct room_disk disk = disk_of(free_mb);
-    return room_look(room, &disk, now_ms);
+    struct disk_space disk = disk_of(free_mb);
+    return watermark_check(room, &disk, now_ms);
 }
 
-static void collected(struct room *room, uint64_t free_mb, uint64_t gone_mb, uint64_t now_ms)
+static void collected(struct watermark *room, uint64_t free_mb, uint64_t gone_mb, uint64_t now_ms)
 {
-    struct room_disk disk = disk_of(free_mb);
-    room_collected(room, &disk, gone_mb * MB, now_ms);
+    struct disk_space disk = disk_of(free_mb);
+    watermark_end_eviction(room, &disk, gone_mb * MB, now_ms);
 }
 
 static void a_part_of_the_disk_is_kept_free(void **unused)
 {
     (void)unused;
-    struct room_disk small = disk_of(0);
-    struct room_disk large = {.total_bytes = UINT64_C(10) << 40};
-    assert_int_equal(room_wanted(&small), 40 * MB);
-    assert_int_equal(room_least(&small), 10 * MB);
-    assert_int_equal(room_wanted(&large), 2048 * MB);
-    assert_int_equal(room_least(&large), 256 * MB);
+    struct disk_space small = disk_of(0);
+    struct disk_space large = {.total_bytes = UINT64_C(10) << 40};
+    assert_int_equal(watermark_target(&small), 40 * MB);
+    assert_int_equal(watermark_minimum(&small), 10 * MB);
+    assert_int_equal(watermark_target(&large), 2048 * MB);
+    assert_int_equal(watermark_minimum(&large), 256 * MB);
 }
 
 static void room_is_made_before_it_is_missing(void **unused)
 {
     (void)unused;
-    struct room room = {0};
+    struct watermark room = {0};
     assert_int_equal(look(&room, 41, 1), 0);
     assert_int_equal(look(&room, 30, 2), 30 * MB); /* 10 that are missing, and 20 for a while */
     assert_int_equal(look(&room, 30, 3), 0);       /* that is under way */
@@ -51,7 +51,7 @@ static void room_is_made_before_it_is_missing(void **unused)
 static void who_finds_nothing_looks_less_often(void **unused)
 {
     (void)unused;
-    struct room room = {0};
+    struct watermark room = {0};
     uint64_t now_ms = 0, looks = 0;
     for (; now_ms < 600000; now_ms += 1000) {
         if (look(&room, 30, now_ms) == 0)
@@ -66,7 +66,7 @@ static void who_finds_nothing_looks_less_often(void **unused)
 static void a_full_disk_is_told_and_so_is_its_end(void **unused)
 {
     (void)unused;
-    struct room room = {0};
+    struct watermark room = {0};
     assert_true(look(&room, 30, 0) > 0);
     collected(&room, 30, 0, 0);
     assert_true(look(&room, 5, 1) > 0); /* at once: it is urgent */
@@ -84,15 +84,15 @@ static void a_full_disk_is_told_and_so_is_its_end(void **unused)
 static void an_upload_says_how_much_it_needs(void **unused)
 {
     (void)unused;
-    struct room room = {0};
-    struct room_disk disk = disk_of(60);
-    assert_true(room_has(&room, &disk, 50 * MB));
+    struct watermark room = {0};
+    struct disk_space disk = disk_of(60);
+    assert_true(watermark_request(&room, &disk, 50 * MB));
     assert_int_equal(look(&room, 60, 0), 0);
-    assert_false(room_has(&room, &disk, 100 * MB));
+    assert_false(watermark_request(&room, &disk, 100 * MB));
     assert_int_equal(look(&room, 60, 1), 100 * MB);
     collected(&room, 160, 100, 2);
     disk = disk_of(160);
-    assert_true(room_has(&room, &disk, 100 * MB));
+    assert_true(watermark_request(&room, &disk, 100 * MB));
     assert_int_equal(look(&room, 160, 3), 0);
 }
 
@@ -101,16 +101,16 @@ static void an_upload_says_how_much_it_needs(void **unused)
 static void who_asks_during_a_collection_gets_another(void **unused)
 {
     (void)unused;
-    struct room room = {0};
-    struct room_disk disk = disk_of(60);
-    assert_false(room_has(&room, &disk, 60 * MB));
+    struct watermark room = {0};
+    struct disk_space disk = disk_of(60);
+    assert_false(watermark_request(&room, &disk, 60 * MB));
     assert_int_equal(look(&room, 60, 1), 60 * MB);
-    assert_false(room_has(&room, &disk, 100 * MB));
+    assert_false(watermark_request(&room, &disk, 100 * MB));
     assert_int_equal(look(&room, 60, 2), 0);
     collected(&room, 60, 0, 3);
     assert_int_equal(look(&room, 60, 3), 100 * MB);
     collected(&room, 60, 0, 4);
-    assert_int_equal(room.asked_bytes, 0);
+    assert_int_equal(room.requested_bytes, 0);
 }
 
 int main(void)

@@ -1,7 +1,8 @@
-/* shift: what one slot does: modules of one project, those that were started in it in one turn of
- * the loop. The modules of one suite share a session; the batches of a search run each by itself.
- * A module whose run was disturbed goes to the end of the shift, and runs once more in a quiet
- * session. After a test that timed out, the shift yields its slot before it starts another process.
+/* slot_run: what one slot does: modules of one project, those that were started in it in one turn
+ * of the loop. The modules of one suite share a session; the batches of a search run each by
+ * itself. A module whose run was disturbed goes to the end of the shift, and runs once more in a
+ * quiet session. After a test that timed out, the shift yields its slot before it starts another
+ * process.
  */
 #include "node/eval/internal.h"
 
@@ -23,7 +24,7 @@
 #define EXTEND_MS 1000
 
 struct shift {
-    struct shift *next_one; /* of the executor */
+    struct shift *next_run; /* of the executor */
     struct project *project;
     unsigned slot;
     uint64_t plan;            /* hash of the one that the modules are of */
@@ -37,7 +38,7 @@ struct shift {
     bool has_yielded;        /* `slot` is not its own */
     struct session *session; /* from `first` up to `next`, or … */
     struct job *job;         /* … the one before `next` */
-    struct event *soon;
+    struct event *advance;
     struct event *timer;  /* extends the deadlines, and looks after the session */
     bool is_quiet;        /* the session is one of repeats */
     bool is_whole;        /* it is a complete run, or a second run */
@@ -47,21 +48,21 @@ struct shift {
     uint32_t start_ms;    /* of a session, as the leader was told */
 };
 
-static struct attempt *take(struct shift *self, size_t module)
+static struct attempt *detach_attempt(struct shift *self, size_t module)
 {
     struct attempt *attempt = self->modules[module];
     self->modules[module] = NULL;
     return attempt;
 }
 
-static void append(struct shift *self, struct attempt *attempt)
+static void append_attempt(struct shift *self, struct attempt *attempt)
 {
     array_append(self->modules, self->count, self->capacity, attempt);
 }
 
 /* Modules earn the time that their session was forgiven. The time of a repeat is extra in full, for
  * the modules behind it, too. So is that of a complete run, whose modules wait for each other. */
-static void extend(struct shift *self)
+static void extend_deadlines(struct shift *self)
 {
     uint64_t now_ms = clock_mono_ms();
     uint64_t forgiven_ms = self->session ? session_forgiven_ms(self->session) : self->forgiven_ms;
@@ -80,7 +81,7 @@ static void extend(struct shift *self)
 }
 
 /* The leader hears of a start while it lasts: else it would take the module for a long one. */
-static void look(struct shift *self)
+static void poll_session(struct shift *self)
 {
     const struct executor_config *config = &self->project->owner->config;
     const struct executor_events *events = config->events;
@@ -100,13 +101,13 @@ static void on_timer(evutil_socket_t fd, short what, void *arg)
     (void)fd;
     (void)what;
     struct shift *self = arg;
-    extend(self);
+    extend_deadlines(self);
     if (self->session && !self->has_yielded)
-        look(self);
+        poll_session(self);
 }
 
 /* What all modules of the project have in common. */
-static struct job_spec spec_of(const struct shift *self, const struct doc *doc, bool is_given)
+static struct job_spec make_job_spec(const struct shift *self, const struct doc *doc, bool is_given)
 {
     const struct executor *executor = self->project->owner;
     const struct doc_options *options = &doc->req->options;
@@ -122,12 +123,12 @@ static struct job_spec spec_of(const struct shift *self, const struct doc *doc, 
     return spec;
 }
 
-static const char *path_of(const struct doc *doc, const struct attempt *attempt)
+static const char *get_module_path(const struct doc *doc, const struct attempt *attempt)
 {
     return doc_plan(doc, attempt->work.p)->modules[attempt->work.m].path;
 }
 
-static void tell_turn(struct attempt *attempt)
+static void report_begun(struct attempt *attempt)
 {
     const struct executor *executor = attempt->project->owner;
     if (!attempt->start_ms)
@@ -150,24 +151,25 @@ static void on_job_done(void *arg, struct job *job, struct job_result *result)
     (void)job;
     struct shift *self = arg;
     self->job = NULL;
-    attempt_over(take(self, self->next - 1), result);
-    event_active(self->soon, 0, 0);
+    attempt_over(detach_attempt(self, self->next - 1), result);
+    event_active(self->advance, 0, 0);
 }
 
-static const struct job_callbacks alone = {.progress = on_job_progress, .done = on_job_done};
+static const struct job_callbacks batch_callbacks = {.progress = on_job_progress,
+                                                     .done = on_job_done};
 
 static void run_batch(struct shift *self, const struct doc *doc)
 {
     struct err err = ERR_INIT;
     struct attempt *attempt = self->modules[self->next++];
-    self->job = batch_start(attempt, doc, &alone, self, &err);
+    self->job = batch_start(attempt, doc, &batch_callbacks, self, &err);
     if (self->job) {
-        tell_turn(attempt);
+        report_begun(attempt);
         return;
     }
     log_error("job_not_started", "eval=%" PRIu64 " %s", attempt->work.eval, err.text);
-    attempt_end(take(self, self->next - 1), WORK_LOST, BLAME_CLUSTER, NULL);
-    event_active(self->soon, 0, 0);
+    attempt_end(detach_attempt(self, self->next - 1), WORK_LOST, BLAME_CLUSTER, NULL);
+    event_active(self->advance, 0, 0);
 }
 
 /* ---- a suite, in one session ----------------------------------------------------------------- */
@@ -176,7 +178,7 @@ static void on_turn(void *arg, size_t module)
 {
     struct shift *self = arg;
     self->current = self->first + module;
-    tell_turn(self->modules[self->current]);
+    report_begun(self->modules[self->current]);
 }
 
 static void on_waits(void *arg, size_t module)
@@ -195,7 +197,7 @@ static void on_progress(void *arg, size_t module, const struct job_counts *count
         attempt_progress(self->modules[self->first + module], counts);
 }
 
-static void repeat(struct shift *self, size_t module, const char *why)
+static void queue_repeat(struct shift *self, size_t module, const char *why)
 {
     struct attempt *attempt = self->modules[self->first + module];
     const struct work *work = &attempt->work;
@@ -204,7 +206,7 @@ static void repeat(struct shift *self, size_t module, const char *why)
     attempt->is_repeat = true;
     snprintf(attempt->repeated, sizeof attempt->repeated, "%s", why);
     on_waits(self, module);
-    append(self, take(self, self->first + module));
+    append_attempt(self, detach_attempt(self, self->first + module));
 }
 
 static void on_over(void *arg, size_t module, struct job_result *result)
@@ -217,7 +219,7 @@ static void on_over(void *arg, size_t module, struct job_result *result)
     if (result->disturbed[0] && !attempt->is_repeat) {
         if (result->verdict.disturbance.kind == DISTURBANCE_PLAIN)
             attempt->plain_failures = failures;
-        repeat(self, module, result->disturbed);
+        queue_repeat(self, module, result->disturbed);
         return;
     }
     if (failures == 0 || failures != attempt->plain_failures) /* else load was not the cause */
@@ -225,16 +227,16 @@ static void on_over(void *arg, size_t module, struct job_result *result)
     if (attempt->work.order == WORK_FROM_START && result->verdict.outcome == OUTCOME_PASSED)
         snprintf(result->repeated, sizeof result->repeated,
                  "they failed in a session that lacked the files before them");
-    attempt_over(take(self, self->first + module), result);
+    attempt_over(detach_attempt(self, self->first + module), result);
 }
 
 /* A repeat stays here: the mesh would hand it out as a first run. */
 static void on_left(void *arg, size_t module, bool is_deferred)
 {
     struct shift *self = arg;
-    struct attempt *attempt = take(self, self->first + module);
+    struct attempt *attempt = detach_attempt(self, self->first + module);
     if (attempt->is_repeat)
-        append(self, attempt);
+        append_attempt(self, attempt);
     else
         attempt_end(attempt, is_deferred ? WORK_DEFERRED : WORK_LEFT, BLAME_NONE, NULL);
 }
@@ -269,13 +271,13 @@ static void on_session_done(void *arg)
     uint32_t start_ms = session_look(self->session, false);
     if (start_ms > 0 && doc && doc->req)
         executor_remember(project->owner, doc, project->p, EXECUTOR_START, start_ms);
-    extend(self);
+    extend_deadlines(self);
     self->session = NULL;
     self->forgiven_ms = 0;
-    event_active(self->soon, 0, 0);
+    event_active(self->advance, 0, 0);
 }
 
-static int compare(const void *a, const void *b)
+static int compare_plan_order(const void *a, const void *b)
 {
     const struct attempt *const *x = a;
     const struct attempt *const *y = b;
@@ -284,23 +286,24 @@ static int compare(const void *a, const void *b)
 
 /* Moves all modules that are of one suite with the next one between `first` and `next`, in the
  * order of the plan. Repeats and first runs do not mix. */
-static enum suite gather(struct shift *self, const struct doc *doc)
+static enum suite gather_suite(struct shift *self, const struct doc *doc)
 {
     const struct doc_grading *grading = doc->req->grading;
-    enum suite which = suite_of(grading, path_of(doc, self->modules[self->next]));
+    enum suite suite_id = suite_classify(grading, get_module_path(doc, self->modules[self->next]));
     self->is_quiet = self->modules[self->next]->is_repeat;
     self->first = self->current = self->next;
     for (size_t i = self->first; i < self->count; i++) {
         struct attempt *attempt = self->modules[i];
         if (!attempt || attempt->is_repeat != self->is_quiet ||
-            suite_of(grading, path_of(doc, attempt)) != which)
+            suite_classify(grading, get_module_path(doc, attempt)) != suite_id)
             continue;
         self->modules[i] = self->modules[self->next];
         self->modules[self->next++] = attempt;
-        attempt->prepared = project_prepared(self->project, which != SUITE_OWN);
+        attempt->prepared = project_prepared(self->project, suite_id != SUITE_OWN);
     }
-    qsort(self->modules + self->first, self->next - self->first, sizeof(struct attempt *), compare);
-    return which;
+    qsort(self->modules + self->first, self->next - self->first, sizeof(struct attempt *),
+          compare_plan_order);
+    return suite_id;
 }
 
 static void run_suite(struct shift *self, const struct doc *doc)
@@ -308,18 +311,18 @@ static void run_suite(struct shift *self, const struct doc *doc)
     static const struct session_callbacks callbacks = {
         on_turn, on_waits, on_progress, on_over, on_left, on_session_done, on_timed_out, has_slot};
     struct executor *executor = self->project->owner;
-    enum suite which = gather(self, doc);
+    enum suite suite_id = gather_suite(self, doc);
     uint32_t p = self->project->p;
     const struct doc_plan *plan = doc_plan(doc, p);
     owned_mem const char **suite = mem_new_array(plan->module_count, sizeof(char *));
     owned_mem uint32_t *known_ms = mem_new_array(plan->module_count, sizeof *known_ms);
     owned_mem struct slices *slices = mem_new_array(plan->module_count, sizeof *slices);
     owned_mem size_t *modules = mem_new_array(self->next - self->first, sizeof *modules);
-    struct job_spec job = spec_of(self, doc, which != SUITE_OWN);
+    struct job_spec job = make_job_spec(self, doc, suite_id != SUITE_OWN);
     job.is_quiet = self->is_quiet;
-    job.early = early_of(self->project, doc);
+    job.early = early_failures_hook(self->project, doc);
     struct suite_rules rules;
-    job.given = suite_rules_init(&rules, doc->req->grading, which);
+    job.given = suite_rules_init(&rules, doc->req->grading, suite_id);
     self->is_whole = rules.given.is_whole;
     job.asked.is_undivided |= self->is_whole;
     uint8_t order = self->modules[self->first]->work.order;
@@ -333,7 +336,7 @@ static void run_suite(struct shift *self, const struct doc *doc)
     for (uint32_t m = 0; m < plan->module_count; m++) {
         const char *path = plan->modules[m].path;
         size_t at = self->first + spec.module_count;
-        if (suite_of(doc->req->grading, path) != which)
+        if (suite_classify(doc->req->grading, path) != suite_id)
             continue;
         if (at < self->next && self->modules[at]->work.m == m)
             modules[spec.module_count++] = spec.suite_count;
@@ -349,35 +352,35 @@ static void run_suite(struct shift *self, const struct doc *doc)
 /* ---- all of it ------------------------------------------------------------------------------- */
 
 /* The evaluation is over, or has another plan: what was started is no module of it any more. */
-static void refuse_all(struct shift *self)
+static void cancel_all_modules(struct shift *self)
 {
     for (size_t i = 0; i < self->count; i++)
         if (self->modules[i])
-            attempt_end(take(self, i), WORK_CANCELLED, BLAME_CLUSTER, NULL);
+            attempt_end(detach_attempt(self, i), WORK_CANCELLED, BLAME_CLUSTER, NULL);
     self->next = self->count;
 }
 
 static void shift_free(struct shift *self)
 {
-    event_free(self->soon);
+    event_free(self->advance);
     event_free(self->timer);
     free(self->modules);
     free(self);
 }
 
-static void finish(struct shift *self)
+static void finish_run(struct shift *self)
 {
     struct project *project = self->project;
     struct shift **at = &project->owner->shifts;
     while (*at != self)
-        at = &(*at)->next_one;
-    *at = self->next_one;
+        at = &(*at)->next_run;
+    *at = self->next_run;
     shift_free(self);
     project->shifts--;
     executor_settle(project);
 }
 
-static void go_on(evutil_socket_t fd, short what, void *arg)
+static void on_advance(evutil_socket_t fd, short what, void *arg)
 {
     (void)fd;
     (void)what;
@@ -386,12 +389,12 @@ static void go_on(evutil_socket_t fd, short what, void *arg)
     const struct doc *doc = executor_doc(project->owner, project->eval);
     const struct doc_plan *plan = doc ? doc_plan(doc, project->p) : NULL;
     if (!plan || plan->hash != self->plan)
-        refuse_all(self);
+        cancel_all_modules(self);
     self->has_begun = true;
     while (self->next < self->count && !self->modules[self->next])
         self->next++; /* stopped before its turn */
     if (self->next == self->count || !doc)
-        finish(self);
+        finish_run(self);
     else if (doc->req->search)
         run_batch(self, doc);
     else
@@ -402,15 +405,15 @@ static struct shift *shift_new(struct project *project, const struct attempt *at
 {
     struct executor *executor = project->owner;
     struct shift *self = mem_new(sizeof *self);
-    *self = (struct shift){.next_one = executor->shifts,
+    *self = (struct shift){.next_run = executor->shifts,
                            .project = project,
                            .slot = attempt->slot,
                            .plan = attempt->plan,
                            .extended_ms = clock_mono_ms()};
     self->timer = event_new(executor->config.base, -1, EV_PERSIST, on_timer, self);
     event_add(self->timer, &(struct timeval){.tv_sec = EXTEND_MS / 1000});
-    self->soon = event_new(executor->config.base, -1, 0, go_on, self);
-    event_active(self->soon, 0, 0);
+    self->advance = event_new(executor->config.base, -1, 0, on_advance, self);
+    event_active(self->advance, 0, 0);
     executor->shifts = self;
     project->shifts++;
     return self;
@@ -421,13 +424,13 @@ void shift_add(struct attempt *attempt)
     struct shift *self = attempt->project->owner->shifts;
     while (self &&
            (self->slot != attempt->slot || self->project != attempt->project || self->has_begun))
-        self = self->next_one;
+        self = self->next_run;
     if (!self)
         self = shift_new(attempt->project, attempt);
-    append(self, attempt);
+    append_attempt(self, attempt);
 }
 
-static bool stop(struct shift *self, const struct work *work)
+static bool stop_module(struct shift *self, const struct work *work)
 {
     for (size_t i = 0; i < self->count; i++) {
         struct attempt *attempt = self->modules[i];
@@ -438,7 +441,7 @@ static bool stop(struct shift *self, const struct work *work)
         else if (self->job && i + 1 == self->next)
             job_cancel(self->job);
         else
-            attempt_drop(take(self, i));
+            attempt_drop(detach_attempt(self, i));
         return true;
     }
     return false;
@@ -447,21 +450,21 @@ static bool stop(struct shift *self, const struct work *work)
 void shift_stop(struct executor *executor, const struct work *work)
 {
     struct shift *self = executor->shifts;
-    while (self && !stop(self, work))
-        self = self->next_one;
+    while (self && !stop_module(self, work))
+        self = self->next_run;
 }
 
 void shift_stop_all(struct executor *executor)
 {
-    for (struct shift *self = executor->shifts; self; self = self->next_one)
+    for (struct shift *self = executor->shifts; self; self = self->next_run)
         for (size_t i = 0; i < self->count; i++)
             if (self->modules[i])
-                (void)stop(self, &self->modules[i]->work);
+                (void)stop_module(self, &self->modules[i]->work);
 }
 
 void shift_resume(struct executor *executor, const struct work *work, unsigned slot)
 {
-    for (struct shift *self = executor->shifts; self; self = self->next_one)
+    for (struct shift *self = executor->shifts; self; self = self->next_run)
         for (size_t i = 0; self->has_yielded && i < self->count; i++) {
             if (!self->modules[i] || !work_is_same(&self->modules[i]->work, work))
                 continue;
@@ -472,7 +475,7 @@ void shift_resume(struct executor *executor, const struct work *work, unsigned s
         }
 }
 
-static const struct capture *printed(const struct shift *self, uint32_t m)
+static const struct capture *find_live_output(const struct shift *self, uint32_t m)
 {
     for (size_t i = 0; i < self->count; i++) {
         if (!self->modules[i] || self->modules[i]->work.m != m)
@@ -488,10 +491,10 @@ const struct capture *executor_printed(const struct executor *self, uint64_t eva
                                        uint32_t m)
 {
     const struct capture *found = NULL;
-    for (const struct shift *at = self->shifts; at && !found; at = at->next_one)
+    for (const struct shift *at = self->shifts; at && !found; at = at->next_run)
         if (at->project->eval == eval && at->project->p == p && at->has_begun &&
             at->project->secrets.len == 0)
-            found = printed(at, m);
+            found = find_live_output(at, m);
     return found;
 }
 
@@ -499,7 +502,7 @@ void shift_free_all(struct executor *executor)
 {
     while (executor->shifts) {
         struct shift *self = executor->shifts;
-        executor->shifts = self->next_one;
+        executor->shifts = self->next_run;
         for (size_t i = 0; i < self->count; i++)
             free(self->modules[i]);
         if (self->session)

@@ -1,18 +1,18 @@
-/* ended: a result is told when its evidence is on the disk, which takes a moment: the slot is free
- * at once. */
+/* work_results: a result is told when its evidence is on the disk, which takes a moment: the slot
+ * is free at once. */
 #include "node/host/host_inner.h"
 
 #include "node/doc/doc_copy.h"
 #include "node/mesh/evidence.h"
 #include "proto/base/mem.h"
 
-struct ended {
+struct pending_result {
     struct host *host;
     struct delta delta; /* owned */
     struct mesh_event event;
 };
 
-static bool is_kept(const struct store *store, const struct delta *delta)
+static bool has_all_evidence(const struct store *store, const struct delta *delta)
 {
     struct evidence evidence = evidence_of(delta);
     for (size_t i = 0; i < evidence.count; i++)
@@ -24,17 +24,17 @@ static bool is_kept(const struct store *store, const struct delta *delta)
 /* What cannot be proved has not happened; and a disk that cannot take it takes no record either. */
 static void on_written(void *arg)
 {
-    struct ended *ended = arg;
-    struct store *store = ended->host->config.store;
-    if (!is_kept(store, &ended->delta)) {
+    struct pending_result *pending_result = arg;
+    struct store *store = pending_result->host->config.store;
+    if (!has_all_evidence(store, &pending_result->delta)) {
         store_give_up(store, "the results of tests could not be written");
-        ended->event.ending.end = WORK_LOST;
-        ended->event.ending.blame = BLAME_CLUSTER;
-        ended->event.delta = NULL;
+        pending_result->event.ending.end = WORK_LOST;
+        pending_result->event.ending.blame = BLAME_CLUSTER;
+        pending_result->event.delta = NULL;
     }
-    host_feed(ended->host, ended->event);
-    delta_fini(&ended->delta);
-    free(ended);
+    host_feed(pending_result->host, pending_result->event);
+    delta_fini(&pending_result->delta);
+    free(pending_result);
 }
 
 void host_ended(void *host, const struct work_ending *ending, const struct delta *delta)
@@ -45,11 +45,11 @@ void host_ended(void *host, const struct work_ending *ending, const struct delta
         host_feed(self, event);
         return;
     }
-    struct ended *ended = mem_new(sizeof *ended);
-    ended->host = self;
-    delta_copy(delta, &ended->delta);
-    event.delta = &ended->delta;
-    ended->event = event;
-    store_after(self->config.store, on_written, ended);
+    struct pending_result *pending_result = mem_new(sizeof *pending_result);
+    pending_result->host = self;
+    delta_copy(delta, &pending_result->delta);
+    event.delta = &pending_result->delta;
+    pending_result->event = event;
+    store_after(self->config.store, on_written, pending_result);
     host_feed(self, (struct mesh_event){.kind = MESH_FREED, .work = ending->work});
 }

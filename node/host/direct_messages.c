@@ -1,4 +1,4 @@
-/* talk: messages in which the mesh has no part. */
+/* direct_messages: messages in which the mesh has no part. */
 #include "node/host/host_inner.h"
 
 #include "proto/base/log.h"

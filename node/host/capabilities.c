@@ -1,4 +1,5 @@
-/* tools: this node's capabilities and time limit, and the Pythons and services of the mesh. */
+/* capabilities: this node's capabilities and time limit, and the Pythons and services of the mesh.
+ */
 #include "node/host/host_inner.h"
 
 #include "proto/base/mem.h"
@@ -8,7 +9,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-static uint8_t this_architecture(void)
+static uint8_t get_architecture(void)
 {
 #if defined(__x86_64__)
     return WIRE_X86_64;
@@ -19,7 +20,7 @@ static uint8_t this_architecture(void)
 #endif
 }
 
-static uint32_t this_release(void)
+static uint32_t get_release_number(void)
 {
     uint32_t release = 0;
     char *end;
@@ -40,9 +41,9 @@ uint32_t host_measure_disk(const struct host *self)
 struct wire_caps host_own_caps(const struct host *self)
 {
     struct wire_caps caps = {.slots = (uint16_t)self->config.slots,
-                             .architecture = this_architecture(),
+                             .architecture = get_architecture(),
                              .tier = (uint8_t)self->config.executor.tier,
-                             .release = this_release(),
+                             .release = get_release_number(),
                              .free_mib = host_measure_disk(self)};
     if (!self->config.executor.prepare) /* an executor that runs nothing */
         return caps;

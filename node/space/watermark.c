@@ -1,0 +1,69 @@
+#include "node/space/watermark.h"
+
+#include "proto/base/u64.h"
+
+/* Of the whole disk; and at most, for a large one. */
+#define TARGET_DIVISOR    8
+#define TARGET_MAX_BYTES  (UINT64_C(2) << 30)
+#define MINIMUM_DIVISOR   32
+#define MINIMUM_MAX_BYTES (UINT64_C(256) << 20)
+
+/* Where nothing can be given back, it is looked for less and less often. */
+#define PAUSE_FIRST_MS 1000
+#define PAUSE_MAX_MS   60000
+
+uint64_t watermark_target(const struct disk_space *disk)
+{
+    return u64_min(disk->total_bytes / TARGET_DIVISOR, TARGET_MAX_BYTES);
+}
+
+uint64_t watermark_minimum(const struct disk_space *disk)
+{
+    return u64_min(disk->total_bytes / MINIMUM_DIVISOR, MINIMUM_MAX_BYTES);
+}
+
+/* Twice the least: else it would be short again at once. */
+uint64_t watermark_deficit(const struct disk_space *disk)
+{
+    uint64_t enough = 2 * watermark_minimum(disk);
+    return disk->free_bytes < enough ? enough - disk->free_bytes : 0;
+}
+
+bool watermark_request(struct watermark *self, const struct disk_space *disk, uint64_t bytes)
+{
+    if (disk->free_bytes >= watermark_minimum(disk) + bytes)
+        return true;
+    self->requested_bytes = u64_max(bytes, self->requested_bytes);
+    self->next_ms = 0;
+    return false;
+}
+
+uint64_t watermark_check(struct watermark *self, const struct disk_space *disk, uint64_t now_ms)
+{
+    uint64_t target = watermark_target(disk) + self->requested_bytes;
+    self->is_short = self->is_short && watermark_deficit(disk) > 0;
+    bool is_urgent = disk->free_bytes < watermark_minimum(disk) && !self->is_short;
+    if (self->is_evicting || disk->free_bytes >= target || (now_ms < self->next_ms && !is_urgent))
+        return 0;
+    self->is_evicting = true;
+    self->requested_at_start = self->requested_bytes;
+    /* Somewhat more, so that it is enough for a while. */
+    return target - disk->free_bytes + watermark_target(disk) / 2;
+}
+
+void watermark_end_eviction(struct watermark *self, const struct disk_space *disk,
+                            uint64_t freed_bytes, uint64_t now_ms)
+{
+    bool has_new_request = self->requested_bytes > self->requested_at_start;
+    self->is_evicting = false;
+    if (!has_new_request)
+        self->requested_bytes = 0;
+    self->is_short = disk->free_bytes < watermark_minimum(disk) ||
+                     (self->is_short && watermark_deficit(disk) > 0);
+    if (freed_bytes > 0)
+        self->pause_ms = PAUSE_FIRST_MS;
+    else
+        self->pause_ms =
+            self->pause_ms ? u64_min(self->pause_ms * 2, PAUSE_MAX_MS) : PAUSE_FIRST_MS;
+    self->next_ms = has_new_request ? 0 : now_ms + self->pause_ms;
+}
