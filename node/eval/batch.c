@@ -1,12 +1,15 @@
-/* batch: some rounds of a search, in a job of their own. */
+/* batch: runs one batch of a stress test (search) as a sandboxed job, and turns its report into a
+ * result record. A stress test runs programs on generated inputs until they disagree. Each input is
+ * a round, and a batch is a range of rounds that is scheduled like a test module. */
 #include "node/eval/internal.h"
 
 #include "proto/base/mem.h"
 
 #include <inttypes.h>
 
-#define ROUND_MS 10 /* what a round may take: three short programs */
+#define ROUND_MS 10 /* the estimated time of a round, which runs three short programs */
 
+/* Reads the range of rounds from the name of module number `m`. */
 static int parse_batch(const struct doc *doc, uint32_t m, struct search_batch *out, struct err *err)
 {
     const char *name = doc_plan(doc, 0)->modules[m].path;

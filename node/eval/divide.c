@@ -1,3 +1,10 @@
+/* Splits long test files into parts, so that one file does not keep an evaluation waiting.
+ *
+ * The estimated time of the evaluation, divided by the number of slots, is the fair share of one
+ * slot. A longer file is cut into parts of about that share. The tests of a file fall into SLICES
+ * consecutive slices, and cuts are made between slices, by their remembered times. A file that was
+ * never timed is dealt: its tests go to the parts in turn, because slow tests are often neighbours.
+ * Below, `p` is the index of a project, and `m` that of a module in its plan. */
 #include "node/eval/divide.h"
 
 #include "node/score/lineage.h"
@@ -9,11 +16,12 @@
 #define GUESS_MS_PER_KIB 4
 #define GUESS_MS_BASE    100
 
-#define PART_MS   1500 /* the least that is worth a process: ten ordinary starts */
-#define SLICED_MS 1000 /* the slices of a quicker file are not worth a place in its record */
-#define DEALT_MAX 1024 /* parts of a project that dealing may make: each costs an import */
+#define PART_MS   1500 /* the shortest part that is worth a process: ten ordinary starts */
+#define SLICED_MS 1000 /* the times of slices are not recorded for quicker files */
+#define DEALT_MAX 1024 /* the limit on dealt parts in a project, since each costs an import */
 
-/* No path has a line break. Returns owned. */
+/* Returns the key for a slice's remembered time, owned. It cannot clash with a path, since no path
+ * has a line break. */
 static char *make_slice_key(const char *path, size_t slice)
 {
     return mem_printf("%s\n%zu", path, slice);
@@ -146,7 +154,8 @@ static const char *find_obstacle(const struct doc_req *req, const struct doc_pla
     return NULL;
 }
 
-/* The other projects of the evaluation are taken to be as long as this one. */
+/* Returns the time for each slot if the work were spread evenly. The other projects of the
+ * evaluation are assumed to be as long as this one. */
 static uint64_t find_share_ms(const struct executor *executor, const struct doc *doc,
                               const struct doc_plan *plan, size_t slots)
 {
@@ -160,9 +169,10 @@ static uint64_t find_share_ms(const struct executor *executor, const struct doc 
 struct limits {
     uint64_t share_ms;
     size_t count;
-    size_t min_dealt; /* a large file may get more; at most `count` */
+    size_t min_dealt; /* the fewest parts of a dealt file; at most `count` */
 };
 
+/* Writes the parts of one file to `ranges`, and returns their number. */
 static size_t cut_file(const struct executor *executor, const struct doc *doc,
                        const struct doc_plan *plan, size_t m, struct limits limits,
                        struct slices *ranges)

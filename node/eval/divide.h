@@ -1,8 +1,11 @@
-/* divide: which files of a plan run in parts (node/score/parts.h), and how long each module takes.
+/* divide: splits long test files into parts that can run on different slots, and estimates how long
+ * each module takes. The executor calls it when it makes a project's plan (the list of its
+ * modules), and when results arrive.
  *
- * A node remembers the time of each slice of a long file beside the time of the file. Without
- * these, the slices count as equal. A file without any time is dealt (proto/base/slices.h), unless
- * a node of an earlier release may run it. */
+ * The tests of a file fall into SLICES consecutive slices, and a part is a range of them. A node
+ * remembers the time of each slice of a long file; without these times, the slices count as equal.
+ * A file without any known time is dealt instead: its tests go to the parts in turn. That is not
+ * done if a node of an earlier release may run the file. */
 #ifndef NODE_EVAL_DIVIDE_H
 #define NODE_EVAL_DIVIDE_H
 
@@ -14,26 +17,27 @@ struct division {
     struct slices *slices;
 };
 
-/* If the request asks for it, or leaves it to a project that `is_wished` it, slices all files of
- * `plan` and divides the long ones. `plan` then borrows from `out`, which is zero before. Returns a
- * static note if that is asked for and not possible, else NULL. */
+/* Divides the long files of `plan`, if the request asks for that, or leaves it to the project and
+ * `project_wants_parts` is set. `plan` then borrows from `out`, which must be zeroed. Returns a
+ * static note for the user if division is requested but impossible, else NULL. */
 const char *divide_plan(struct executor *executor, const struct doc *doc, bool project_wants_parts,
                         struct division *out, struct doc_plan *plan);
 void divide_fini(struct division *self);
 
-/* Adds what the run of a sliced module reported to its record, which then borrows `slice_ms`. */
+/* Adds the times of the slices in `report` to a module's result `rec`, which then borrows
+ * `slice_ms`. */
 void divide_record(struct slices range, const struct slices_report *report,
                    uint32_t slice_ms[static SLICES], struct doc_rec *rec);
 
-/* Remembers the times of a record of `plan`, of a whole file or of a part. */
+/* Remembers the times in the result of a file or part, for later estimates. */
 void divide_learn(struct executor *executor, const struct doc *doc, const struct doc_plan *plan,
                   const struct doc_rec *rec);
 
-/* How long a module took, a whole file or a part, in ms; 0: not known. */
+/* Returns the remembered time of module number `m`, a file or a part; 0 if it is unknown. */
 uint32_t divide_known_ms(const struct executor *executor, const struct doc *doc,
                          const struct doc_plan *plan, size_t m);
 
-/* The same, or else a guess. */
+/* Like divide_known_ms(), but guesses an unknown time, and then clears `*is_measured`. */
 uint32_t divide_estimate_ms(const struct executor *executor, const struct doc *doc,
                             const struct doc_plan *plan, size_t m, bool *is_measured);
 

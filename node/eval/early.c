@@ -1,3 +1,5 @@
+/* Collects the failures that running jobs report, as JSON lines for clients that follow the
+ * evaluation. */
 #include "node/eval/early.h"
 
 #include "node/eval/internal.h"
@@ -8,6 +10,9 @@
 
 #define LINES_MAX (8u << 20) /* bytes; later failures are seen only in the results */
 
+/* Appends one line. `modules_before` counts the preceding modules that the same process has run.
+ * "in_order" says that the failure cannot be due to missing predecessors, or that the test gets no
+ * other run. */
 static void record_failure(void *arg, const char *module, size_t modules_before, struct buf *cases)
 {
     struct project *project = arg;

@@ -1,5 +1,6 @@
-/* early: the failures of a project's tests on this node, kept for clients that follow the
- * evaluation. They are no results: a later run of a module may decide otherwise. */
+/* early: keeps the failures of tests as they happen on this node, so that clients that follow an
+ * evaluation see them before the module ends. They are not results: a later run of the module may
+ * decide otherwise. */
 #ifndef NODE_EVAL_EARLY_H
 #define NODE_EVAL_EARLY_H
 
@@ -8,12 +9,14 @@
 
 struct project;
 
-/* For the jobs of `project`, which outlives them. Only evaluations of one project without an
- * instructor's rules keep failures, since every reader may see all of their tests. */
+/* Returns the callback through which jobs report failures to `project`, which must outlive them. It
+ * is empty unless the evaluation has one project and no instructor's rules, since only then may
+ * every reader see all tests. */
 struct job_early early_failures_hook(struct project *project, const struct doc *doc);
 
-/* JSON lines without secrets, which only grow: {"module", "in_order", "result"}. Borrowed until
- * the loop goes on; NULL if the project is not here. */
+/* Returns the failures so far as JSON lines {"module", "in_order", "result"}, with secrets masked.
+ * Lines are only appended. The buffer is valid until control returns to the event loop. Returns
+ * NULL if the project is not on this node. */
 const struct buf *early_lines(const struct executor *executor, uint64_t eval);
 
 #endif

@@ -1,9 +1,14 @@
-/* slot_run: what one slot does: modules of one project, those that were started in it in one turn
- * of the loop. The modules of one suite share a session; the batches of a search run each by
- * itself. A module whose run was disturbed goes to the end of the shift, and runs once more in a
- * quiet session. After a test that timed out, the shift yields its slot before it starts another
- * process.
- */
+/* slot_run: runs the test modules that the executor has started in one slot. The modules of one
+ * project that arrive in the same turn of the event loop form a shift. Each is represented by an
+ * attempt: one run of that module.
+ *
+ * on_advance() takes the next waiting module and all others of its suite (the modules that may
+ * share a process), and runs them in one session. The batches of a stress test (search) run as one
+ * job each. The shift ends when no module is left.
+ *
+ * A module whose run was disturbed by load moves to the end of the shift, and is repeated once in a
+ * quiet session, which gets a core. After a test has timed out, the shift yields its slot before it
+ * starts another process. A timer extends the deadlines that the evaluation's leader keeps. */
 #include "node/eval/internal.h"
 
 #include "node/doc/doc_runs.h"
@@ -24,28 +29,28 @@
 #define EXTEND_MS 1000
 
 struct shift {
-    struct shift *next_run; /* of the executor */
+    struct shift *next_run; /* in the executor's list */
     struct project *project;
     unsigned slot;
-    uint64_t plan;            /* hash of the one that the modules are of */
-    struct attempt **modules; /* NULL once it is over */
+    uint64_t plan; /* the hash of the plan (list of modules) that the attempts refer to */
+    struct attempt **modules; /* an entry becomes NULL when its attempt has ended */
     size_t count;
     size_t capacity;
-    size_t first; /* of the session */
-    size_t next;  /* to begin */
+    size_t first; /* the index of the session's first module */
+    size_t next;  /* the index of the first module that has not been started */
     bool has_begun;
-    bool must_yield;         /* before its next process */
-    bool has_yielded;        /* `slot` is not its own */
-    struct session *session; /* from `first` up to `next`, or … */
-    struct job *job;         /* … the one before `next` */
+    bool must_yield;         /* give up the slot before starting another process */
+    bool has_yielded;        /* `slot` has been given up; waiting for shift_resume() */
+    struct session *session; /* runs the modules from `first` to before `next`; or NULL */
+    struct job *job;         /* runs the batch before `next`; or NULL */
     struct event *advance;
-    struct event *timer;  /* extends the deadlines, and looks after the session */
-    bool is_quiet;        /* the session is one of repeats */
-    bool is_whole;        /* it is a complete run, or a second run */
+    struct event *timer;  /* extends the deadlines, and polls the session */
+    bool is_quiet;        /* the session repeats disturbed modules */
+    bool is_whole;        /* the session's modules must run together in one process */
     uint64_t extended_ms; /* when the deadlines were last extended */
-    uint64_t forgiven_ms; /* of the session, then */
-    size_t current;       /* the module that had its turn last */
-    uint32_t start_ms;    /* of a session, as the leader was told */
+    uint64_t forgiven_ms; /* the session's forgiven time at `extended_ms` */
+    size_t current;       /* the index of the module that began last */
+    uint32_t start_ms;    /* the start-up time of a session, as last reported to the leader */
 };
 
 static struct attempt *detach_attempt(struct shift *self, size_t module)
@@ -60,8 +65,10 @@ static void append_attempt(struct shift *self, struct attempt *attempt)
     array_append(self->modules, self->count, self->capacity, attempt);
 }
 
-/* Modules earn the time that their session was forgiven. The time of a repeat is extra in full, for
- * the modules behind it, too. So is that of a complete run, whose modules wait for each other. */
+/* Extends each module's deadline by the time that the session has forgiven: time spent waiting for
+ * its start or for a CPU, or while the node was paused. During a repeat, all elapsed time is added,
+ * also for the modules that wait behind it. The same holds with `is_whole`, where modules wait for
+ * each other. */
 static void extend_deadlines(struct shift *self)
 {
     uint64_t now_ms = clock_mono_ms();
@@ -80,7 +87,8 @@ static void extend_deadlines(struct shift *self)
     self->forgiven_ms = forgiven_ms;
 }
 
-/* The leader hears of a start while it lasts: else it would take the module for a long one. */
+/* Tells the session whether its slot is wanted, and reports its start-up time while it is still
+ * starting. The leader would otherwise mistake a slow start for a long module. */
 static void poll_session(struct shift *self)
 {
     const struct executor_config *config = &self->project->owner->config;
@@ -106,7 +114,8 @@ static void on_timer(evutil_socket_t fd, short what, void *arg)
         poll_session(self);
 }
 
-/* What all modules of the project have in common. */
+/* Returns the job settings that the project's modules share. `is_given` selects the files for the
+ * instructor's tests. */
 static struct job_spec make_job_spec(const struct shift *self, const struct doc *doc, bool is_given)
 {
     const struct executor *executor = self->project->owner;
@@ -137,7 +146,7 @@ static void report_begun(struct attempt *attempt)
         executor->config.events->begun(executor->config.arg, &attempt->work);
 }
 
-/* ---- batches, each by itself ----------------------------------------------------------------- */
+/* ---- batches of a stress test, one job each -------------------------------------------------- */
 
 static void on_job_progress(void *arg, struct job *job, const struct job_counts *counts)
 {
@@ -209,6 +218,7 @@ static void queue_repeat(struct shift *self, size_t module, const char *why)
     append_attempt(self, detach_attempt(self, self->first + module));
 }
 
+/* Reports a module's result, or queues a repeat if its first run was disturbed. */
 static void on_over(void *arg, size_t module, struct job_result *result)
 {
     struct shift *self = arg;
@@ -222,7 +232,8 @@ static void on_over(void *arg, size_t module, struct job_result *result)
         queue_repeat(self, module, result->disturbed);
         return;
     }
-    if (failures == 0 || failures != attempt->plain_failures) /* else load was not the cause */
+    /* If the repeat has as many failures as the first run, load was not their cause. */
+    if (failures == 0 || failures != attempt->plain_failures)
         memcpy(result->repeated, attempt->repeated, sizeof result->repeated);
     if (attempt->work.order == WORK_FROM_START && result->verdict.outcome == OUTCOME_PASSED)
         snprintf(result->repeated, sizeof result->repeated,
@@ -230,7 +241,8 @@ static void on_over(void *arg, size_t module, struct job_result *result)
     attempt_over(detach_attempt(self, self->first + module), result);
 }
 
-/* A repeat stays here: the mesh would hand it out as a first run. */
+/* The session has returned a module without a result, so it goes back to the leader. A repeat stays
+ * in this shift, because the mesh would hand it out as a first run. */
 static void on_left(void *arg, size_t module, bool is_deferred)
 {
     struct shift *self = arg;
@@ -247,6 +259,8 @@ static void on_timed_out(void *arg)
     self->must_yield = true;
 }
 
+/* Says whether the session may start a process. If a yield is due, gives up the slot and asks for a
+ * new one. */
 static bool has_slot(void *arg, size_t module)
 {
     struct shift *self = arg;
@@ -284,8 +298,8 @@ static int compare_plan_order(const void *a, const void *b)
     return u64_compare((*x)->work.m, (*y)->work.m);
 }
 
-/* Moves all modules that are of one suite with the next one between `first` and `next`, in the
- * order of the plan. Repeats and first runs do not mix. */
+/* Collects the next module and all others of its suite in the range from `first` to `next`, in the
+ * order of the plan, and returns the suite. Repeats and first runs do not mix. */
 static enum suite gather_suite(struct shift *self, const struct doc *doc)
 {
     const struct doc_grading *grading = doc->req->grading;
@@ -349,9 +363,9 @@ static void run_suite(struct shift *self, const struct doc *doc)
     suite_rules_fini(&rules);
 }
 
-/* ---- all of it ------------------------------------------------------------------------------- */
+/* ---- the life of a shift --------------------------------------------------------------------- */
 
-/* The evaluation is over, or has another plan: what was started is no module of it any more. */
+/* Called when the evaluation is over or has another plan, so that the attempts are obsolete. */
 static void cancel_all_modules(struct shift *self)
 {
     for (size_t i = 0; i < self->count; i++)
@@ -392,7 +406,7 @@ static void on_advance(evutil_socket_t fd, short what, void *arg)
         cancel_all_modules(self);
     self->has_begun = true;
     while (self->next < self->count && !self->modules[self->next])
-        self->next++; /* stopped before its turn */
+        self->next++; /* this module was stopped before it began */
     if (self->next == self->count || !doc)
         finish_run(self);
     else if (doc->req->search)
@@ -487,6 +501,7 @@ static const struct capture *find_live_output(const struct shift *self, uint32_t
     return NULL;
 }
 
+/* Live output is withheld for projects with secrets. */
 const struct capture *executor_printed(const struct executor *self, uint64_t eval, uint32_t p,
                                        uint32_t m)
 {

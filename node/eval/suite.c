@@ -1,3 +1,9 @@
+/* Decides which test modules may share a process (a suite), and translates the instructor's grading
+ * rules into those of a job. "Given" modules are the instructor's.
+ *
+ * A suite's number is group * SUITE_KINDS + kind. Group 0 has the ordinary modules, and group 1
+ * those that are not Python files. Then comes a group for the hidden part (DOC_TWIN) of each
+ * module, and from FIRST_RUN_GROUP on, one for each set of modules that must run together. */
 #include "node/eval/suite.h"
 
 #include "node/doc/doc_runs.h"
@@ -9,8 +15,8 @@
 #include <stdio.h>
 #include <string.h>
 
-/* What importing a module of the instructor's may take, where one test may not take longer: large
- * libraries need some of it on a slow machine. */
+/* The minimum time limit for importing an instructor's module, even if tests have a shorter limit.
+ * Large libraries are slow to import on a slow machine. */
 #define IMPORT_MS 60000
 
 #define FIRST_RUN_GROUP (2 + DOC_GIVEN_MAX)
@@ -33,8 +39,9 @@ enum suite suite_classify(const struct doc_grading *grading, const char *path)
            (doc_hidden_by(grading, path, path) ? SUITE_HIDDEN : SUITE_VISIBLE);
 }
 
-/* The points of whole modules are shared out over the class (marks.h); those of functions and
- * markers are for the job to find. Returns an owned list that borrows from `grading`. */
+/* Lists the points for single tests and markers, which the job must match. Points for whole modules
+ * are left out, since marking distributes them later. Returns an owned list that borrows from
+ * `grading`. */
 static struct job_points *list_points(const struct doc_grading *grading, size_t *count)
 {
     struct job_points *points = mem_new_array(grading->point_count + 1, sizeof *points);
@@ -54,10 +61,10 @@ static struct job_points *list_points(const struct doc_grading *grading, size_t 
     return points;
 }
 
-#define FILES_MAX 1000 /* of a list that goes with each job */
+#define FILES_MAX 1000 /* limits the list of files that is sent with each job */
 
-/* Returns an owned list of all that came with the tests; an empty one, which stands for the folder
- * of tests, where that is much. */
+/* Returns an owned list of the instructor's modules and other files. If there are too many, the
+ * list is empty, which stands for the whole folder of tests. */
 static const char **list_files(const struct doc_grading *grading, size_t *count)
 {
     const char **files =

@@ -1,25 +1,30 @@
-/* suite: which modules of a project may share a session, and by which rules they run. Pure. */
+/* suite: sorts a project's test modules into suites. Modules of one suite may share a session (a
+ * pytest process), and run under the same grading rules. slot_run.c calls it before each session.
+ * Pure. */
 #ifndef NODE_EVAL_SUITE_H
 #define NODE_EVAL_SUITE_H
 
 #include "node/doc/doc_grading.h"
 #include "runner/job/engine.h"
 
-/* The three kinds, and larger numbers for their groups: modules that are no Python files, whose
- * answers must not be in a process that imports the project, each complete run and each second run
- * (doc_runs.h), and each other module with DOC_TWIN, which runs alone. Modules with equal numbers
- * may share a session. */
+/* A suite's number is group * SUITE_KINDS + kind, with the kinds below. Most modules are in group
+ * 0. Separate groups exist for:
+ *
+ *   - modules that are not Python files, whose expected answers must not be in a process
+ *     that imports the project;
+ *   - each set of modules that must run together, and its second run (doc_runs.h);
+ *   - each other module that is the hidden part of a file (DOC_TWIN), which runs alone. */
 enum suite {
-    SUITE_OWN,     /* the project's */
-    SUITE_VISIBLE, /* the instructor's, in a tree without the hidden ones */
-    SUITE_HIDDEN,  /* the instructor's that are hidden as whole files, or run with such */
+    SUITE_OWN,     /* the project's own tests */
+    SUITE_VISIBLE, /* the instructor's tests, run without the hidden files */
+    SUITE_HIDDEN,  /* the instructor's hidden files, and modules that run with them */
     SUITE_KINDS,
 };
 
-/* `grading` may be NULL. */
+/* Returns the suite of the module at `path`. `grading` may be NULL. */
 enum suite suite_classify(const struct doc_grading *grading, const char *path);
 
-/* Owns the lists that `given` points to. */
+/* The instructor's rules for a job (`given`), and the lists that they point to, which are owned. */
 struct suite_rules {
     struct job_given given;
     struct job_points *points;
@@ -27,8 +32,8 @@ struct suite_rules {
     const char **hidden;
 };
 
-/* Returns `job_spec.given` for a suite, NULL for SUITE_OWN. It borrows from `self` and `grading`.
- */
+/* Returns the instructor's rules for a suite's jobs, or NULL for SUITE_OWN. The result borrows from
+ * `self` and `grading`. */
 const struct job_given *suite_rules_init(struct suite_rules *self,
                                          const struct doc_grading *grading, enum suite suite_id);
 void suite_rules_fini(struct suite_rules *self);

@@ -1,4 +1,6 @@
-/* blob_requests: blobs that somebody asks for here, and that other nodes have. */
+/* blob_requests: provides a verified blob (a stored file named by its hash) to callers on this
+ * node. host_blob() verifies the local file. If that is missing or damaged, it fetches the blob
+ * from other nodes, once, and verifies it again. */
 #include "node/host/host_inner.h"
 
 #include "proto/base/mem.h"
@@ -13,7 +15,9 @@ static size_t add_source(uint64_t *out, size_t count, size_t capacity, uint64_t 
     return count;
 }
 
-/* Those who should have it come first; then everybody, for who had it may have given it away. */
+/* Lists the nodes to fetch from. The likely holders come first: `executor`, which made the blob,
+ * and the evaluation's replicas (`fence->reps`). All other live full nodes follow, because the blob
+ * may have moved. */
 size_t host_sources(const struct host *self, uint64_t eval, uint64_t executor, uint64_t *out,
                     size_t capacity)
 {
@@ -33,12 +37,13 @@ size_t host_sources(const struct host *self, uint64_t eval, uint64_t executor, u
     return count;
 }
 
+/* A pending call of host_blob(), in the list `host->wishes`. */
 struct blob_wish {
     struct host *host;
-    struct host_wanted wanted; /* points to `hash` */
+    struct host_wanted wanted; /* its hash points to the field below */
     struct hash hash;
-    struct blob_check *check; /* or NULL */
-    uint64_t ticket;          /* 0 before the fetch */
+    struct blob_check *check; /* the running verification; or NULL */
+    uint64_t ticket;          /* identifies the fetch; 0 before it has begun */
     blob_check_fn *done;
     void *arg;
     struct blob_wish *next;

@@ -1,5 +1,6 @@
-/* capabilities: this node's capabilities and time limit, and the Pythons and services of the mesh.
- */
+/* capabilities: determines what this node announces to its peers (slots, Pythons, compilers,
+ * services, free disk space), and sums up the announcements of all members. A member counts while
+ * its state is alive or suspect. */
 #include "node/host/host_inner.h"
 
 #include "proto/base/mem.h"
@@ -20,6 +21,7 @@ static uint8_t get_architecture(void)
 #endif
 }
 
+/* Returns the version as one number: 1.2.3 becomes 1002003. */
 static uint32_t get_release_number(void)
 {
     uint32_t release = 0;
@@ -29,6 +31,7 @@ static uint32_t get_release_number(void)
     return release;
 }
 
+/* Returns the free space in MiB, at least 1; 0 means unknown. */
 uint32_t host_measure_disk(const struct host *self)
 {
     struct statvfs disk;
@@ -72,7 +75,9 @@ uint64_t host_module_timeout_ms(const struct host *self)
 void host_list_pythons(const struct host *self, struct opt_list *out)
 {
     const struct swim *swim = host_members(self);
-    uint64_t votes[DOC_PYTHON_MINORS] = {0}; /* a default outweighs any number of others */
+    /* Ranks the minor versions. Being one node's default outweighs being installed on any number of
+     * nodes. */
+    uint64_t votes[DOC_PYTHON_MINORS] = {0};
     for (size_t i = 0; i < swim_count(swim); i++) {
         struct swim_view view;
         swim_at(swim, i, &view);
@@ -86,7 +91,7 @@ void host_list_pythons(const struct host *self, struct opt_list *out)
                 votes[minor] += UINT64_C(1) << (weight + (minor == caps->python ? 32 : 0));
     }
     for (;;) {
-        unsigned best = 0; /* of equal ones the newest */
+        unsigned best = 0; /* the newest version wins a tie */
         for (unsigned minor = 1; minor < DOC_PYTHON_MINORS; minor++)
             best = votes[minor] > 0 && votes[minor] >= votes[best] ? minor : best;
         if (best == 0)
@@ -99,6 +104,7 @@ void host_list_pythons(const struct host *self, struct opt_list *out)
 
 struct mesh_backlog host_backlog(const struct host *self) { return mesh_backlog(self->mesh); }
 
+/* Counts the full nodes: the members that are not mere workers. */
 size_t host_count_full(const struct host *self)
 {
     const struct swim *swim = host_members(self);
@@ -112,6 +118,7 @@ size_t host_count_full(const struct host *self)
     return count;
 }
 
+/* Finds a live member whose protocol version predates workers. */
 bool host_find_before_workers(const struct host *self, struct swim_view *out)
 {
     const struct swim *swim = host_members(self);
@@ -123,7 +130,8 @@ bool host_find_before_workers(const struct host *self, struct swim_view *out)
     return false;
 }
 
-/* Older nodes would make a worker a replica. With no version in common they give it nothing. */
+/* A worker announces only protocol versions that know workers. Older nodes would make it a replica;
+ * with no version in common, they give it nothing. */
 struct wire_versions host_own_versions(const struct host *self)
 {
     return self->config.is_worker ? WIRE_WORKER_VERSIONS : WIRE_VERSIONS;

@@ -1,4 +1,7 @@
-/* direct_messages: messages in which the mesh has no part. */
+/* direct_messages: sends and dispatches the messages between nodes that bypass the mesh's state
+ * machine. The host itself handles secret variables (ENV) and live output (PEEK, OUTPUT). Remote
+ * scripts (CALL, RETURN) and the transfer of environments (SEEK, PARCEL) are topics, for each of
+ * which another module registers its handlers, a struct host_talk. */
 #include "node/host/host_inner.h"
 
 #include "proto/base/log.h"
@@ -19,6 +22,7 @@ bool host_peer_serves(const struct swim_view *view, enum wire_feature feature)
            (member->feat & feature) && !(member->flags & WIRE_FLAG_DRAINING);
 }
 
+/* Dispatches a received message. Returns false if it is for the mesh's state machine instead. */
 bool host_hear_talk(struct host *self, uint64_t peer, const void *bytes, size_t len)
 {
     enum wire_kind kind = wire_peek(bytes, len);
@@ -36,6 +40,7 @@ bool host_hear_talk(struct host *self, uint64_t peer, const void *bytes, size_t 
     return true;
 }
 
+/* Tells the handlers of all topics that `peer` was lost. */
 void host_lose_talk(struct host *self, uint64_t peer)
 {
     for (size_t topic = 0; topic < HOST_TOPICS; topic++)

@@ -1,5 +1,6 @@
-/* env: the secret variables of an evaluation, from its leader to the nodes that run its tests. Only
- * replicas have them on their disks, encrypted; links are encrypted, too. */
+/* env: sends the secret environment variables of an evaluation from its leader to the nodes that
+ * run its tests. Only the evaluation's replicas have them on their disks, encrypted; the links
+ * between nodes are encrypted, too. */
 #include "node/host/host_inner.h"
 
 #include "proto/base/log.h"
@@ -13,6 +14,8 @@ static void on_fetched(void *arg, struct blob_checked *result)
         log_debug("secret_not_fetched", "%s", result->err.text);
 }
 
+/* If the encrypted file of an unfinished evaluation is missing, this call fails, but fetches the
+ * file for a later call. */
 int host_open_secret(struct host *self, const struct doc *doc, struct secret *out, struct err *err)
 {
     const struct secret_place place = host_secrets(self);
@@ -39,7 +42,9 @@ void host_send_env(struct host *self, uint64_t eval, uint64_t peer)
         struct wire_msg msg = {
             .kind = WIRE_ENV,
             .env = {.eid = eval, .values = {(const uint8_t *)secret.env.bytes, secret.env.len}}};
-        if (host_send(self, peer, &msg) != 0) /* the ASSIGN behind it fails the same way */
+        /* No retry is needed: the message that assigns the work follows, and fails in the same
+         * way. */
+        if (host_send(self, peer, &msg) != 0)
             log_debug("env_not_sent", "eval=%" PRIu64, eval);
     }
     secret_close(&secret);

@@ -1,5 +1,7 @@
-/* first_copy: the disk and the log of node/sync/catch_up.h. The file JOINING exists from the start
- * of an empty node until it serves, so that a restart does not mistake half a copy for data. */
+/* first_copy: the I/O for catching up (node/sync/catch_up.h), in which a starting node copies
+ * documents from its peers before it serves requests. The marker file JOINING exists from the start
+ * of an empty node until it serves, so that a restart does not mistake half a copy for complete
+ * data. */
 #include "node/host/host_inner.h"
 
 #include "node/store/losses.h"

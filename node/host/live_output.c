@@ -1,4 +1,7 @@
-/* live_output: what a module has printed so far, and early failures, from the node that runs it. */
+/* live_output: gets the output of a running module, or the test failures so far (early failures),
+ * for clients that follow an evaluation. If the module runs on this node, the executor has the
+ * data. Otherwise a PEEK message asks the node that runs it, which responds with OUTPUT. A request
+ * that fails or times out gives an empty piece, and the caller polls again. */
 #include "node/host/host_inner.h"
 
 #include "node/eval/early.h"
@@ -7,8 +10,9 @@
 #include <event2/event.h>
 
 #define RESPONSE_TIMEOUT_S 2          /* a node of an earlier release never answers */
-#define EARLY_FAILURES     UINT32_MAX /* in place of a module: the early failures */
+#define EARLY_FAILURES     UINT32_MAX /* as a module's index, asks for the early failures */
 
+/* A PEEK that waits for its response, which has the same request id, `rid`. */
 struct peek {
     struct host *host;
     uint32_t rid;
@@ -44,7 +48,7 @@ static void on_timeout(evutil_socket_t fd, short what, void *arg)
     finish_peek(arg, true, &(struct capture_piece){0});
 }
 
-/* ---- here ------------------------------------------------------------------------------------ */
+/* ---- output on this node --------------------------------------------------------------------- */
 
 static bool read_early_failures(const struct host *self, const struct host_peek *query,
                                 struct capture_piece *piece)
@@ -60,7 +64,8 @@ static bool read_early_failures(const struct host *self, const struct host_peek 
     return true;
 }
 
-/* Writes all that is kept to `text`, from which the piece borrows. Returns whether it runs here. */
+/* Copies the captured output to `text`, from which `piece` borrows. Returns whether the module runs
+ * on this node. */
 static bool read_local_output(const struct host *self, const struct host_peek *query,
                               struct buf *text, struct capture_piece *piece)
 {
@@ -90,10 +95,10 @@ static void serve_peek(struct host *self, uint64_t peer, const struct wire_peek 
                                       .next = piece.next,
                                       .bytes = {(const uint8_t *)piece.bytes, piece.len}}};
     int lost = host_send(self, peer, &msg);
-    (void)lost; /* who asked asks again */
+    (void)lost; /* the peer will ask again */
 }
 
-/* ---- there ----------------------------------------------------------------------------------- */
+/* ---- output on other nodes ------------------------------------------------------------------- */
 
 static void handle_response(struct host *self, uint64_t peer, const struct wire_output *response)
 {
@@ -120,7 +125,7 @@ bool host_hear_peek(struct host *self, uint64_t peer, const struct wire_msg *msg
     return true;
 }
 
-/* Returns 0 where nobody runs it. */
+/* Returns the node that runs module `m` of project `p`; 0 if none does. */
 static uint64_t find_running_node(const struct host *self, const struct host_peek *query)
 {
     owned_mem struct mesh_running *running = NULL;

@@ -1,5 +1,6 @@
-/* work_results: a result is told when its evidence is on the disk, which takes a moment: the slot
- * is free at once. */
+/* work_results: passes the end of a module or preparation from the executor to the mesh's state
+ * machine. A result (`delta`) is reported only when its evidence, the blobs with its details and
+ * output, is on the disk. That takes a moment, so the slot is reported as free at once. */
 #include "node/host/host_inner.h"
 
 #include "node/doc/doc_copy.h"
@@ -21,7 +22,9 @@ static bool has_all_evidence(const struct store *store, const struct delta *delt
     return true;
 }
 
-/* What cannot be proved has not happened; and a disk that cannot take it takes no record either. */
+/* Called when the store has finished the earlier writes. A result without its evidence counts as
+ * lost. The store is then stopped, since a disk that cannot take blobs cannot take records
+ * either. */
 static void on_written(void *arg)
 {
     struct pending_result *pending_result = arg;

@@ -1,5 +1,6 @@
-/* Texts that are larger than a packet go out packed, to whoever takes that. On the loop a large one
- * is packed in slices, between which others are served. */
+/* compress: compresses (packs) text responses with gzip, if they are larger than a packet and the
+ * client accepts it. On the event loop, a large body is compressed in slices, so that other clients
+ * are served in between. */
 #include "node/http/conn.h"
 #include "node/http/media.h"
 #include "proto/base/mem.h"
@@ -9,9 +10,9 @@
 #include <zlib.h>
 
 #define PACKET_BYTES 1400
-#define SLICE_BYTES  ((size_t)128 << 10) /* about a millisecond */
-#define LEVEL        1                   /* a document shrinks to a twentieth even so */
-#define GZIP_WINDOW  (15 + 16)           /* of zlib: the largest window, and gzip's head */
+#define SLICE_BYTES  ((size_t)128 << 10) /* takes about a millisecond */
+#define LEVEL        1                   /* the fastest; a document still shrinks to a twentieth */
+#define GZIP_WINDOW  (15 + 16)           /* for zlib: the largest window, and a gzip header */
 
 struct compression {
     struct http_exchange *x;
@@ -46,7 +47,7 @@ static void compression_free(struct compression *self)
 
 static void on_gone(void *arg) { compression_free(arg); }
 
-/* Returns whether that was the last one. */
+/* Compresses the next slice. Returns whether it was the last. */
 static bool compress_slice(struct compression *self)
 {
     size_t len = self->len - self->offset < SLICE_BYTES ? self->len - self->offset : SLICE_BYTES;
@@ -84,9 +85,11 @@ static void on_next_slice(evutil_socket_t fd, short what, void *arg)
     if (compress_slice(self))
         send_compressed(self);
     else
-        event_add(self->next_slice, &(struct timeval){0}); /* an active event would be the next */
+        /* A zero timeout lets the loop poll for I/O first, which event_active() would not. */
+        event_add(self->next_slice, &(struct timeval){0});
 }
 
+/* Returns true if it has taken over the response, and false if that is to be sent uncompressed. */
 bool pack_answer(struct http_exchange *x, const struct answer *answer)
 {
     if (x->is_packed || answer->status != 200 || answer->len <= PACKET_BYTES ||
@@ -100,8 +103,8 @@ bool pack_answer(struct http_exchange *x, const struct answer *answer)
                                  .len = answer->len,
                                  .done = answer->done};
     if (deflateInit2(&self->stream, LEVEL, Z_DEFLATED, GZIP_WINDOW, 8, Z_DEFAULT_STRATEGY) != Z_OK)
-        abort();      /* there is no memory */
-    if (x->is_held) { /* this is another thread */
+        abort();      /* out of memory */
+    if (x->is_held) { /* this runs in a worker thread, which may block */
         while (!compress_slice(self))
             ;
         send_compressed(self);

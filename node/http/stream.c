@@ -1,4 +1,7 @@
-/* Answers that come in pieces, each of which many clients may share. */
+/* stream: HTTP responses that stay open and are sent in pieces, such as server-sent events. Pieces
+ * are reference-counted, so many clients can share one. Streams have the lowest priority in the
+ * event loop and a limited share of the connections, so that they cannot starve ordinary
+ * requests. */
 #include "node/http/conn.h"
 #include "proto/base/mem.h"
 
@@ -7,13 +10,13 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 
-#define SEND_BUFFER_BYTES (32 * 1024) /* the kernel takes twice of it */
-#define PIECE_TIMEOUT_MS  60000 /* to take a piece, and more for a large one: it pins memory */
-#define MIN_BYTES_PER_MS  16    /* … so many for each millisecond */
-#define STREAMS_PER_POLL  16    /* streams that are written to before the loop looks at all else */
-#define STREAM_SHARE      2     /* one in so many connections may be a stream */
+#define SEND_BUFFER_BYTES (32 * 1024) /* the kernel doubles this value */
+#define PIECE_TIMEOUT_MS  60000       /* for a client to read a piece, which pins memory */
+#define MIN_BYTES_PER_MS  16          /* extends that timeout for large pieces */
+#define STREAMS_PER_POLL  16          /* streams served before the loop checks for other events */
+#define STREAM_SHARE      2           /* one in so many connections may be a stream */
 
-/* Priorities of events: what is not of a stream has the default. */
+/* The priorities of libevent. Events other than those of streams get the middle one by default. */
 enum { PRIORITY_HIGH, PRIORITY_DEFAULT, PRIORITY_STREAM, PRIORITY_COUNT };
 
 struct event_base *http_new_base(void)
@@ -37,7 +40,7 @@ struct http_piece {
 struct http_piece *http_piece_new(struct buf *text_owned)
 {
     struct http_piece *self = mem_new(sizeof *self);
-    assert(text_owned->len > 0); /* an empty chunk would be the end */
+    assert(text_owned->len > 0); /* an empty chunk would end the response */
     *self = (struct http_piece){.refs = 1, .text = buf_take(text_owned)};
     return self;
 }
@@ -62,7 +65,8 @@ static struct evbuffer *get_output(const struct http_exchange *x)
     return bufferevent_get_output(x->conn->bev);
 }
 
-/* The kernel would keep megabytes for a slow reader, and a dead one for a quarter of an hour. */
+/* Limits the send buffer and the TCP timeout. By default the kernel would buffer megabytes for a
+ * slow reader, and keep a dead connection for a quarter of an hour. */
 static void limit_socket(const struct conn *conn)
 {
     int fd = bufferevent_getfd(conn->bev);

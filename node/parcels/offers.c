@@ -1,3 +1,6 @@
+/* Compresses installed environments into blobs (parcels) when peers ask for them. An offer is
+ * COMING while its file is written and moved into the store, and then READY. Each request for a
+ * ready parcel restarts the timer that deletes it. */
 #include "node/parcels/offers.h"
 
 #include "node/store/ext.h"
@@ -8,10 +11,10 @@
 
 struct offer {
     struct offers *offers;
-    struct wire_parcel parcel;   /* NONE: it could not be made, and is not tried for a while */
-    struct env_packing *packing; /* or NULL */
-    char *path;                  /* until the store has it */
-    struct event *expiry;        /* not pending while it is COMING */
+    struct wire_parcel parcel;   /* in the state NONE, packing has failed; no retry until expiry */
+    struct env_packing *packing; /* the running compression; or NULL */
+    char *path;                  /* the temporary file, until the store has adopted it */
+    struct event *expiry;        /* not pending while the state is COMING */
     LIST_ENTRY(offer) link;
 };
 
@@ -65,7 +68,7 @@ static void on_adopted(void *arg, const struct err *err, const struct hash *blob
         fail_offer(self, err);
         return;
     }
-    store_name_blob(self->offers->store, blob); /* it may go when the disk is short */
+    store_name_blob(self->offers->store, blob); /* allows its eviction if the disk fills up */
     self->parcel.blob = *blob;
     renew_offer(self, WIRE_PARCEL_READY);
 }

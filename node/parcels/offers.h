@@ -1,5 +1,6 @@
-/* offers: the parcels that this node has for its peers. One is packed when a peer first asks for
- * it, and deleted when nobody has asked for a while. */
+/* offers: the parcels (installed environments, compressed into blobs) that this node has for its
+ * peers. A parcel is made when a peer first asks for it, and deleted when no peer has asked for
+ * OFFER_KEEP_S seconds. */
 #ifndef NODE_PARCELS_OFFERS_H
 #define NODE_PARCELS_OFFERS_H
 
@@ -12,23 +13,24 @@
 #define OFFER_KEEP_S 600
 
 struct offers {
-    struct event_base *base; /* borrowed, as both below */
+    struct event_base *base; /* borrowed, as are `store` and `envs` */
     struct store *store;
     struct env_store *envs;
     LIST_HEAD(, offer) list;
 };
 
-/* Deletes the parcels that an earlier process has left. */
+/* Initialises `self`, and deletes the parcels that an earlier process has left. */
 void offers_open(struct offers *self, struct event_base *base, struct store *store,
                  struct env_store *envs);
 
-/* Only after store_flush(). */
+/* Frees all offers. Call it only after store_flush(), since pending writes refer to them. */
 void offers_close(struct offers *self);
 
-/* The answer to a peer that seeks `name`: NONE, COMING or READY. */
+/* Returns the response to a peer that asks for the environment `name`: READY with the blob's hash,
+ * COMING while it is being installed or compressed, or NONE. Starts the compression if needed. */
 struct wire_parcel offers_answer(struct offers *self, const struct hash *name);
 
-/* Takes a parcel that was fetched into the store, and offers it in turn. */
+/* Offers a parcel that this node has itself fetched into the store. */
 void offers_add(struct offers *self, const struct hash *name, const struct hash *blob);
 
 #endif

@@ -1,3 +1,9 @@
+/* Fetches compressed environments (parcels) from peers, and answers their requests.
+ *
+ * For each environment that this node is about to build, it sends SEEK to some peers. Their PARCEL
+ * responses and a periodic tick drive the state machine of seek.h, which decides to wait, ask
+ * again, fetch the parcel or install locally. A peer's own SEEK counts as the response SOUGHT, so
+ * that nodes that need the same environment agree on one installer. */
 #include "node/parcels/parcels.h"
 
 #include "node/parcels/offers.h"
@@ -15,7 +21,7 @@ struct request {
     struct hash name;
     struct seek seek;
     bool is_fetching;
-    struct hash blob; /* that is fetched */
+    struct hash blob; /* the blob that is being fetched */
     uint64_t until_ms;
     struct event *tick;
     env_parcel_fn *done;
@@ -32,7 +38,8 @@ struct parcels {
 
 /* ---- peers ---- */
 
-/* In a large mesh all nodes ask the same few for one name: those of the most weight for it. */
+/* Chooses the peers to ask by rendezvous hashing, so that in a large mesh all nodes ask the same
+ * few about one environment. Returns their number. */
 static size_t list_peers(const struct parcels *self, uint64_t name, uint64_t out[SEEK_PEERS_MAX])
 {
     const struct swim *swim = host_members(self->config.host);
@@ -56,13 +63,13 @@ static size_t list_peers(const struct parcels *self, uint64_t name, uint64_t out
     return count;
 }
 
-/* What cannot be sent is silence to whoever waits for it. */
+/* Errors are ignored: the waiting side treats a lost message like a silent peer. */
 static void send_message(const struct parcels *self, uint64_t peer, const struct wire_msg *msg)
 {
     (void)!host_send(self->config.host, peer, msg);
 }
 
-/* ---- one want ---- */
+/* ---- one request ---- */
 
 static void query_peers(const struct request *self)
 {
@@ -79,6 +86,7 @@ static void request_free(struct request *self)
     free(self);
 }
 
+/* Frees the request and resumes its build, which installs locally if `parcel` is NULL. */
 static void finish_request(struct request *self, const struct env_parcel *parcel)
 {
     env_parcel_fn *done = self->done;
@@ -101,7 +109,8 @@ static void on_fetched(void *arg, struct blob_checked *result)
     finish_request(self, &(struct env_parcel){.path = result->path, .hash = self->blob});
 }
 
-/* May free it. */
+/* Feeds a response, or a tick if `peer` is 0, to the state machine and acts on it. May free
+ * `self`. */
 static void advance_request(struct request *self, uint64_t peer, const struct wire_parcel *response)
 {
     struct seek_event event = {.now_ms = clock_mono_ms(), .peer = peer, .state = response->state};
@@ -136,9 +145,10 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
         advance_request(self, 0, &(struct wire_parcel){.state = WIRE_PARCEL_NONE});
 }
 
-/* ---- what peers say ---- */
+/* ---- messages from peers ---- */
 
-/* Should two builds want the same, the older one hears nothing, and installs. */
+/* Returns the newest request for `name`. If two builds want the same parcel, the older gets no
+ * responses and installs locally. */
 static struct request *find_request(const struct parcels *self, const struct hash *name)
 {
     struct request *request = LIST_FIRST(&self->requests);
@@ -169,7 +179,7 @@ static void on_message(void *arg, uint64_t peer, const struct wire_msg *msg)
         advance_request(request, peer, &msg->parcel);
 }
 
-/* ---- what builds ask ---- */
+/* ---- callbacks for the store of environments ---- */
 
 static bool has_peers(void *arg)
 {
@@ -197,7 +207,7 @@ static void seek_parcel(void *arg, const struct hash *name, env_parcel_fn *done,
     query_peers(request);
 }
 
-/* With NULL, those of all builds. */
+/* Drops the requests of `build`, or all requests if it is NULL, without callbacks. */
 static void cancel_requests(void *arg, const void *build)
 {
     struct parcels *self = arg;

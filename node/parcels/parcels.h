@@ -1,7 +1,7 @@
-/* parcels: nodes of a mesh give each other what they have installed, so that the packages of a
- * class are downloaded and compiled once. A parcel is a packed environment (runner/env/parcel.h),
- * and travels as a blob. seek.h decides who installs; whatever goes wrong, a node installs itself.
- */
+/* parcels: passes installed environments between the nodes of a mesh, so that the packages of a
+ * class are downloaded and compiled once. A parcel is a compressed environment
+ * (runner/env/parcel.h), and travels as a blob. Before a node builds an environment, it asks its
+ * peers for the parcel. After any failure, it installs the packages itself. */
 #ifndef NODE_PARCELS_PARCELS_H
 #define NODE_PARCELS_PARCELS_H
 
@@ -11,18 +11,18 @@
 struct parcels;
 
 struct parcels_config {
-    struct event_base *base; /* borrowed, as is all below */
+    struct event_base *base; /* borrowed, as are the other pointers */
     struct host *host;
     struct store *store;
     struct env_store *envs;
-    uint64_t patience_ms; /* for a peer's installation and the transfer together */
+    uint64_t patience_ms; /* the timeout for a peer's installation and the transfer together */
 };
 
-/* From now on the builds of `envs` ask the peers, and peers get answers. Returns owned. */
+/* Makes the builds of `envs` ask the peers first, and starts to answer the peers. Returns owned. */
 struct parcels *parcels_new(const struct parcels_config *config);
 
-/* After store_flush(), before host and environments are freed. Builds that wait get no answer.
- * NULL is fine. */
+/* Call it after store_flush(), and before the host and the environments are freed. Waiting builds
+ * get no callback. NULL is allowed. */
 void parcels_free(struct parcels *self_owned);
 
 #endif

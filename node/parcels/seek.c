@@ -1,3 +1,6 @@
+/* Decides whether to install an environment or to wait for a peer's copy (parcel). Peers respond
+ * that it is READY, COMING (being installed), SOUGHT (they need it too) or absent. An event without
+ * a peer is a timer tick. */
 #include "node/parcels/seek.h"
 
 #include <assert.h>
@@ -19,6 +22,8 @@ void seek_init(struct seek *self, uint64_t node, const uint64_t *peers, size_t c
     begin_round(self, now_ms);
 }
 
+/* Collects one round of responses. At its end the node installs, unless it yields to a peer with a
+ * lower id; then the next tick begins another round. */
 static enum seek_action advance_round(struct seek *self, const struct seek_event *event)
 {
     for (size_t i = 0; i < self->peer_count; i++)
@@ -35,6 +40,7 @@ static enum seek_action advance_round(struct seek *self, const struct seek_event
     return SEEK_ASK;
 }
 
+/* Polls the peer that is installing, until it fails or falls silent. */
 static enum seek_action follow_peer(struct seek *self, const struct seek_event *event)
 {
     if (event->peer == 0)

@@ -1,3 +1,6 @@
+/* Decides whether a project whose test modules cannot be imported is prepared again, with a newer
+ * Python or with the packages as of its commit's date. The retry is made if more than half of the
+ * modules fail, and kept if it imports more modules than the first attempt did. */
 #include "node/prepare/aged.h"
 
 #include "node/score/as_of.h"
@@ -51,7 +54,8 @@ const char *aged_python(const struct aged *self)
     return is_retried(self) && *self->python ? self->python : NULL;
 }
 
-/* The newest version that existed at the time of the commit, or else the oldest. */
+/* Chooses the newest Python that existed at the time of the commit, or else the oldest. Bit N of
+ * `minors` says that Python 3.N is a candidate. */
 static void choose_python(struct aged *self, uint64_t minors)
 {
     for (unsigned minor = 0; minor < 64; minor++) {
@@ -62,7 +66,7 @@ static void choose_python(struct aged *self, uint64_t minors)
     }
 }
 
-/* Returns whether there is anything to try. */
+/* Chooses between a newer Python and an earlier date. Returns false if no retry is to be made. */
 static bool choose_retry(struct aged *self, const struct aged_imports *imports)
 {
     if (imports->failed <= imports->modules / 2)

@@ -1,10 +1,14 @@
-/* aged: decides on the one automatic retry of a project: with a newer Python after a SyntaxError,
- * or else with the packages of its time if the commit is old. Pure.
+/* aged: decides on the one automatic retry of a project whose test modules cannot be imported.
+ * After a SyntaxError, the retry uses a newer Python. Otherwise, if the commit is old, it uses the
+ * packages as of the commit's date. stage_imports.c supplies the counts of imports, and the
+ * preparation starts again whenever the decision changes. Pure.
  *
  *   OPEN ─ most modules cannot be imported ─> TRYING ─ more can be imported ─> KEPT
  *     └─ otherwise ─> TODAY <─ otherwise, or the preparation fails ─┘
  *
- * Only imports count. The outcomes of tests never choose a recipe. */
+ * OPEN means undecided, TRYING that the retry is under way, KEPT that its choice is used, and TODAY
+ * that today's packages and the default Python are used. Only imports count: the outcomes of tests
+ * never influence the choice. */
 #ifndef NODE_PREPARE_AGED_H
 #define NODE_PREPARE_AGED_H
 
@@ -14,42 +18,46 @@
 
 enum aged_state { AGED_TODAY, AGED_OPEN, AGED_TRYING, AGED_KEPT };
 
-/* Zeroed, it has decided for today's packages. */
+/* The decision for one project. A zeroed struct has decided for today's packages. The `todays_`
+ * fields describe the imports before the retry. */
 struct aged {
     enum aged_state state;
-    char date[DOC_DATE_TEXT]; /* empty unless the commit is old */
-    uint32_t committed_s;     /* 0 for an archive */
+    char date[DOC_DATE_TEXT]; /* the package date for the retry; empty unless the commit is old */
+    uint32_t committed_s;     /* Unix time of the commit; 0 for an archive */
     char python[8];           /* "3.12", if the retry changes the Python and not the date */
-    bool chooses_python;      /* as_of_chooses_python() */
+    bool chooses_python;      /* a date would also choose the Python version */
     size_t todays_imported;
     char todays_error[AGED_ERROR_MAX];
-    char note[2 * AGED_ERROR_MAX]; /* about the decision; may be empty */
+    char note[2 * AGED_ERROR_MAX]; /* explains the decision to the user; may be empty */
 };
 
 /* Counts of test modules. A module that skips itself is neither imported nor failed. */
 struct aged_imports {
     size_t modules, imported, failed;
-    const char *error;      /* of a failed one; only the first line is used */
+    const char *error;      /* the error of a failed module; only its first line is used */
     bool is_locked;         /* a lock file chose the packages, so the date is only suggested */
     uint64_t newer_pythons; /* bit N: Python 3.N may be tried after a SyntaxError */
 };
 
-/* For a project without a plan. The state is OPEN if the request allows a retry. */
+/* Initialises the decision for a project that no node has prepared yet. The state is OPEN if the
+ * request allows a retry. */
 void aged_init(struct aged *self, const struct doc_req *req, uint32_t committed_s);
 
-/* Takes over the decision of another preparation. */
+/* Adopts the decision that an earlier preparation has recorded in `choices`. */
 void aged_bind(struct aged *self, const struct doc_choices *choices);
 
-/* The date that the preparation has to use now, borrowed; or NULL. */
+/* Returns the package date that the preparation must use now, borrowed; NULL for today. */
 const char *aged_date(const struct aged *self);
 
-/* The same for the minor version of Python. */
+/* Returns the Python version that the retry has chosen, borrowed; NULL if it has chosen none. */
 const char *aged_python(const struct aged *self);
 
-/* In the states OPEN and TRYING. Returns true if aged_date() or aged_python() has changed. */
+/* Advances the state, which must be OPEN or TRYING, after an attempt to import the modules. Returns
+ * true if aged_date() or aged_python() has changed. */
 bool aged_take_imports(struct aged *self, const struct aged_imports *imports);
 
-/* In the state TRYING: returns to the first recipe. */
+/* Abandons the retry, and puts the first line of `reason` into the note. The state must be
+ * TRYING. */
 void aged_give_up(struct aged *self, const char *reason);
 
 #endif

@@ -1,3 +1,6 @@
+/* Keeps the answers that a project's tools gave to describe.py, in the form in which that script
+ * reads them: one line "KEY JSON" for each question. An answer with the field "error" is a
+ * failure. */
 #include "node/prepare/answers.h"
 
 #include "proto/base/mem.h"

@@ -1,4 +1,5 @@
-/* asked: what a request asks of the jobs that collect and run its tests. Pure. */
+/* asked: checks on the options with which a request wants its tests collected and run. Submission,
+ * preparation and the executor share them. Pure. */
 #ifndef NODE_PREPARE_ASKED_H
 #define NODE_PREPARE_ASKED_H
 
@@ -6,14 +7,15 @@
 #include "node/prepare/variables.h"
 #include "runner/job/engine.h"
 
-/* The most files of a suite that runs in one process: they go to a node in one message. */
+/* The maximum number of files in a suite that runs in one process, because all of them go to a node
+ * in one message. */
 #define ASKED_UNDIVIDED_MAX 1000
 
-/* Says whether `pytest_args` are more than an instructor's tests may have, or `directory` is set.
- */
+/* Says whether the options amount to a test command of the user's own: they set `directory`, or
+ * have a pytest argument that is not allowed with an instructor's tests. */
 bool asked_is_command(const struct doc_options *options);
 
-/* Says whether one process can run all of these modules. */
+/* Says whether the number of modules and the length of their paths allow one process to run all. */
 bool asked_fits_one_process(const struct doc_module *modules, size_t count);
 
 #endif

@@ -1,3 +1,6 @@
+/* The fallbacks of a failed preparation. A failed retry with an earlier package date or a newer
+ * Python (`aged`) returns to the first settings. If tox's packages or commands fail, the project is
+ * set up without tox. A fault of the mesh (BLAME_CLUSTER) never changes a choice. */
 #include "node/prepare/choices.h"
 
 #include "proto/base/buf.h"

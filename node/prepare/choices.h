@@ -1,7 +1,9 @@
-/* choices: the decisions that a preparation keeps when it starts again with another recipe. Pure.
+/* choices: the decisions that a preparation keeps when it starts again with another recipe (way to
+ * set up the project): an earlier package date, another Python, or doing without tox. Pure.
  *
- * A stage that changes them returns STAGE_REVISED (order.h). A project that has a plan takes them
- * from the plan, and never changes them. */
+ * A stage that changes the choices returns STAGE_REVISED, which restarts the preparation. The first
+ * node to prepare a project records its choices in the project's plan. All other nodes take them
+ * from there and never change them. */
 #ifndef NODE_PREPARE_CHOICES_H
 #define NODE_PREPARE_CHOICES_H
 
@@ -9,16 +11,18 @@
 #include "node/prepare/order.h"
 #include "node/prepare/recipe.h"
 
-/* Zeroed, they give the first recipe. */
+/* A zeroed struct selects the recipe that is tried first. */
 struct choices {
-    bool is_bound; /* they must not change */
+    bool is_bound; /* the choices come from an earlier preparation and must not change */
     struct aged aged;
-    unsigned unfit_python; /* a wished minor version that has lost to the default; or 0 */
+    /* The minor version of a Python that the project prefers, but that was replaced by the default
+     * because packages were missing for it; or 0. */
+    unsigned unfit_python;
     bool is_without_tox;
     char tox_note[DOC_TEXT_MAX]; /* why tox's recipe was given up; may be empty */
 };
 
-/* A failure that is about to end a preparation. */
+/* A failure that is about to end a preparation. `row` is the stage that has failed. */
 struct choices_failure {
     enum order_row row;
     enum blame blame;
@@ -26,10 +30,11 @@ struct choices_failure {
     const struct recipe *recipe;
 };
 
-/* Takes the choices of an earlier preparation. Copies their texts. */
+/* Adopts the choices of an earlier preparation, and copies their texts. */
 void choices_bind(struct choices *self, const struct doc_choices *made);
 
-/* Returns true, and changes `self`, if another recipe is to be tried. */
+/* Looks for a fallback after a failure. Returns true, and changes `self`, if the preparation should
+ * start again with another recipe. */
 bool choices_fall_back(struct choices *self, const struct choices_failure *failure);
 
 #endif

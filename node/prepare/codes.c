@@ -1,3 +1,7 @@
+/* Reuses byte code between compile jobs. Each folder of byte code (layer) has the path
+ * DIR/<unit>/pyc-<environment>-<project>, and a file with its reusable code (pack) beside it.
+ * Comparing prefixes of the last component therefore finds a recent pack of the same project or
+ * environment, which is hard-linked into the job's output folder, `fresh`. */
 #include "node/prepare/codes.h"
 
 #include "proto/base/mem.h"
@@ -9,16 +13,17 @@
 #include <string.h>
 #include <unistd.h>
 
-#define PACK_NAME ".testmesh-codes" /* PACK in compiler.py */
+#define PACK_NAME ".testmesh-codes" /* in the job's folder; must equal PACK in compiler.py */
 
-/* Where "<unit>/<layer>" begins. */
+/* Returns the last two components of the path, "<unit>/<layer>". */
 static const char *get_relative_name(const char *layer)
 {
     const char *last = strrchr(layer, '/');
     return (const char *)memrchr(layer, '/', (size_t)(last - layer)) + 1;
 }
 
-/* Links the newest pack whose layer's own name begins as that of `layer`, in `len` bytes. */
+/* Links `target` to the newest pack whose layer has the same first `len` bytes as `layer`, counted
+ * from the last slash. Returns false if there is none. */
 static bool link_pack(const struct codes *self, const char *layer, size_t len, const char *target)
 {
     for (size_t i = 0; i < CODES_RECENT && self->recent[i][0] != '\0'; i++) {

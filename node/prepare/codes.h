@@ -1,10 +1,12 @@
-/* codes: hands the byte code of one tree to the compile job of the next, which compiles only the
- * files with another content (runner/harness/compiler.py).
+/* codes: passes the byte code of one project tree to the compile job of the next, which then
+ * compiles only the files whose content differs (runner/harness/compiler.py). stage_compile.c calls
+ * it before and after each job.
  *
- * Beside each layer of byte code lies its pack, "<layer>.codes". It is evicted and deleted with its
- * tree. Only compile jobs see a pack, and they run no code of a project. Packages of the
- * environment do run in them, so a pack never serves another environment. A pack begins
- * with its checksum, and a job ignores a damaged one. */
+ * A layer is a folder of byte code that is mounted over a tree. Beside it lies its pack, the file
+ * "<layer>.codes", which has the code in reusable form and is evicted and deleted with the tree.
+ * Only compile jobs see a pack, and they run no code of a project. Packages of the environment do
+ * run in them, so a pack never serves another environment. A pack begins with its checksum, and a
+ * job ignores a damaged one. */
 #ifndef NODE_PREPARE_CODES_H
 #define NODE_PREPARE_CODES_H
 
@@ -13,7 +15,8 @@
 #define CODES_RECENT   64
 #define CODES_NAME_MAX 128
 
-/* The layers that were used last, newest first, as "<unit>/<layer>". Begins zeroed. */
+/* The most recently used layers, newest first, as "<unit>/<layer>". A unit is the cache folder of
+ * one tree. A zeroed struct is empty. */
 struct codes {
     char recent[CODES_RECENT][CODES_NAME_MAX];
 };
@@ -21,14 +24,15 @@ struct codes {
 /* `layer` is the path DIR/<unit>/pyc-<environment>-<project>, and `fresh` the folder that a job
  * fills for it. Failures only cost time, so none is returned. */
 
-/* Before the job: puts the best pack into `fresh`, or an empty one. That is the newest of the same
- * project name, else the newest of the same environment. */
+/* Call before the job. Puts a pack into `fresh`: the newest with the same environment and project
+ * name, else the newest with the same environment, else an empty one. */
 void codes_offer(const struct codes *self, const char *layer, const char *fresh);
 
-/* After the job: moves its pack out of `fresh`. Returns false if it is still there. */
+/* Call after the job. Moves its pack from `fresh` to its place beside `layer`. Returns false if the
+ * pack is still in `fresh`. */
 bool codes_keep(const char *layer, const char *fresh);
 
-/* Notes that a layer is in use. */
+/* Moves `layer` to the front of the recently used layers. */
 void codes_note(struct codes *self, const char *layer);
 
 #endif

@@ -1,3 +1,5 @@
+/* The transitions of a node's self-check, and the rate limit on its trial runs of pytest. A node is
+ * sick from a failed check until its files are restored and a trial run has passed. */
 #include "node/prepare/health.h"
 
 #include <assert.h>
@@ -21,7 +23,7 @@ void health_begin(struct health *self, uint64_t env, bool wants_run, uint64_t no
 void health_next(struct health *self, enum health_finding finding)
 {
     static const enum health_step after[][3] = {
-        /* good, bad, unknown */
+        /* The next step after a good, a bad and an unknown finding. */
         [HEALTH_FILES] = {HEALTH_PACKAGES, HEALTH_RESTORE, HEALTH_PACKAGES},
         [HEALTH_PACKAGES] = {HEALTH_RUN, HEALTH_RESTORE, HEALTH_RUN},
         [HEALTH_RUN] = {HEALTH_IDLE, HEALTH_CONTROL, HEALTH_CONTROL},

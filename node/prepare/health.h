@@ -1,5 +1,6 @@
-/* health: the steps of a self-check, and of the rebuild after a failed one. Pure; self_check.c
- * carries them out.
+/* health: the state machine of a self-check, with which a node finds out whether a failure was its
+ * own fault. A node that fails the check is sick: it restores its files until a trial run passes.
+ * Pure; self_check.c carries out the steps.
  *
  *   IDLE ─> FILES ─> PACKAGES ─> RUN ─bad─> CONTROL ─> IDLE
  *             │bad      │bad                   │bad
@@ -7,7 +8,8 @@
  *                            │   ^
  *                  IDLE <─ PROVE ─> PAUSE
  *
- * A project chooses its packages, and they can break pytest. So RUN can only clear the node. */
+ * A project chooses its packages, and they can break pytest. So a failed RUN does not show that the
+ * node is at fault, and CONTROL repeats it without those packages. */
 #ifndef NODE_PREPARE_HEALTH_H
 #define NODE_PREPARE_HEALTH_H
 
@@ -19,12 +21,12 @@
 
 enum health_step {
     HEALTH_IDLE,
-    HEALTH_FILES,    /* compare the harness with the program's copy */
-    HEALTH_PACKAGES, /* compare the project's environment with its manifest */
-    HEALTH_RUN,      /* an empty run of pytest there */
-    HEALTH_CONTROL,  /* an empty run in an environment of pytest alone */
+    HEALTH_FILES,    /* compare the sandbox's Python files (harness) with the built-in copy */
+    HEALTH_PACKAGES, /* compare the project's environment with its recorded checksums */
+    HEALTH_RUN,      /* run pytest without tests in that environment */
+    HEALTH_CONTROL,  /* run pytest without tests in an environment that has only pytest */
     HEALTH_RESTORE,  /* write the harness, and distrust all caches */
-    HEALTH_PROVE,    /* as CONTROL */
+    HEALTH_PROVE,    /* repeat the run of HEALTH_CONTROL to confirm the repair */
     HEALTH_PAUSE,
 };
 
@@ -34,7 +36,7 @@ enum health_finding {
     HEALTH_UNKNOWN, /* the step could not be done, or ran out of time */
 };
 
-/* Begins zeroed. */
+/* A zeroed struct is idle. `runs` is a ring of the environments that had a recent HEALTH_RUN. */
 struct health {
     enum health_step step;
     bool has_run; /* this check includes HEALTH_RUN */
@@ -49,7 +51,7 @@ struct health {
  * earlier pass says nothing about later damage. */
 void health_begin(struct health *self, uint64_t env, bool wants_run, uint64_t now_ms);
 
-/* Ends the current step, which must not be HEALTH_IDLE. */
+/* Moves to the next step, given the finding of the current one, which must not be HEALTH_IDLE. */
 void health_next(struct health *self, enum health_finding finding);
 
 static inline bool health_is_sick(const struct health *self)

@@ -1,3 +1,6 @@
+/* Adapts the callbacks of jobs, environments, unpacking (materialise) and helper processes to the
+ * one callback of struct operation. Each adapter clears its handle first, because `done` may start
+ * the next operation. */
 #include "node/prepare/operation.h"
 
 #include "proto/base/mem.h"

@@ -1,4 +1,7 @@
-/* operation: the job, environment, tree or helper that a stage waits for, one at a time. */
+/* operation: one interface to the four asynchronous tasks that a stage of a preparation can wait
+ * for: running a sandboxed job, acquiring an environment, unpacking (materialising) a project's
+ * files, and running a helper process. One task runs at a time, so the driver needs only one
+ * callback and one way to cancel. */
 #ifndef NODE_PREPARE_OPERATION_H
 #define NODE_PREPARE_OPERATION_H
 
@@ -7,8 +10,8 @@
 #include "runner/intake/materialise.h"
 #include "runner/job/engine.h"
 
-/* At most one field is set; none for a helper that succeeded. The receiver releases `env`. The
- * others are borrowed for the call. */
+/* The result of an operation. At most one field is set, and none after a successful helper or
+ * unpacking. The receiver releases `env`. The other fields are borrowed for the call. */
 struct operation_end {
     struct job_result *job;
     const struct env *env;
@@ -16,7 +19,7 @@ struct operation_end {
     const struct err *helper_error;
 };
 
-/* Begins zeroed, but for `done` and `arg`. */
+/* Set `done` and `arg`, and zero the rest. The other fields are the handle of the pending task. */
 struct operation {
     /* Called from the loop, once for each operation. It may start the next one, or free `self`. */
     void (*done)(void *arg, const struct operation_end *end);
@@ -29,8 +32,9 @@ struct operation {
 
 bool operation_is_pending(const struct operation *self);
 
-/* As engine_start(), env_acquire(), materialise_start() and helper_start(), with their errors. No
- * operation may be pending. */
+/* Each of these starts an operation; none may be pending. They wrap engine_start(), env_acquire(),
+ * materialise_start() and helper_start(), and pass on their errors. After an error, `done` is not
+ * called. */
 int operation_start_job(struct operation *self, struct engine *engine, const struct job_spec *spec,
                         struct err *err) ERR_CHECKED;
 void operation_acquire(struct operation *self, struct env_store *envs,
@@ -44,7 +48,7 @@ int operation_start_helper(struct operation *self, struct event_base *base,
  * called then. The others end at once, without `done`. */
 void operation_cancel(struct operation *self);
 
-/* The same, but a job is left alone: its engine must have been freed. */
+/* Like operation_cancel(), but leaves a job alone: its engine must have been freed already. */
 void operation_fini(struct operation *self);
 
 #endif

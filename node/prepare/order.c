@@ -1,3 +1,7 @@
+/* Steps through the stages of a preparation. Each row of stages.tbl is a stage, which runs once for
+ * each of its items. The rows of the second half are passed over until the preparation has been
+ * lent a slot for tests. A row's remedy is its response to a fault of the node, and each remedy is
+ * applied at most once. */
 #include "node/prepare/order.h"
 
 #include <assert.h>
@@ -20,6 +24,7 @@ static void move_to(struct order *self, enum order_row row, size_t item)
     self->attempt = 0;
 }
 
+/* Moves to the next item of the current stage. Returns false if there is none. */
 static bool seek_item(struct order *self, const struct order_items *items)
 {
     if (self->item + 1 >= items->counts[self->row])
@@ -28,6 +33,7 @@ static bool seek_item(struct order *self, const struct order_items *items)
     return true;
 }
 
+/* Moves to the first stage at or after `from` that can run. Returns false if there is none. */
 static bool seek_row(struct order *self, const struct order_items *items, enum order_row from)
 {
     for (enum order_row row = from; row < ORDER_ROWS; row++) {

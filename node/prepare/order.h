@@ -1,7 +1,10 @@
-/* order: chooses the next stage of a preparation. Pure.
+/* order: chooses the next stage of a preparation, which makes a project runnable on this node. The
+ * driver (prepare.c) reports each result here and gets its next move. Pure.
  *
- * A stage of stages.tbl runs once for each of its items: a list of packages or a service.
- * Most stages have one item, and a stage without items is skipped. */
+ * Each stage is a row of stages.tbl, and runs once for each of its items, such as lists of packages
+ * or services. Most stages have one item, and a stage without items is skipped. The first half of
+ * the stages reads the project and installs packages. The second half waits until the caller lends
+ * it one of the node's slots for tests. */
 #ifndef NODE_PREPARE_ORDER_H
 #define NODE_PREPARE_ORDER_H
 
@@ -15,10 +18,11 @@ enum order_row {
     ORDER_ROWS
 };
 
+/* The slot (capacity for one sandboxed job) that a stage needs. */
 enum order_slot {
     ORDER_SLOT_NONE,   /* the stage starts no job, and may wait for minutes */
-    ORDER_SLOT_QUEUED, /* a slot of the host's queue; only one preparation of a tree has one */
-    ORDER_SLOT_LENT,   /* the slot of prepare_modules() */
+    ORDER_SLOT_QUEUED, /* a slot reserved for preparations; one at a time for each tree */
+    ORDER_SLOT_LENT,   /* the slot for tests that the caller passes to prepare_modules() */
 };
 
 /* The response to a fault of the node. A preparation gets each remedy once. */
@@ -41,10 +45,10 @@ enum stage_result {
 };
 
 enum order_move {
-    ORDER_RUN,     /* the item that `struct order` now names */
-    ORDER_REVISE,  /* the same, without the earlier results */
+    ORDER_RUN,     /* run the item that `struct order` now names */
+    ORDER_REVISE,  /* discard the results so far, and run the first stage */
     ORDER_RESTART, /* as ORDER_REVISE, after a pause */
-    ORDER_END,     /* the half is complete */
+    ORDER_END,     /* the current half is complete */
     ORDER_FAIL,
 };
 
@@ -70,7 +74,7 @@ enum order_move order_next(struct order *self, const struct order_items *items,
 /* Moves to the first item of the second half, which must have one. */
 void order_begin_second_half(struct order *self, const struct order_items *items);
 
-/* The slot that the current stage needs. */
+/* Returns the kind of slot that the current stage needs. */
 enum order_slot order_slot(const struct order *self);
 
 /* Says whether the current item runs again if its job is lost. */

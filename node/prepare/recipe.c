@@ -1,3 +1,8 @@
+/* Builds a project's recipe: its Python, packages, build, services, set-up commands and arguments
+ * for pytest. Each choose_*() function decides one part. In general the request overrides the
+ * instructor's settings (`given_*`), which override the project's files. If another node has
+ * prepared the project already, its recorded choices (`plan`) come first, so that all nodes test
+ * alike. */
 #include "node/prepare/recipe.h"
 
 #include "node/doc/first.h"
@@ -15,7 +20,8 @@ static bool is_same_minor(const char *left, const char *right)
     return left && right && doc_python_minor(left) == doc_python_minor(right);
 }
 
-/* describe.py has chosen among these sources, since it can compare version specifiers. */
+/* Works out where `version` came from. describe.py has made the choice itself, since it can compare
+ * version specifiers. */
 static enum recipe_source find_python_source(const struct doc_req *req, const char *version)
 {
     if (req->options.python || is_same_minor(req->options.prefer_python, version))
@@ -61,8 +67,9 @@ static bool is_list_allowed(const struct describe_list *list, const struct recip
     return name && (!plan->list || strcmp(plan->list, name) == 0);
 }
 
-/* The longest list comes first, unless the node that made the plan could not install it. Its
- * additions cost no mark, so the shorter lists are fallbacks. */
+/* Orders the alternative lists of packages. The longest comes first, unless the node that made the
+ * plan could not install it. A failure of its additional packages must cost no mark, so the shorter
+ * lists are fallbacks. */
 static struct recipe_packages choose_packages(const struct recipe_inputs *inputs)
 {
     const struct describe *project = inputs->project;

@@ -1,7 +1,9 @@
-/* recipe: how a project is set up and tested, and where each part comes from. Pure.
+/* recipe: how a project is set up and tested, and where each setting comes from. Pure.
  *
- * recipe_init() merges the sources. The later stages and the jobs of the tests follow the recipe,
- * so a new source changes none of them. */
+ * recipe_init() merges the project's files, the instructor's settings, the request and the plan.
+ * The plan is the record of the node that prepared the project first; it binds the other nodes to
+ * the same choices. The later stages and the jobs of the tests read only the recipe, so a new
+ * source of settings changes none of them. */
 #ifndef NODE_PREPARE_RECIPE_H
 #define NODE_PREPARE_RECIPE_H
 
@@ -13,10 +15,10 @@
 #define RECIPE_LISTS_MAX     3
 #define RECIPE_VARIABLES_MAX (2 * DOC_WORDS_MAX)
 
-/* Of a part with several sources, the last one in this order. */
+/* The origin of a setting. If several sources contribute, the last in this order is recorded. */
 enum recipe_source {
     RECIPE_DEFAULT,
-    RECIPE_PROJECT,    /* its files, as describe.py reads them */
+    RECIPE_PROJECT,    /* the project's files, as describe.py reads them */
     RECIPE_INSTRUCTOR, /* testmesh.ini of the instructor's tests */
     RECIPE_REQUEST,
     RECIPE_PLAN, /* the choice of the node that prepared the project first */
@@ -24,9 +26,10 @@ enum recipe_source {
 
 struct recipe_python {
     enum recipe_source source;
-    /* "3.11" or "3.11.7". NULL: the node's first; with RECIPE_REQUEST, the node lacks it. */
+    /* "3.11" or "3.11.7". NULL selects the node's default; with RECIPE_REQUEST it means that the
+     * node lacks the requested version. */
     const char *version;
-    bool is_wish;      /* the default version replaces it if that gets more of the packages */
+    bool is_wish;      /* only a preference: the default is used if it gets more packages */
     const char *unmet; /* the project's requirement, if no interpreter meets it; or NULL */
     bool is_strict;    /* `unmet` fails the project */
 };
@@ -34,30 +37,31 @@ struct recipe_python {
 struct recipe_packages {
     enum recipe_source source; /* each list also names its files */
     const struct describe_list
-        *lists[RECIPE_LISTS_MAX]; /* the first that can be installed counts */
+        *lists[RECIPE_LISTS_MAX]; /* alternatives: the first that can be installed is used */
     size_t list_count;
-    bool has_trial; /* the first list is installed completely or not at all, in any mode */
-    bool is_strict; /* this and the next two are as in struct env_request */
-    const char *leave_out;
-    const char *versions; /* likewise */
-    const char *as_of;
+    bool has_trial;        /* the first list is installed completely or not at all, in any mode */
+    bool is_strict;        /* a package that cannot be installed is a failure */
+    const char *leave_out; /* the requirements that the first preparation did without; or NULL */
+    const char *versions;  /* the pinned versions of a rerun; or NULL */
+    const char *as_of;     /* the date after which releases are ignored; or NULL */
 };
 
 /* The installation of the project itself. */
 struct recipe_build {
     enum recipe_source source;
-    const struct describe_list *packages; /* of the backend; NULL: the project is not built */
+    const struct describe_list *packages; /* for the build backend; NULL: no build */
     const char *backend;
     struct doc_words backend_path;
-    bool is_explicit;  /* install = editable */
-    bool is_declared;  /* see doc_installs_as_author() */
+    bool is_explicit;  /* the project's settings say "install = editable" */
+    bool is_declared;  /* the project declares a build, which runs even without `makes` */
     const char *makes; /* in words, why the tests need the build; or NULL */
 };
 
+/* The servers, such as PostgreSQL, that run beside the tests. */
 struct recipe_services {
     enum recipe_source source;
-    const char *wanted; /* JSON of describe_services.py, with the file that names each; or NULL */
-    uint32_t usable;    /* the set of the plan, if there is one; else of the mesh */
+    const char *wanted; /* a JSON array of the services, with the file that names each; or NULL */
+    uint32_t usable;    /* a bit for each service in the plan, or without a plan in the mesh */
 };
 
 /* NAME=VALUE, without secrets, sorted by source. The last value of a name counts. */
@@ -71,20 +75,20 @@ struct recipe_variables {
 struct recipe_setup {
     enum recipe_source source;
     struct doc_words commands;
-    const char *folder; /* where each starts, relative to the tree; NULL: at its top */
-    bool is_of_tox;     /* they are its `commands_pre` */
+    const char *folder; /* the working directory, relative to the tree; NULL: its top */
+    bool is_of_tox;     /* the commands are tox's `commands_pre` */
 };
 
 struct recipe_pytest {
     enum recipe_source source;
     struct doc_words args;
-    const char *directory; /* this and `is_command` are as in struct job_asked */
-    bool is_command;
+    const char *directory; /* the folder in which pytest starts; or NULL */
+    bool is_command;       /* these settings go beyond those allowed with an instructor's tests */
 };
 
 /* A zeroed recipe asks for nothing. */
 struct recipe {
-    const char *tox; /* the environment of tox that it follows; or NULL */
+    const char *tox; /* the tox environment that the recipe follows; or NULL */
     struct recipe_python python;
     struct recipe_packages packages;
     struct recipe_build build;
@@ -93,20 +97,22 @@ struct recipe {
     struct recipe_setup setup;
     const char *manage; /* a manage.py whose `collectstatic` the tests need; or NULL */
     struct recipe_pytest pytest;
-    /* The variables, paths and arguments of RECIPE_PROJECT, as JSON for payload.py; or NULL. */
+    /* The variables, paths and arguments from the project's files, as JSON for the sandbox; or
+     * NULL. */
     const char *project_settings;
 };
 
-/* The choices of an existing plan. Zeroed if there is no plan, or if it names no Python. */
+/* The choices of an existing plan. Zeroed if there is no plan, or if it names no Python. `tox`,
+ * `unanswered` and `is_built` are binding only if `list` is set. */
 struct recipe_plan {
-    const char *tox; /* as in struct recipe; bound together with `list` */
+    const char *tox; /* the tox environment; or NULL */
     const char *python;
     uint32_t services;
-    const char *list;       /* as recipe_name_list() has it; NULL: the packages are not bound */
-    const char *leave_out;  /* as in struct env_request */
-    const char *versions;   /* likewise; only a rerun binds them */
-    const char *unanswered; /* as in struct answers, or NULL; it binds together with `list` */
-    bool is_built;          /* as in struct doc_recipe; likewise */
+    const char *list;       /* the result of recipe_name_list(); NULL: any list may be used */
+    const char *leave_out;  /* the requirements that were not installed */
+    const char *versions;   /* the installed versions; only a rerun pins them */
+    const char *unanswered; /* the keys of failed questions to tools, a line each; or NULL */
+    bool is_built;          /* the project itself was built */
 };
 
 struct recipe_inputs {
@@ -115,13 +121,15 @@ struct recipe_inputs {
     struct recipe_plan plan;
 };
 
-/* `self` borrows everything that `inputs` points to, and needs no freeing. */
+/* Merges the inputs. `self` borrows everything that `inputs` points to, and needs no freeing. */
 void recipe_init(struct recipe *self, const struct recipe_inputs *inputs);
 
-/* The text of `doc_plan.requirements`: the list's files and why they were chosen. Returns owned. */
+/* Returns the name under which a plan records a list of packages, owned: the list's files and why
+ * they were chosen. */
 char *recipe_name_list(const struct describe_list *list);
 
-/* Sets `args` and `asked` of a job that runs pytest. They borrow from the other arguments. */
+/* Sets the arguments and options (`args`, `asked`) of a job that runs pytest. They borrow from the
+ * other arguments. */
 void recipe_fill_job(const struct recipe *self, const struct doc_options *options,
                      const struct variables *secrets, struct job_spec *spec);
 

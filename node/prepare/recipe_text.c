@@ -1,3 +1,6 @@
+/* Writes how a project was set up, as a one-line summary and as a testmesh.ini that repeats the
+ * run. The values come from the recipe (the merged settings) and from the plan (the choices that
+ * the preparation recorded). Anything that the file cannot express becomes a comment in it. */
 #include "node/prepare/recipe_text.h"
 
 #include "node/doc/doc_options.h"
@@ -8,7 +11,7 @@
 #include <assert.h>
 #include <string.h>
 
-/* The files of the list that the plan names; NULL if it has none. */
+/* Returns the names of the files that the installed packages were listed in, borrowed; or NULL. */
 static const char *find_package_source(const struct recipe_text *self)
 {
     const struct recipe_packages *packages = &self->recipe->packages;
@@ -47,7 +50,7 @@ void recipe_put_line(const struct recipe_text *self, struct buf *out)
         buf_puts(out, "; run as python -m pytest");
 }
 
-/* ---- the file -------------------------------------------------------------------------------- */
+/* ---- testmesh.ini ---------------------------------------------------------------------------- */
 
 /* Appends `text` and ends its last line. Each further line begins with `margin`. */
 static void put_lines(const char *text, const char *margin, struct buf *out)
@@ -60,7 +63,7 @@ static void put_lines(const char *text, const char *margin, struct buf *out)
     buf_putc(out, '\n');
 }
 
-/* These two append nothing for a NULL `text`. */
+/* Appends "key = text". Like put_comment(), it appends nothing if `text` is NULL. */
 static void put_key(const char *key, const char *text, struct buf *out)
 {
     if (!text)
@@ -77,7 +80,8 @@ static void put_comment(const char *label, const char *text, struct buf *out)
     put_lines(text, "#     ", out);
 }
 
-/* A later option appears here by itself, until it gets a key. */
+/* Lists in a comment the request's options that testmesh.ini has no key for. It clears the options
+ * that need no mention and prints the rest, so that a newly added option appears automatically. */
 static void put_other_options(struct doc_options options, struct buf *out)
 {
     owned_buf text = BUF_INIT;
@@ -100,7 +104,7 @@ static void put_other_options(struct doc_options options, struct buf *out)
 static void put_setup(const struct recipe *recipe, struct buf *out)
 {
     const struct recipe_setup *setup = &recipe->setup;
-    if (recipe->tox && setup->commands.count == 0) /* its steps may have been turned off */
+    if (recipe->tox && setup->commands.count == 0) /* tox's commands may have been turned off */
         put_key("setup", "", out);
     for (size_t i = 0; i < setup->commands.count; i++)
         if (setup->is_of_tox)
@@ -132,7 +136,7 @@ static void put_keys(const struct recipe_text *self, const json_t *project_ini, 
             *self->versions ? versions : json_in_str(project_ini, "constraints", NULL), out);
 }
 
-/* Uses the first kind of quotes with which the value is read back. */
+/* Appends a variable, with the first kind of quotes that the INI parser reads back unchanged. */
 static void put_variable(const char *name, const char *value, struct buf *out)
 {
     static const char *const quotes[] = {"", "\"", "'"};
@@ -148,8 +152,8 @@ static void put_variable(const char *name, const char *value, struct buf *out)
     put_comment("The request must add the variable", name, out);
 }
 
-/* Changes both objects: `named` are the variables of the project's [env], `all` adds the detected.
- */
+/* Appends the body of [env]. `named` has the variables of the project's own [env], and `all` also
+ * has those detected in its other files. Changes both objects. */
 static void put_variables(const struct recipe_text *self, json_t *named, json_t *all,
                           struct buf *out)
 {

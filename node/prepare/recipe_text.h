@@ -1,8 +1,9 @@
-/* recipe_text: a recipe for people, as one line and as a testmesh.ini. Pure.
+/* recipe_text: shows users how a project was set up (its recipe), as a one-line summary and as a
+ * testmesh.ini. Pure.
  *
- * The file replaces the project's own, and makes the same files run alike. So it fixes each choice
- * and each version. The parts that follow from the project's files are comments: to name the
- * packages would turn off tox, the build and the project's indexes. */
+ * A user can replace the project's own testmesh.ini with that file to repeat the run, so it pins
+ * each choice and each version. Settings that follow from the project's files appear only as
+ * comments: naming the packages would turn off tox, the build and the project's indexes. */
 #ifndef NODE_PREPARE_RECIPE_TEXT_H
 #define NODE_PREPARE_RECIPE_TEXT_H
 
@@ -13,14 +14,14 @@ struct recipe_text {
     const struct recipe *recipe;
     const struct describe *project;
     const struct doc_req *req;
-    const struct doc_plan *plan; /* has its Python, list, services and choices */
+    const struct doc_plan *plan; /* records the Python, package list, services and choices */
     const char *versions;        /* NAME==VERSION, a line each; may be "" */
 };
 
-/* Appends the line. Students may see it, so it quotes no command and no variable. */
+/* Appends the summary. Students may see it, so it quotes no command and no variable. */
 void recipe_put_line(const struct recipe_text *self, struct buf *out);
 
-/* Appends the file. It has only the names of the request's secret variables. */
+/* Appends the testmesh.ini. Secret variables appear by name only. */
 void recipe_put_ini(const struct recipe_text *self, struct buf *out);
 
 #endif

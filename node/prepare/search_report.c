@@ -1,3 +1,7 @@
+/* Parses the untrusted report of a batch of rounds of a stress test (search). The report has one
+ * JSON object on each line, and is read from its end. After a normal exit, the last line is a
+ * summary. If the process was killed, a failure that it had already reported counts; without one,
+ * the program named in the last line is blamed. */
 #include "node/prepare/search_report.h"
 
 #include "proto/base/json.h"
@@ -13,6 +17,7 @@ const char *const search_programs[SEARCH_PROGRAMS] = {"generator", "reference", 
 static const char *const verdicts[] = {"different", "runtime_error", "time_limit", "compile_error"};
 static const char *const texts[] = {"input", "expected", "got", "error"};
 
+/* Returns the static entry of `names` that equals `name`; or NULL. */
 static const char *find_name(const char *const *names, size_t count, const char *name)
 {
     for (size_t i = 0; i < count; i++)
@@ -21,14 +26,14 @@ static const char *find_name(const char *const *names, size_t count, const char 
     return NULL;
 }
 
-/* The last whole line before `*end`, which moves to its beginning. Returns NULL where there is
- * none. */
+/* Returns the last complete line before the offset `*end`, and moves `*end` to its beginning.
+ * Returns NULL if there is none. */
 static const char *read_previous_line(const struct buf *blob, size_t *end, size_t *len)
 {
     const char *text = buf_str(blob);
     size_t stop = *end;
     while (stop > 0 && text[stop - 1] != '\n')
-        stop--; /* half a line */
+        stop--; /* skip an incomplete line */
     if (stop == 0)
         return NULL;
     size_t begin = stop - 1;
@@ -66,7 +71,7 @@ static bool is_seed_in_batch(const struct search_batch *batch, int64_t seed)
            (uint64_t)seed - before <= batch->last;
 }
 
-/* The batch came to its end. */
+/* Reads a summary line: the number of passed rounds, and the failure (`found`) if there is one. */
 static int read_summary(struct search_report *out, const struct search_batch *batch,
                         const json_t *line, struct err *err)
 {
@@ -106,7 +111,7 @@ static const char *explain_abort(enum outcome outcome)
     return "it killed the other processes in its sandbox";
 }
 
-/* It ended before: by whoever ran last. */
+/* Reads the last line of a batch that was killed, and blames the program that was running. */
 static int read_aborted(struct search_report *out, const struct search_batch *batch,
                         enum outcome outcome, const json_t *line, struct err *err)
 {
@@ -133,8 +138,8 @@ static int read_aborted(struct search_report *out, const struct search_batch *ba
     return 0;
 }
 
-/* While a failure is confirmed and made smaller, it stands before the runs that do so. Returns
- * owned, or NULL. */
+/* Returns the last line that reports a failure, owned; or NULL. It need not be the last line of
+ * all, because further runs follow that confirm the failure and look for a smaller input. */
 static json_t *find_failure(const struct buf *blob, size_t end)
 {
     size_t len = 0;
@@ -154,7 +159,7 @@ int search_report_read(struct search_report *out, const struct search_batch *bat
     *out = (struct search_report){.texts = BUF_INIT};
     size_t end = blob->len;
     size_t len = 0;
-    if (verdict->outcome == OUTCOME_ERROR) /* no program can do that to it */
+    if (verdict->outcome == OUTCOME_ERROR) /* the user's programs cannot cause this outcome */
         return err_set(err, ERR_INVALID, "it failed itself");
     const char *line = read_previous_line(blob, &end, &len);
     owned_json *last = line ? json_in_parse(line, len, err) : NULL;

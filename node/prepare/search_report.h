@@ -1,5 +1,6 @@
-/* search_report: what a batch of a search says of itself (runner/harness/rounds.py), read as
- * anything from a sandbox. */
+/* search_report: parses the report of one batch of a stress test (search). A stress test runs two
+ * programs on generated inputs until they disagree; each input is a round, and a batch is a range
+ * of rounds. runner/harness/rounds.py writes the report in the sandbox, so it is untrusted. */
 #ifndef NODE_PREPARE_SEARCH_REPORT_H
 #define NODE_PREPARE_SEARCH_REPORT_H
 
@@ -8,25 +9,27 @@
 
 #define SEARCH_PROGRAMS 4
 
-/* "generator", "reference", "tested", "checker": also the names of their files. */
+/* The roles "generator", "reference", "tested" and "checker", which also name the programs'
+ * files. */
 extern const char *const search_programs[SEARCH_PROGRAMS];
 
 struct search_batch {
     const struct doc_search *search;
-    uint32_t first, last; /* rounds */
+    uint32_t first, last; /* the range of rounds, inclusive and counted from 1 */
 };
 
 struct search_report {
-    uint32_t passed; /* rounds */
+    uint32_t passed; /* the number of rounds that passed */
     bool has_found;
-    struct doc_found found; /* its texts are static */
+    struct doc_found found; /* the failure, if `has_found`; its strings are static */
     struct buf texts;       /* JSON object: "input", "expected", "got", "error", as far as known */
     char message[VERDICT_MESSAGE];
 };
 
-/* Reads the report of a batch whose process ended as `verdict` says. Where a program ended that
- * process, it is what was found. `out` is freed with search_report_fini(), also after an error.
- * Errors: ERR_INVALID: that is no report, and nobody knows what came of the batch. */
+/* Parses `blob`, the report of a batch whose process ended as `verdict` says. If one of the
+ * programs ended that process, this counts as the program's failure. Free `out` with
+ * search_report_fini(), also after an error. Errors: ERR_INVALID the report is unusable, and the
+ * batch's result is unknown. */
 int search_report_read(struct search_report *out, const struct search_batch *batch,
                        const struct verdict_result *verdict, const struct buf *blob,
                        struct err *err) ERR_CHECKED;

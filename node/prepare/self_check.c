@@ -1,3 +1,10 @@
+/* Carries out the self-check, which decides whether a failure was this node's fault.
+ *
+ * A check covers all waiting requests that share an environment. It verifies the projects' cached
+ * files, the harness (our Python files in the sandbox) and the environment, and may run pytest
+ * without tests. on_wake() starts the step that the state machine of health.h names, and end_step()
+ * reports its finding. After a failed check the node is sick: all requests are answered with a
+ * failure, the caches are distrusted, and the harness is rewritten until a run passes. */
 #include "node/prepare/self_check.h"
 
 #include "node/pool.h"
@@ -11,14 +18,14 @@
 #include <event2/event.h>
 #include <string.h>
 
-#define PAUSE_S       10     /* between two rebuilds */
-#define SWEEP_POLL_US 100000 /* between two looks at an environment that the sweep is reading */
+#define PAUSE_S       10     /* the pause between two attempts to rebuild */
+#define SWEEP_POLL_US 100000 /* the polling interval while the sweep verifies the environment */
 
 struct request {
     struct request *next;
     const struct prepared *prepared;
     bool wants_run;
-    bool is_covered; /* by the current check */
+    bool is_covered; /* the current check will answer this request */
     self_check_fn *done;
     void *arg;
 };
@@ -32,13 +39,14 @@ struct self_check {
     struct event *wake;       /* starts the current step */
     struct event *answer;
     struct operation operation;
-    const struct env *env;     /* of the covered requests; or NULL */
-    const char *python;        /* its version; NULL: the node's first */
-    const struct env *control; /* held during its run */
-    bool has_stale_servers;    /* they may have loaded or mounted damaged files */
+    const struct env *env;     /* the environment of the covered requests; or NULL */
+    const char *python;        /* the Python version of `env`; NULL: the node's default */
+    const struct env *control; /* the environment with only pytest, held during its run */
+    bool has_stale_servers; /* the warm Python servers may have loaded or mounted damaged files */
 };
 
-/* Compares or writes the harness, in the thread of the manifests. It may outlive its check. */
+/* Verifies or rewrites the harness, in the thread that also verifies the cache. It may outlive its
+ * check. */
 struct harness_task {
     struct pool_job job;
     struct prepare_host *host;
@@ -52,7 +60,8 @@ struct harness_task {
 
 static const char *get_env_key(const struct env *env) { return env ? env->key : ""; }
 
-/* Must not run during a check, which borrows from its requests. */
+/* Answers the requests that were covered or are known to have failed. Must not run during a check,
+ * which borrows from its requests. */
 static void answer_requests(struct self_check *self)
 {
     for (struct request **at = &self->requests; *at;) {
@@ -67,7 +76,9 @@ static void answer_requests(struct self_check *self)
     }
 }
 
-/* The trees are compared before the harness, in the same thread. */
+/* Begins a check for the environment of the oldest request. The projects' cached files are queued
+ * first, in the thread that then verifies the harness, so their results arrive before the check
+ * ends. */
 static void begin_check(struct self_check *self)
 {
     bool wants_run = false;
@@ -102,7 +113,8 @@ static void on_answer(evutil_socket_t fd, short what, void *arg)
 
 /* ---- steps ----------------------------------------------------------------------------------- */
 
-/* `why` explains a finding that is not good. */
+/* Advances the state machine, and schedules the next step. `reason` explains a finding that is not
+ * good. */
 static void end_step(struct self_check *self, enum health_finding finding, const char *reason)
 {
     enum health_step ended = self->health.step;
@@ -113,7 +125,8 @@ static void end_step(struct self_check *self, enum health_finding finding, const
         log_warn("rebuild_failed", "%s", reason);
     } else if (!was_sick && self_check_is_sick(self)) {
         log_error("self_check_failed", "%s", reason);
-        self->has_stale_servers = ended != HEALTH_PACKAGES; /* those end with their environment */
+        /* The servers of a damaged environment end together with it. */
+        self->has_stale_servers = ended != HEALTH_PACKAGES;
         units_condemn_all(self->host);
         self->changed(self->arg, false);
     } else if (was_sick && !self_check_is_sick(self)) {
@@ -189,7 +202,8 @@ static void release_control(struct self_check *self)
         env_release(self->host->config.envs, steal_ptr(&self->control));
 }
 
-/* A warm server would hide damage to the files that it has loaded. */
+/* Runs pytest without tests in a new interpreter. A warm server would hide damage to the files that
+ * it has loaded. */
 static void start_run(struct self_check *self, const struct env *env)
 {
     const struct prepare_config *config = &self->host->config;

@@ -1,6 +1,9 @@
-/* self_check: finds out whether a failure was this node's, and rebuilds a sick node. health.h has
- * the steps. One check runs at a time, for all waiting requests of one environment. Callbacks come
- * from the loop, never from within a call. */
+/* self_check: finds out whether a suspicious failure was this node's fault. The executor requests a
+ * check before it reports such a failure. A node that fails the check is sick, and rebuilds its
+ * files until it is sound again; health.h has the steps.
+ *
+ * One check runs at a time, for all waiting requests of one environment. Callbacks come from the
+ * event loop, never from within a call. */
 #ifndef NODE_PREPARE_SELF_CHECK_H
 #define NODE_PREPARE_SELF_CHECK_H
 
@@ -14,12 +17,13 @@ typedef void self_check_fn(void *arg, bool is_sound);
  * when it is sound again. Returns owned. */
 struct self_check *self_check_new(struct prepare_host *host, self_check_fn *changed, void *arg);
 
-/* Drops the requests without their callbacks. The engine must be gone, and the host must be freed
- * before the loop runs again. */
+/* Drops the requests without their callbacks. The engine that runs jobs must have been freed, and
+ * the host must be freed before the loop runs again. */
 void self_check_free(struct self_check *self_owned);
 
-/* Requests a check that begins after this call. `prepared` must be idle, and is borrowed until
- * `done`. A damaged tree makes `is_sound` false, but not the node sick. */
+/* Requests a check that begins after this call; `wants_run` asks for a trial run of pytest, too.
+ * `prepared` must be idle, and is borrowed until `done`. Damage in the project's cached files makes
+ * `is_sound` false, but does not make the node sick. */
 void self_check_request(struct self_check *self, const struct prepared *prepared, bool wants_run,
                         self_check_fn *done, void *arg);
 

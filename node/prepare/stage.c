@@ -1,3 +1,11 @@
+/* Helpers for the stages of a preparation: reporting failures and notes, caching outputs, and
+ * starting jobs.
+ *
+ * A stage writes into a folder with a random suffix (`output.fresh`), which is renamed to its cache
+ * path when it is complete, so no reader sees half an output. Outputs lie in the project's cache
+ * folder (`unit`). Jobs see them as layers below or above the project's files (the tree).
+ * `work->self` is the result of the preparation, and `work->given` lists the instructor's test
+ * modules. */
 #include "node/prepare/stage.h"
 
 #include "node/prepare/units.h"
@@ -45,7 +53,8 @@ void stage_note(struct prepare_work *work, char *text_owned)
 {
     struct describe *describe = &work->self.describe;
     for (size_t i = 0; i < describe->note_count; i++) {
-        if (strcmp(describe->notes[i], text_owned) == 0) { /* two lists may have a line in common */
+        /* Two lists of packages may cause the same note. */
+        if (strcmp(describe->notes[i], text_owned) == 0) {
             free(text_owned);
             return;
         }

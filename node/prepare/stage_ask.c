@@ -1,10 +1,13 @@
-/* stage_ask: answers the first open question of the description (answers.h). Three stages acquire
- * the tool's packages, run the tool, and let the preparation start again with the answer.
+/* stage_ask: runs a tool, such as tox, whose result describe.py needs to describe the project.
+ * describe.py runs no code of the project, so it returns a question instead. Three stages acquire
+ * the tool's packages, run the tool in a sandbox, and restart the preparation with the answer,
+ * which is cached in the project's cache folder (unit):
  *
  *   DIR/<unit>/answer-<question and Python>.json
  *
  * The failure of a tool is an answer, too, but it is cached only if the tool itself has reported
- * it. A fault of the node or of the index is no answer. */
+ * it. A fault of the node or of the package index is no answer. If another node has prepared the
+ * project first, the tool must succeed or fail as that node's plan records. */
 #include "node/prepare/stage.h"
 
 #include "proto/base/file.h"
@@ -28,7 +31,8 @@ static const char *get_python(const struct prepare_work *work)
                         : env_store_pythons(work->host->config.envs, &count)->version;
 }
 
-/* A revised recipe may have another Python. */
+/* Says whether the answers are for another Python, as can happen after a restart with new
+ * choices. */
 static bool has_stale_answers(const struct prepare_work *work)
 {
     return answers_are_stale(&work->answers, doc_python_minor(get_python(work)));
@@ -50,6 +54,7 @@ static bool must_fail(const struct prepare_work *work)
     return answers_is_unanswered(work->plan.unanswered, get_question(work)->key);
 }
 
+/* Says whether a plan exists that records no failure of the tool. */
 static bool must_answer(const struct prepare_work *work)
 {
     return work->plan.list && !must_fail(work);
@@ -104,7 +109,8 @@ static bool load(struct prepare_work *work)
 
 /* ---- the packages of the tool ---------------------------------------------------------------- */
 
-/* A node without uv installs it only if it has to follow a plan that was made with uv. */
+/* Acquires the tool's packages. If the tool is uv, the node's own is used; a node without uv
+ * installs it only if it has to follow a plan that was made with uv. */
 static enum stage_result start_packages(struct prepare_work *work)
 {
     const struct describe_question *question = get_question(work);
@@ -140,7 +146,7 @@ const struct stage stage_tool_packages = {.count = count_open_questions,
 
 /* ---- the tool -------------------------------------------------------------------------------- */
 
-/* Adds the node's uv to a job of the bare interpreter. */
+/* Mounts the node's uv in a job that has an interpreter without packages. */
 static void add_uv(struct prepare_work *work, struct job_spec *spec)
 {
     static_assert(PYTHON_BINDS_MAX < ENV_BINDS_MAX, "there is room for uv");
@@ -183,7 +189,7 @@ const struct stage stage_ask = {.count = count_open_questions,
                                 .start = start_tool,
                                 .finish = finish_tool};
 
-/* ---- the next round -------------------------------------------------------------------------- */
+/* ---- restarting with the answer -------------------------------------------------------------- */
 
 static enum stage_result revise(struct prepare_work *work)
 {

@@ -1,5 +1,9 @@
-/* The stages that compile the sources once for all jobs. Byte code only saves time, so the tests
- * also run without it. A patched tree has four stages, and any other only the last:
+/* stage_compile: the stages that compile a project's sources once for all its jobs. Byte code only
+ * saves time, so the tests also run without it.
+ *
+ * A project that was sent as a patch to an earlier version (its base) reuses the base's byte code,
+ * in four stages. Any other project has only the last. Each output is a folder in the cache folder
+ * (unit) of the project or of its base:
  *
  *   base_code   DIR/<base's unit>/pyc-…/   the byte code of the base
  *   kept_code   DIR/<unit>/kept-pyc-…/     links to that, for the unchanged sources
@@ -14,6 +18,7 @@
 /* Below this size, a job of its own costs more than compiling in each process. */
 #define COMPILED_MIN_BYTES (24u << 10)
 
+/* A project is compiled if it is large or gets an instructor's tests. A stress test never is. */
 static size_t count(const struct prepare_work *work)
 {
     return !work->is_search &&
@@ -31,7 +36,7 @@ static char *kept_key(struct prepare_work *work) { return stage_layer_key(work, 
 
 static char *changed_key(struct prepare_work *work) { return stage_layer_key(work, "changed"); }
 
-/* Returns the output of `changed`, owned; NULL if all sources are to be compiled. */
+/* Returns the folder of the changed sources, owned; NULL if all sources are to be compiled. */
 static char *find_changed(struct prepare_work *work)
 {
     owned_mem char *kept = kept_key(work);
@@ -59,6 +64,7 @@ static bool load(struct prepare_work *work)
     return true;
 }
 
+/* Compiles the folder `sources`. The job is given the byte code of a recent job to reuse. */
 static enum stage_result start_job(struct prepare_work *work, const char *sources)
 {
     struct err err = ERR_INIT;
@@ -93,7 +99,7 @@ static enum stage_result finish(struct prepare_work *work, const struct operatio
     return STAGE_DONE;
 }
 
-/* ---- links ----------------------------------------------------------------------------------- */
+/* ---- hard links, made by the helper process "share" ------------------------------------------ */
 
 static enum stage_result start_kept(struct prepare_work *work)
 {

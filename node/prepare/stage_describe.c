@@ -1,4 +1,9 @@
-/* stage_describe: lets describe.py read the project's files. No code of the project runs. */
+/* stage_describe: runs describe.py in a sandbox, which reads the project's files and reports the
+ * Python, packages and settings that they ask for. No code of the project runs.
+ *
+ * Most of this file turns the request into arguments for that script; fields named `given` are the
+ * instructor's. The description is cached in the project's cache folder (`unit`), under a hash of
+ * the script, its arguments, and the answers of tools that an earlier run of it has asked for. */
 #include "node/prepare/stage.h"
 
 #include "proto/base/file.h"
@@ -44,7 +49,9 @@ static void put_services(const struct prepare_work *work, struct buf *out)
             buf_printf(out, "--service=%s\n", all[i].name);
 }
 
-/* A node tries the date of a commit with one of its own Pythons; the plan then binds the others. */
+/* Passes the date after which releases of packages are ignored. If the date comes from an automatic
+ * retry, the first node chooses among its own Pythons, and the other nodes must use the version in
+ * its plan. */
 static void put_date(const struct prepare_work *work, struct buf *out)
 {
     const struct doc_req *req = work->req;
@@ -81,8 +88,8 @@ static void put_tox(const struct prepare_work *work, struct buf *out)
             buf_printf(out, "--path=%s\n", options->paths[i]);
 }
 
-/* The arguments of describe.py, one on each line: the node's interpreters, then the request's
- * wishes. */
+/* Appends the arguments of describe.py, one on each line: the available interpreters, then the
+ * request's options. */
 static void put_arguments(const struct prepare_work *work, struct buf *out)
 {
     const struct doc_options *options = &work->req->options;
@@ -143,7 +150,8 @@ static bool load(struct prepare_work *work)
            decode_description(work, &json);
 }
 
-/* Returns a layer with the answers, owned; or NULL. Errors: ERR_IO. */
+/* Writes the tools' answers into a folder that is mounted over the project. Returns its path,
+ * owned; or NULL. Errors: ERR_IO. */
 static char *write_answers(const struct prepare_work *work, struct err *err)
 {
     const struct buf *lines = &work->answers.lines;

@@ -1,10 +1,13 @@
-/* stage_imports: lets pytest import the test modules of an old commit or of a project with a
- * syntax error, so that aged.h can decide on a retry. No test runs. */
+/* stage_imports: lets pytest import the test modules of an old commit or of a project with a syntax
+ * error. No test runs. From the number of failed imports, the state machine in `choices.aged`
+ * decides whether to prepare the project again with older packages or a newer Python. After such a
+ * retry, the stage runs again to see whether it has helped. */
 #include "node/prepare/stage.h"
 
 #include "proto/base/mem.h"
 
-/* As `aged_imports.newer`. A rerun keeps its Python. */
+/* Returns a mask with bit N set if this node has a newer Python 3.N that may be tried. A rerun
+ * keeps its Python, and gets 0. */
 static uint64_t find_newer_pythons(const struct prepare_work *work)
 {
     if (!work->self.describe.may_need_newer || work->plan.python || !work->python)
@@ -20,6 +23,7 @@ static uint64_t find_newer_pythons(const struct prepare_work *work)
     return minors;
 }
 
+/* The stage runs during a retry, and before one if there is a date or a Python to try. */
 static size_t count_probes(const struct prepare_work *work)
 {
     const struct aged *aged = &work->choices.aged;

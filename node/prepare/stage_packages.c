@@ -1,8 +1,9 @@
-/* stage_packages: acquires the environment of the tests, which the environments' store caches.
+/* stage_packages: acquires the environment (the installed packages) for a project's tests. The
+ * store of environments builds and caches it.
  *
- * The items are the recipe's lists, each the fallback of the one before. If packages are missing
- * for a Python that is only a wish, the first list gets a second attempt with the default Python.
- */
+ * The stage runs for each alternative list of packages until one can be installed. If packages are
+ * missing for a Python that the project only prefers, the list gets a second attempt with the
+ * default Python, and the more complete environment is used. */
 #include "node/prepare/stage.h"
 
 #include "proto/base/file.h"
@@ -17,6 +18,7 @@
 
 static_assert(ENV_MISSING_MAX <= DOC_LEFT_OUT_MAX, "a plan names all that is left out");
 
+/* Adds each line of `text` as a note for the user. */
 static void note_lines(struct prepare_work *work, const char *text)
 {
     for (; *text != '\0'; text += strcspn(text, "\n") + 1)
@@ -31,7 +33,8 @@ static size_t count_lines(const char *text)
     return count;
 }
 
-/* A text that jobs read: a layer of its own, for the requests that have one description. */
+/* Makes `text` visible to later jobs as .testmesh/<name>. The file lies in a folder of its own,
+ * which requests with the same description of the project share. */
 static void write_job_file(struct prepare_work *work, const char *name, const char *text)
 {
     if (!text || *text == '\0')
@@ -64,12 +67,14 @@ static void note_fallback(struct prepare_work *work, const char *failed, const c
                           strcmp(next, "none") == 0 ? "no packages" : next, work->failure.message));
 }
 
+/* Says whether the current list is a trial: it is installed completely, or else passed over. */
 static bool is_trial(const struct prepare_work *work)
 {
     return work->self.recipe.packages.has_trial && work->order.item == 0;
 }
 
-/* The next list gets its turn. A plan's list has none, and another node has installed it. */
+/* Rejects a trial, so that the next list is tried. If the project's plan prescribes the list,
+ * another node has installed it, so the failure is blamed on the mesh and there is no fallback. */
 static enum stage_result end_trial(struct prepare_work *work, const char *why)
 {
     enum stage_result result =
@@ -132,6 +137,8 @@ static const struct env *choose_env(struct prepare_work *work, const struct env 
     return second;
 }
 
+/* A mirrored run copies the caller's environment. Reads the report on how the copy compares with
+ * it. */
 static enum stage_result read_mirror_comparison(struct prepare_work *work)
 {
     owned_mem char *path = mem_printf("%s/" ENV_COMPARED, work->self.env->dir);
@@ -157,7 +164,8 @@ static enum stage_result use_env(struct prepare_work *work, const struct env *en
     return work->req->options.is_mirror ? read_mirror_comparison(work) : STAGE_DONE;
 }
 
-/* The tools have answered for the wished Python, and may say something else for the default. */
+/* Restarts the preparation. The project's tools were queried for the preferred Python, and may give
+ * other results for the default. */
 static enum stage_result restart_with_default_python(struct prepare_work *work,
                                                      const struct env *env)
 {
@@ -186,7 +194,7 @@ static enum stage_result finish(struct prepare_work *work, const struct operatio
         return use_env(work, env);
     if (work->choices.aged.state == AGED_TRYING && strcmp(failure->reason, ENV_NO_DATES) == 0)
         return stage_fail(work, BLAME_PROJECT, "%s",
-                          failure->message); /* This only ends the trial. */
+                          failure->message); /* This only ends the retry with older packages. */
     if (failure->compared && failure->blame == BLAME_PROJECT)
         buf_puts(&work->self.compared, failure->compared);
     enum stage_result result = stage_fail_modules(work, failure->blame, failure->message);

@@ -1,11 +1,16 @@
-/* stage_python: finds this node's interpreter for the recipe's version. A node that lacks it names
- * the version in the plan of its failed preparation, and the leader asks another
- * (node/mesh/needs.h). */
+/* stage_python: finds this node's interpreter for the Python version that the project needs. A node
+ * that lacks the version names it in the report of its failed preparation, and the leader asks
+ * another node (node/mesh/needs.h).
+ *
+ * If the version is only a preference (`is_wish`), the default becomes `work->other_python`, the
+ * fallback for missing packages. If that fallback was already needed before a restart
+ * (`unfit_python`), it is used at once. */
 #include "node/prepare/stage.h"
 
 #include <string.h>
 
-/* The equal version, else the first with the same minor one; borrowed. NULL if there is none. */
+/* Returns this node's equal version, else its first with the same minor version; borrowed. Returns
+ * NULL if there is none. */
 static const char *find_local_python(const struct prepare_work *work, const char *version)
 {
     size_t count = 0;

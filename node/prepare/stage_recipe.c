@@ -1,4 +1,6 @@
-/* stage_recipe: makes the recipe from the sources that the earlier stages have read. */
+/* stage_recipe: merges the project's description, the request and the choices of an earlier
+ * preparation (the plan) into the recipe, which all later stages follow. It fails if describe.py
+ * has refused the project, or if tox chooses another environment than the plan records. */
 #include "node/prepare/stage.h"
 
 #include "proto/base/mem.h"
@@ -20,7 +22,9 @@ static enum stage_result start(struct prepare_work *work)
                           "tox gives this node another environment than the node that prepared the "
                           "project first");
     struct recipe_plan plan = work->plan;
-    if (aged_python(&work->choices.aged)) { /* as the plan will bind the other nodes */
+    /* A retry with a newer Python fixes the version in the way that the plan will for other
+     * nodes. */
+    if (aged_python(&work->choices.aged)) {
         plan.python = aged_python(&work->choices.aged);
         plan.services = work->req->services;
     }

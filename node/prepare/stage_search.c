@@ -1,11 +1,15 @@
-/* stage_search: the programs of a search. Those in a compiled language are built once for each
- * source, compiler and its words, and kept beside the trees:
+/* stage_search: prepares a stress test (search), which runs programs on generated inputs until they
+ * disagree. One stage compiles the programs, and another divides the rounds into batches, which are
+ * scheduled like test modules.
  *
- *   DIR/<program>/built/.built/<name>           the program, or …
- *   DIR/<program>/built/.built/<name>.errors    … what its compiler said
+ * A program is built once for each source, compiler and command line, and has a cache folder (unit)
+ * of its own:
  *
- * That a source does not compile is no failure here: the first batch tells it, as it tells all that
- * is wrong with the programs. */
+ *   DIR/<program>/built/.built/<name>           the program, or
+ *   DIR/<program>/built/.built/<name>.errors    the compiler's messages
+ *
+ * A source that does not compile is no failure here. The first batch reports it, like every other
+ * fault of the programs. */
 #include "node/prepare/stage.h"
 
 #include "node/prepare/search_report.h"
@@ -24,7 +28,8 @@
 #define SOURCE_MAX    (1u << 20)
 #define BUILD_CPU_MS  30000
 #define BUILD_WALL_MS 120000
-#define BATCH_SHARE   5 /* of a module's time limit: four runs of a seed, and a smaller example */
+/* The time limits to allow for each round: four runs, and the search for a smaller example. */
+#define BATCH_SHARE 5
 
 static_assert(1 + SEARCH_PROGRAMS <= JOB_LAYERS_MAX, "each program is a layer above the tree");
 
@@ -33,7 +38,8 @@ struct source {
     char *file; /* "tested.cpp"; owned */
 };
 
-/* Of the current program. No language: it needs no compiler, or was not sent. */
+/* Finds the source of the current program. `language` is NULL if the program needs no compiler or
+ * was not sent. */
 static struct source find_source(const struct prepare_work *work)
 {
     const char *program = search_programs[work->order.item];
@@ -53,7 +59,8 @@ static struct source find_source(const struct prepare_work *work)
 
 /* ---- compiling ------------------------------------------------------------------------------- */
 
-/* Another version of the compiler is another file. Errors: ERR_UNAVAILABLE. */
+/* Hashes the compiler's command line and the identity of its file, which changes with its version.
+ * Errors: ERR_UNAVAILABLE. */
 static int hash_compiler(struct hash_state *state, const struct language *language, struct err *err)
 {
     owned_mem char *path = language_compiler(language);
@@ -68,6 +75,7 @@ static int hash_compiler(struct hash_state *state, const struct language *langua
     return 0;
 }
 
+/* Returns the program's cache folder, owned, and protects it from eviction; NULL after an error. */
 static char *hold_program_unit(struct prepare_work *work, const struct source *source,
                                struct err *err)
 {
@@ -89,7 +97,7 @@ static size_t count_programs(const struct prepare_work *work)
     return work->is_search ? SEARCH_PROGRAMS : 0;
 }
 
-/* start() reports the errors. */
+/* Returns NULL after an error, which start() then reports. */
 static char *key(struct prepare_work *work)
 {
     struct source source = find_source(work);
@@ -130,7 +138,7 @@ static enum stage_result start(struct prepare_work *work)
     return stage_start_job(work, &spec);
 }
 
-/* A compiler that was stopped has said nothing: its limit is told instead. */
+/* A compiler that was stopped has left no messages. Writes the limit that it hit in their place. */
 static int write_limit_error(const struct prepare_work *work, const char *limit, struct err *err)
 {
     owned_mem char *folder = mem_printf("%s/.built", work->output.fresh);
@@ -145,7 +153,8 @@ static enum stage_result finish(struct prepare_work *work, const struct operatio
 {
     const struct verdict_result *verdict = &end->job->verdict;
     struct err err = ERR_INIT;
-    if (verdict->blame == BLAME_CLUSTER || end->job->limit == JOB_LIMIT_WALL) /* a busy machine's */
+    /* A wall-clock timeout is blamed on a busy machine, not on the source. */
+    if (verdict->blame == BLAME_CLUSTER || end->job->limit == JOB_LIMIT_WALL)
         return stage_fail(work, BLAME_CLUSTER, "compiling: %s", verdict->message);
     if ((verdict->outcome != OUTCOME_PASSED && write_limit_error(work, verdict->message, &err)) ||
         stage_keep_output(work, &err))
@@ -160,9 +169,9 @@ const struct stage stage_programs = {.count = count_programs,
                                      .finish = finish,
                                      .layer = STAGE_ABOVE_TREE};
 
-/* ---- the plan -------------------------------------------------------------------------------- */
+/* ---- batches --------------------------------------------------------------------------------- */
 
-/* As many seeds as surely end within the time limit of a module. */
+/* Returns the number of rounds that surely end within the time limit of a module. */
 static uint32_t choose_batch_size(const struct prepare_work *work)
 {
     uint64_t time_ms = work->search.time_limit_ms ? work->search.time_limit_ms : 1;

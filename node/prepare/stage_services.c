@@ -1,7 +1,9 @@
-/* stage_services: the servers that run beside a project's tests (runner/harness/services.py).
+/* stage_services: chooses the servers, such as PostgreSQL, that run beside a project's tests, and
+ * creates their initial data. runner/harness/services.py starts them. A set of services is a mask
+ * with one bit for each.
  *
  * The request lists the services that the mesh had when it was accepted, so every node decides
- * alike which of them a project gets. A node that lacks one names them in the plan of its failed
+ * alike which of them a project gets. A node that lacks one names them in the report of its failed
  * preparation, and the leader asks a node that has them (node/mesh/needs.h).
  *
  * A service's initial data is made when it is first needed, in a folder that all jobs can read:
@@ -36,7 +38,8 @@ static char *explain_absence(const struct prepare_work *work, uint32_t service_b
                       get_service(service_bit)->packages);
 }
 
-/* Adds what the script needs. Returns false if this node cannot start the service. */
+/* Adds the server's program, its script and the name of its initial data to `wanted`. Returns false
+ * if this node cannot start the service. */
 static bool add_local_details(const struct prepare_work *work, uint32_t service_bit, json_t *wanted)
 {
     const struct service *service = get_service(service_bit);
@@ -59,7 +62,9 @@ static char *format_start_note(const json_t *wanted)
                       json_in_str(wanted, "details", ""));
 }
 
-/* Sets `self.services` and `services`, with notes. */
+/* Stores the chosen services as a mask in `work->self.services` and as JSON in `work->services`. A
+ * service that the mesh lacks is a failure if it was asked for explicitly, and otherwise only a
+ * note. */
 static enum stage_result choose_services(struct prepare_work *work)
 {
     struct prepared *self = &work->self;
@@ -105,7 +110,7 @@ const struct stage stage_services = {.count = stage_once_for_tests, .start = cho
 
 static size_t count_services(const struct prepare_work *work) { return work->service_count; }
 
-/* Returns owned. */
+/* Returns the JSON of the service that the stage is working on, owned. */
 static json_t *get_current_service(const struct prepare_work *work)
 {
     assert(work->services);
@@ -127,7 +132,7 @@ static enum stage_result start(struct prepare_work *work)
     owned_json *only = json_pack("[o]", get_current_service(work));
     owned_mem char *text = json_dumps(only, JSON_COMPACT);
     struct job_spec spec = stage_job(work, JOB_BUILD, NULL);
-    spec.layer_count = 0; /* all projects share the data, so none has a file in this job */
+    spec.layer_count = 0; /* all projects share the data, so the job sees no project's files */
     spec.project = "service";
     spec.services = text;
     return stage_start_job(work, &spec);

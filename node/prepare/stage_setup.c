@@ -1,10 +1,12 @@
-/* stage_setup: runs the recipe's set-up commands in the environment of the tests, without secrets
- * (runner/harness/commands.py). A layer could not remove files, so the whole tree that they leave
- * is stored, and replaces the unpacked one:
+/* stage_setup: runs a project's set-up commands in the environment of the tests, without secrets
+ * (runner/harness/commands.py). A layer over the project's files could not remove any, so the whole
+ * tree that the commands leave is stored in the project's cache folder (unit), and replaces the
+ * unpacked tree:
  *
  *   DIR/<unit>/set-up-<hash of all that the commands see>/
  *
- * In a patched tree, the files that the commands left alone then become links to `src`. */
+ * If the project was sent as a patch, the files that the commands left alone then become hard links
+ * into the unpacked tree, `work->src`. */
 #include "node/prepare/stage.h"
 
 #include "proto/base/mem.h"
@@ -12,8 +14,8 @@
 
 #include <string.h>
 
-#define TASK_FILE  ".testmesh-task" /* as in commands.py */
-#define TAIL_BYTES 500              /* of the output, in a message; the log has all of it */
+#define TASK_FILE  ".testmesh-task" /* commands.py reads its instructions from this file */
+#define TAIL_BYTES 500              /* how much output a message quotes; the log has all of it */
 
 static void put_strings(struct json_out *json, const char *name, struct doc_words strings)
 {
@@ -23,6 +25,7 @@ static void put_strings(struct json_out *json, const char *name, struct doc_word
     json_out_close_array(json);
 }
 
+/* Appends the JSON for TASK_FILE. The `given` modules and files are the instructor's. */
 static void put_task(const struct prepare_work *work, struct buf *out)
 {
     const struct recipe_setup *setup = &work->self.recipe.setup;
@@ -86,7 +89,7 @@ static enum stage_result start(struct prepare_work *work)
     return stage_start_job(work, &spec);
 }
 
-/* Returns `why` and the last lines of the output; owned. */
+/* Returns `reason` followed by the last lines of the output; owned. */
 static char *append_output_tail(const char *reason, const struct buf *output)
 {
     const char *text = buf_str(output), *end = text + output->len;
@@ -99,8 +102,9 @@ static char *append_output_tail(const char *reason, const struct buf *output)
     return mem_printf("%s%s%.*s", reason, end > text ? ": " : "", (int)(end - text), text);
 }
 
-/* A secret's value may also stand in the project's files, so the output is masked. The tree of a
- * student's own tests lacks the instructor's files, which the command may need. */
+/* Reports a failed command. The output is masked, because a secret's value may also occur in the
+ * project's files. For a student's own tests the failure is only a note: their tree lacks the
+ * instructor's files, which the command may need. */
 static enum stage_result fail_setup(struct prepare_work *work, const char *reason,
                                     struct buf *output)
 {
@@ -121,7 +125,7 @@ static enum stage_result keep_tree(struct prepare_work *work)
                                          : STAGE_DONE;
 }
 
-/* Links only save room, so the tree is also kept if the helper fails. */
+/* Links only save disk space, so the tree is also kept if the helper process fails. */
 static enum stage_result link_unchanged_files(struct prepare_work *work)
 {
     struct err err = ERR_INIT;
@@ -130,6 +134,7 @@ static enum stage_result link_unchanged_files(struct prepare_work *work)
     return stage_start_helper(work, argv, &err) ? keep_tree(work) : STAGE_PENDING;
 }
 
+/* Called after the job, and again without a job after link_unchanged_files(). */
 static enum stage_result finish(struct prepare_work *work, const struct operation_end *end)
 {
     struct job_result *job = end->job;

@@ -1,5 +1,6 @@
-/* stage_static: runs Django's collectstatic in the environment of the tests. A failure costs a
- * note. The files that it writes are a layer:
+/* stage_static: runs Django's `manage.py collectstatic` in the environment of the tests. A failure
+ * only adds a note for the user. The collected files are kept in the project's cache folder (unit),
+ * and later jobs see them beneath the project's own files:
  *
  *   DIR/<unit>/static-<environment>-<folder's name>/ */
 #include "node/prepare/stage.h"

@@ -1,5 +1,9 @@
-/* stage_unpack: unpacks the bundle to DIR/<unit>/src, with the instructor's tests laid over it.
- * A patched tree has two items: first the base in its own unit, then links to it with the patch. */
+/* stage_unpack: the first stage of a preparation. It unpacks the project's archive (bundle) to src/
+ * in the project's cache folder (unit), and lays the instructor's tests (the overlay) over it.
+ *
+ * For a project that was sent as a patch to an earlier version (its base), the stage runs twice. It
+ * first unpacks the base into the base's own unit, and then builds the tree from the patch and hard
+ * links to the base. */
 #include "node/prepare/stage.h"
 
 #include "node/prepare/units.h"
@@ -12,13 +16,16 @@
 
 #define CLASHES_FILE_MAX (4u << 20)
 
-/* Returns owned; NULL if the overlay is not compared with the project. */
+/* Returns the path of the report on files that clash with the overlay, owned; NULL if the overlay
+ * is not compared with the project. */
 static char *make_clashes_path(const struct prepare_work *work)
 {
     return work->compares || work->placement ? mem_printf("%s/clashes.json", work->unit) : NULL;
 }
 
-/* Without that file there are none. Only the grading knows test modules with unusual names. */
+/* Copies the report on clashes into the preparation's result. A missing clashes.json means that no
+ * files clash. The instructor's test modules (`given`) are filtered out here, because only the
+ * grading rules identify those with unusual names. */
 static void read_clashes(struct prepare_work *work)
 {
     owned_mem char *path = make_clashes_path(work);
@@ -72,7 +79,7 @@ static char *make_settings_path(const struct prepare_work *work)
 
 static bool load(struct prepare_work *work)
 {
-    /* The least recently used is evicted first. */
+    /* Marks the folder as used, since the least recently used is evicted first. */
     (void)utimensat(AT_FDCWD, get_current_unit(work), NULL, 0);
     read_clashes(work);
     return true;

@@ -1,3 +1,6 @@
+/* Names a project's cache folder by a hash of all that determines its unpacked files: the project
+ * (`tree`), the instructor's tests (`overlay`), and the grading rules that say how the two are
+ * combined. The strings below only serve to make the hashes differ. */
 #include "node/prepare/unit_name.h"
 
 #include "runner/intake/ini_files.h"

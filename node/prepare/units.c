@@ -1,13 +1,15 @@
-/* units: decides which folders DIR/<unit> may be used, and removes them when nobody does.
+/* units: decides which cache folders DIR/<unit> may be used, and removes damaged or evicted ones. A
+ * unit holds one project's unpacked files and the outputs derived from them, each with a manifest
+ * of checksums.
  *
  *   unknown ── first use or sweep ──> CHECKING ──> TRUSTED ── later check fails  ──> CONDEMNED
  *
- * A folder that fails its first check is removed at once: its users are still waiting. It goes as
- * a whole, because its outputs are made from each other. A condemned folder stays until its last
- * user has left, and new preparations get another name meanwhile.
+ * A folder that fails its first check is removed at once, as its users are still waiting. It is
+ * removed as a whole, because its outputs are made from each other. A condemned folder stays until
+ * its last user has left, and new preparations get another name meanwhile.
  *
- * One thread writes and checks all manifests, in order, and no preparation waits for the writing.
- */
+ * One thread writes and checks all manifests, in order, and no preparation waits for the
+ * writing. */
 #include "node/prepare/units.h"
 
 #include "node/pool.h"
@@ -22,7 +24,8 @@
 #include <event2/event.h>
 #include <string.h>
 
-/* A job could fill its layer with sparse files. A larger output is rebuilt after each start. */
+/* Limits the bytes hashed for a manifest, since a job could fill its output with sparse files. A
+ * larger output is rebuilt after each start. */
 #define OUTPUT_MAX_BYTES ((uint64_t)4 << 30)
 
 enum unit_state { UNIT_CHECKING, UNIT_TRUSTED, UNIT_CONDEMNED };
@@ -30,17 +33,18 @@ enum unit_state { UNIT_CHECKING, UNIT_TRUSTED, UNIT_CONDEMNED };
 struct unit {
     uint64_t id; /* the hash of its path */
     enum unit_state state;
-    unsigned tasks;    /* in the thread */
+    unsigned tasks;    /* the number of its queued or running tasks */
     bool has_manifest; /* a task has seen the manifest of its tree */
 };
 
+/* Work for the thread: writing one manifest, or checking a whole unit. */
 struct task {
     struct pool_job job;
     struct prepare_host *host;
     struct unit *unit;
     char *dir;
-    char *output; /* gets a manifest; NULL in a check of `dir` */
-    char *origin; /* or NULL */
+    char *output; /* the output that gets a manifest; NULL in a check of `dir` */
+    char *origin; /* an earlier output that shares files with `output`; or NULL */
     cache_checked_fn *done;
     void *arg;
     uint64_t bytes;
@@ -183,7 +187,8 @@ static bool run_task(struct pool_job *job)
     return false;
 }
 
-/* Unpacking is cheap, so a folder that is not known to be sound is not worth a second check. */
+/* Ends the first check, and wakes the preparations that wait for it. Any error removes the folder:
+ * unpacking is cheap, so a second check is not worthwhile. */
 static void end_first_check(struct prepare_host *self, const struct task *task)
 {
     if (task->rc)
@@ -214,7 +219,8 @@ static void on_task(struct pool_job *job)
     owned_mem struct task *task = (struct task *)job;
     struct prepare_host *self = task->host;
     task->unit->tasks--;
-    /* A cleaner deletes the manifests, too. */
+    /* A program that cleans up caches deletes the manifests too, so a vanished manifest is
+     * damage. */
     if (!task->output && task->unit->has_manifest && !task->has_manifest)
         task->rc = err_set(&task->err, ERR_CORRUPT, "%s has lost its manifest", task->dir);
     task->unit->has_manifest |= task->has_manifest && task->rc == 0;

@@ -1,3 +1,10 @@
+/* Parses secret environment variables, and masks their values in output.
+ *
+ * Searching for whole values is not enough, because pytest truncates long strings and Python
+ * escapes some characters. Masking therefore searches for the first and for the last
+ * VARIABLES_MASK_MIN bytes of a value, and extends each hit as far as it matches. A hit counts if
+ * it is complete or borders on a truncation. The same is done for each part between escaped
+ * characters. Hits may overlap, so all are marked first, and each marked run is then replaced. */
 #include "node/prepare/variables.h"
 
 #include "proto/base/json.h"
@@ -23,7 +30,8 @@ static int refuse_env(struct err *err, const char *why)
     return err_refuse(err, ERR_UNPROCESSABLE, "bad-option", "env: %s", why);
 }
 
-/* `out` has room for all of it, so that it never moves and leaves no copy behind. */
+/* Appends NAME=VALUE. `out` has its full capacity already, so that no reallocation leaves a copy of
+ * a secret behind. */
 static int append_variable(struct buf *out, const char *name, const json_t *value, struct err *err)
 {
     const char *text = json_string_value(value);
@@ -87,7 +95,8 @@ const char *variables_next(const struct variables *self, const char *at)
 
 /* ---- masks ----------------------------------------------------------------------------------- */
 
-/* Where a text was shortened: pytest's "...", the harness's "\n[... cut", or either end. */
+/* Says whether the text may have been truncated at the offset `at`: it ends there, or pytest's
+ * "..." or our own "\n[... cut" follows. */
 static bool is_cut_at(const struct buf *text, size_t at)
 {
     const char *rest = text->data + at;
@@ -100,6 +109,7 @@ static bool is_cut_before(const struct buf *text, size_t at)
            (at >= 2 && memcmp(text->data + at - 2, "]\n", 2) == 0);
 }
 
+/* Returns the next offset of the first VARIABLES_MASK_MIN bytes of `bytes`; or SIZE_MAX. */
 static size_t find_fragment(const struct buf *text, size_t from, const char *bytes)
 {
     const char *at = memmem(text->data + from, text->len - from, bytes, VARIABLES_MASK_MIN);
@@ -169,7 +179,8 @@ void variables_mask_text(const struct variables *self, char *text)
     memcpy(text, buf_str(&copy), copy.len);
 }
 
-/* The other keys, and the name of a test, have words that readers depend on. */
+/* Masks the free text in one test's result. The other fields, and the test's name before its
+ * parameters, stay intact because readers of the result depend on them. */
 static void mask_texts(const struct variables *self, json_t *object)
 {
     static const char *const keys[] = {"test",   "message", "longrepr", "stdout",

@@ -1,4 +1,5 @@
-/* gauge: what this node may use of its machine, or of the container that it is in. */
+/* gauge: measures the cores and memory that this node may use, within the limits (quota) of its
+ * container. slots.c derives the number of slots from them. */
 #ifndef NODE_SLOTS_GAUGE_H
 #define NODE_SLOTS_GAUGE_H
 
@@ -12,9 +13,10 @@ struct gauge {
     struct quota quota;
 };
 
+/* Measures the cores and the total memory. Nothing needs to be freed. */
 void gauge_open(struct gauge *self);
 
-/* The memory that can be had now without swapping. Reads files of /proc. */
+/* Returns the memory that is available now without swapping. Reads files in /proc. */
 uint64_t gauge_free_bytes(const struct gauge *self);
 
 #endif

@@ -1,3 +1,7 @@
+/* Computes how many test modules may run at a time (slots), as the smaller of a limit by CPU and a
+ * limit by memory, normally between `least` and `most`. The CPU limit rises at once when cores are
+ * idle, and falls gradually under overload. `held` is the modules' demand for CPU, in thousandths
+ * of a core. */
 #include "node/slots/pace.h"
 
 #define WARM_UP_MS        1000
@@ -8,7 +12,7 @@ static unsigned at_least(unsigned a, unsigned b) { return a > b ? a : b; }
 
 static unsigned at_most(unsigned a, unsigned b) { return a < b ? a : b; }
 
-/* More than before counts at once, less by and by: a busy suite has gaps. */
+/* A rise counts at once and a fall only gradually, because even a busy suite has idle gaps. */
 static unsigned smooth_load(unsigned before, unsigned now)
 {
     return now > before ? now : (before + now) / 2;
@@ -30,8 +34,8 @@ static unsigned count_slots_by_cpu(struct pace *self, const struct pace_sample *
     return now - (now - self->least + 3) / 4;
 }
 
-/* What a module is taken to need: the largest of the last seconds, for the next one of its kind
- * grows to that, too. Of the first ones nothing is known yet. */
+/* Estimates a module's memory as that of the largest in the last seconds, since similar modules
+ * will grow to that size. During the warm-up nothing is known yet, so the estimate is generous. */
 static uint64_t estimate_job_bytes(struct pace *self, const struct pace_sample *sample)
 {
     uint64_t min_bytes = self->busy_ms < WARM_UP_MS ? WARM_UP_JOB_BYTES : MIN_JOB_BYTES;
@@ -41,7 +45,8 @@ static uint64_t estimate_job_bytes(struct pace *self, const struct pace_sample *
     return self->job_bytes > min_bytes ? self->job_bytes : min_bytes;
 }
 
-/* A quarter of the memory stays free when each of them has grown to what one is taken to need. */
+/* Returns the number of modules that leave a quarter of the memory free when each has grown to the
+ * estimate. */
 static unsigned count_slots_by_memory(struct pace *self, const struct pace_sample *sample)
 {
     uint64_t bytes_per_job = estimate_job_bytes(self, sample);
@@ -52,7 +57,8 @@ static unsigned count_slots_by_memory(struct pace *self, const struct pace_sampl
     if (sample->free_bytes < reserve / 4)
         return sample->busy > 1 ? sample->busy - 1 : 1;
     uint64_t usable_bytes =
-        sample->free_bytes + sample->busy * bytes_per_job; /* a stranger may have taken some */
+        /* Starts from the memory that is free now, since other programs may have taken some. */
+        sample->free_bytes + sample->busy * bytes_per_job;
     usable_bytes = usable_bytes < self->peak_free_bytes ? usable_bytes : self->peak_free_bytes;
     uint64_t fit = usable_bytes > reserve ? (usable_bytes - reserve) / bytes_per_job : 0;
     return at_least(self->least, fit < self->most ? (unsigned)fit : self->most);

@@ -1,52 +1,52 @@
-/* pace: how many modules a node runs at a time, from what those that run hold of the machine.
+/* pace: adapts the number of slots, that is, of test modules that a node runs at a time, to their
+ * use of CPU and memory. Pure: slots.c supplies samples and applies the result.
  *
- * A module that sleeps or waits holds no core, so more are started beside it:
+ * A module holds a core while it runs or is runnable. A sleeping module holds none, so more can be
+ * started beside it:
  *
- *    cores not held   +1 for each, at once
- *    more wanted      back by a quarter of what is above `least`, every PACE_BACK_MS
- *    little memory    no more are added; with hardly any left, one less for each that ends
+ *    idle cores       one more slot for each, at once
+ *    overload         a quarter of the slots above `least` are removed every PACE_BACK_MS
+ *    little memory    no slots are added; with hardly any left, ending modules are not replaced
  *
- * What runs is never stopped: a lower number only means that the next one is not begun. Without
- * work it is `least`, so that a burst of busy suites finds no more slots than cores. Strangers'
- * processes take no slots away: a module that waits for a core behind them counts as holding one.
- *
- * Pure: measurements come in, a number comes out. */
+ * A lower number never stops a module; it only delays the next. An idle node has `least` slots, so
+ * that a burst of busy suites finds no more slots than cores. Other programs take no slots away: a
+ * module that waits for a core behind them counts as holding one. */
 #ifndef NODE_SLOTS_PACE_H
 #define NODE_SLOTS_PACE_H
 
 #include <stdint.h>
 
-#define PACE_EVERY_MS 100 /* how often it wants a sample while modules run */
+#define PACE_EVERY_MS 100 /* the interval between samples while modules run */
 #define PACE_BACK_MS  300
 
 #define PACE_CORE 1000 /* cores are counted in thousandths */
 
 struct pace {
-    unsigned least; /* ≥ 1; so many may run however much they compute */
+    unsigned least; /* the minimum of slots, whatever the CPU load; at least 1 */
     unsigned most;
     unsigned cores;
     unsigned slots;           /* the number now; `least` at first */
-    unsigned held;            /* thousandths of cores, smoothed */
-    uint64_t overloaded_ms;   /* for so long they wanted more than there are */
-    uint64_t busy_ms;         /* of work since the last rest */
-    uint64_t peak_free_bytes; /* free when it began */
-    uint64_t job_bytes;       /* the largest module of late */
+    unsigned held;            /* the cores that modules hold, in thousandths, smoothed */
+    uint64_t overloaded_ms;   /* how long the modules have wanted more cores than exist */
+    uint64_t busy_ms;         /* the time since the node was last idle */
+    uint64_t peak_free_bytes; /* the most free memory seen in that time */
+    uint64_t job_bytes;       /* the memory of the largest recent module; decays */
 };
 
 struct pace_sample {
-    uint32_t elapsed_ms; /* since the last */
+    uint32_t elapsed_ms; /* since the previous sample */
     unsigned busy;       /* slots in use */
     unsigned held;       /* thousandths of cores that modules work on or wait for */
     uint64_t memory_bytes;
-    uint64_t free_bytes; /* of those, to be had without swapping */
-    uint64_t job_bytes;  /* what the largest module takes now */
+    uint64_t free_bytes; /* the memory that is available without swapping */
+    uint64_t job_bytes;  /* the memory that the largest module uses now */
 };
 
-/* Returns the number of slots from now on, from `least` to `most`; below `least` only for want of
- * memory, and never 0. */
+/* Returns the new number of slots, from `least` to `most`. It is below `least` only if memory is
+ * short, and never 0. */
 unsigned pace_step(struct pace *self, const struct pace_sample *sample);
 
-/* Nothing runs: it is as at first. */
+/* Forgets all measurements and returns to `least` slots. Call it when no module runs. */
 void pace_reset(struct pace *self);
 
 #endif

@@ -1,3 +1,5 @@
+/* Sizes a node for its machine, and adapts the number of test modules that run at a time (slots).
+ * `gauge` measures the machine, and `pace` turns samples of the load into a number of slots. */
 #include "node/slots/slots.h"
 
 #include "loadbalance/agent.h"
@@ -7,16 +9,17 @@
 
 #define SLOTS_PER_CORE 8
 
-/* One for so much memory of the machine, of which it takes less than a tenth. */
+/* One warm Python server is allowed for each SERVER_BYTES of memory; it uses under a tenth of
+ * that. */
 #define SERVER_BYTES ((uint64_t)512 << 20)
 #define SERVERS_MIN  8
 #define SERVERS_MAX  32
 
-#define PRELOAD_PARTS 6 /* servers with heavy packages get one such part of the memory */
+#define PRELOAD_PARTS 6 /* servers that preload heavy packages get a sixth of the memory */
 
 static unsigned at_most(uint64_t a, uint64_t b) { return (unsigned)(a < b ? a : b); }
 
-/* The least is safe whatever the modules do: a core and a GiB of memory for each. */
+/* The minimum of slots is safe whatever the modules do: each gets a core and a GiB of memory. */
 void slots_init(struct slots *self, unsigned fixed, unsigned nodes)
 {
     *self = (struct slots){.pace = {.least = fixed, .most = fixed, .slots = fixed}};

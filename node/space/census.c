@@ -1,3 +1,10 @@
+/* The mark phase of the garbage collection of blobs and trees (unpacked projects).
+ *
+ * census_judge() enters a batch of candidates in a small filter, visits the names (short hashes) of
+ * the files that each document refers to, and marks those that pass the filter. The names of a
+ * final document come from its cached row. If any row is missing or stale, nothing is garbage.
+ * Bases, the archives that patches apply to, are marked separately: a base that only patches need
+ * can be repacked without its unused files. */
 #include "node/space/census.h"
 
 #include "node/prepare/unit_name.h"
@@ -11,14 +18,15 @@
 #define FILTER_SIZE 32768
 
 struct census_row {
-    uint64_t id; /* first: see byid.h */
+    uint64_t id; /* the document's id, which byid_find() needs as the first field */
     uint64_t digest;
     struct id_set names;
-    struct id_set bases;      /* the current one and its predecessors; not in `names` */
+    struct id_set bases;      /* the current base and its predecessors; not in `names` */
     struct census_user *user; /* owned; NULL without a patch */
 };
 
-/* A project has one tree for its own tests, and one for the instructor's. */
+/* Calls `fn` with each blob and tree of a document. A project has one tree for its own tests, and
+ * one with the instructor's (the overlay). */
 static void visit_names(const struct doc *doc, doc_blob_fn *fn, void *arg)
 {
     doc_each_blob(doc, fn, arg);
@@ -36,7 +44,8 @@ static void visit_names(const struct doc *doc, doc_blob_fn *fn, void *arg)
 
 /* ---- rows ------------------------------------------------------------------------------------ */
 
-/* An evaluation that has expired on another node takes no new base, so it cannot keep one. */
+/* Records the document's bases and its patch. An evaluation that has expired on another node
+ * (`past`) accepts no new base, so it does not count as a user of the old one. */
 static void find_patch(struct census_row *row, const struct doc *doc)
 {
     doc_each_base(doc, id_set_add_hash, &row->bases);
@@ -142,7 +151,7 @@ struct search {
     const struct docs *docs;
     bool is_sought[FILTER_SIZE]; /* by the low bits of a name; this keeps `named` small */
     struct id_set named;
-    struct id_set bases, open_bases; /* of final documents, and of others */
+    struct id_set bases, open_bases; /* the bases of final and of unfinished documents */
     bool is_complete;
 };
 
@@ -154,7 +163,8 @@ static void mark_name(struct search *self, uint64_t name)
 
 static void mark_hash(void *self, const struct hash *hash) { mark_name(self, hash_short(hash)); }
 
-/* The unpacked base serves later edits. It may have deleted files, so it leaves with its bundle. */
+/* Marks the bases of a patch. The unpacked base serves later edits, but may contain deleted files,
+ * so it is kept only as long as its archive. */
 static void mark_patch_bases(struct search *self, const struct census_row *row)
 {
     const struct doc_base *base = &row->user->base;
@@ -185,7 +195,9 @@ static void search_document(void *arg, const struct docs_info *info)
     self->is_complete = row || open;
 }
 
-/* No document names a parcel, and secrets have a shorter life of their own. */
+/* Says whether an unreferenced blob is old enough to remove. Compressed environments (parcels) are
+ * exempt because no document ever names them, and secrets because they are deleted separately and
+ * sooner. */
 static bool is_orphan(const struct census_node *node, const struct census_file *blob)
 {
     return strcmp(blob->ext, STORE_EXT_PARCEL) != 0 && strcmp(blob->ext, STORE_EXT_SECRET) != 0 &&
@@ -193,11 +205,12 @@ static bool is_orphan(const struct census_node *node, const struct census_file *
            !unnamed_has(node->unnamed, &blob->hash);
 }
 
-/* A user that has come since the repack needs another one. */
+/* A base can be removed once it was repacked for exactly its present users. A user that has arrived
+ * since then needs another repack. */
 static enum census_verdict judge_base(const struct search *self, const struct census_file *file)
 {
     if (!self->docs->has_blob(self->docs->arg, &file->hash))
-        return CENSUS_REMOVE; /* from the quarantine */
+        return CENSUS_REMOVE; /* at most a quarantined copy is left */
     struct census_users users = census_find_users(self->census, self->docs, &file->hash);
     free(users.items);
     return users.digest == file->released_by ? CENSUS_REMOVE : CENSUS_REPACK;

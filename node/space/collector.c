@@ -1,4 +1,10 @@
-/* Each step does the first of these that is due, and the next step follows when it has ended:
+/* The garbage collector for blobs and trees (unpacked projects). Candidates come from the daily
+ * sweep and from deleted evaluations, and wait in a queue. The census, a table of the files that
+ * each document refers to, judges them. A base (an archive that patches apply to) is not simply
+ * removed, but repacked with the files that the patches still use.
+ *
+ * The work is cut into short steps. Each does the first of these that is due, and the next step
+ * follows when it has ended:
  *
  *   1. begin a round of deletions: queue their blobs, and all trees
  *   2. read a document that the census lacks
@@ -26,7 +32,7 @@
 #define RETRY_MIN_MS 1000
 #define RETRY_MAX_MS 60000
 #define UNLINKS_MAX  64 /* in one step, because the log's thread removes the files */
-#define TREE_UNLINKS 32 /* an estimate */
+#define TREE_UNLINKS 32 /* the estimated cost of removing a tree */
 
 struct queue {
     struct census_file *files; /* `arg` is the deletion that named the blob, or NULL */
@@ -42,14 +48,14 @@ struct collector {
     struct event *timer;
     struct queue queue;
     struct id_set unread;
-    bool has_failed; /* to read one of these */
+    bool has_failed; /* a document in `unread` could not be read */
     bool is_flushing;
-    bool has_logged_hold; /* the log has said so */
+    bool has_logged_hold; /* the warning sweep_held has been logged */
 
-    struct repack *repack; /* no step runs meanwhile; or NULL */
+    struct repack *repack; /* the running repack, during which no step runs; or NULL */
     struct census_file repacked;
 
-    bool is_deleting; /* a round is under way */
+    bool is_deleting; /* a round of deletions is under way */
     bool has_trees_left;
     uint64_t retry_ms, backoff_ms;
 
@@ -81,8 +87,8 @@ static void submit_job(struct collector *self, bool (*step)(struct pool_job *),
 
 /* ---- rounds of deletions --------------------------------------------------------------------- */
 
-/* Runs in the thread. A deletion cannot name all its trees: some have the name of an earlier
- * release, of a damaged tree's successor, or of a compiled program. */
+/* Lists all trees, in the thread. A deletion cannot name all of its own: a tree may have been named
+ * by an earlier release, be the replacement of a damaged one, or hold a compiled program. */
 static bool list_trees(struct pool_job *job)
 {
     struct collector *self = (struct collector *)job;
@@ -125,6 +131,7 @@ static void begin_round(struct collector *self)
     submit_job(self, list_trees, on_trees);
 }
 
+/* Leaves a file that is in use to the next round. */
 static void postpone_file(struct collector *self, const struct census_file *file)
 {
     struct store_deletion *deletion = file->arg;
@@ -135,7 +142,8 @@ static void postpone_file(struct collector *self, const struct census_file *file
     deletion->blobs[deletion->count++] = file->hash;
 }
 
-/* One deletion that stays is enough for another look at the trees. */
+/* Ends the deletions that have no blobs left. If trees are left, the oldest deletion stays pending,
+ * which is enough to cause another round over all trees. */
 static void end_round(struct collector *self)
 {
     assert(self->is_deleting && self->queue.count == 0);
@@ -163,7 +171,7 @@ static bool read_result(struct pool_job *job)
     return false;
 }
 
-/* The store has the document in memory, or else reacts to its unreadable file. */
+/* Gets a document through the store, which has it in memory or else handles its unreadable file. */
 static void read_from_store(struct collector *self, uint64_t id)
 {
     const struct doc *doc = self->docs.find(self->docs.arg, id);
@@ -186,7 +194,7 @@ static void on_result(struct pool_job *job)
     event_add(self->timer, self->is_deleting ? &(struct timeval){0} : &pause);
 }
 
-/* Returns false if no listed document needs the thread. */
+/* Starts reading an unread document in the thread. Returns false if none is left that needs it. */
 static bool read_next_document(struct collector *self)
 {
     for (; self->unread.count > 0; self->unread.count--) {
@@ -225,7 +233,7 @@ static bool judge_files(const struct collector *self, struct census_file *files,
     return census_judge(self->census, &node, files, count);
 }
 
-/* Returns the number of unlinks that it takes. */
+/* Removes a blob or tree, and returns the cost in unlinks. */
 static size_t remove_file(const struct collector *self, const struct census_file *file)
 {
     static const char *const exts[] = {STORE_EXTS};
@@ -240,7 +248,8 @@ static size_t remove_file(const struct collector *self, const struct census_file
     return count;
 }
 
-/* Deleted patches of one base have each queued it, and one repack answers for all. */
+/* Removes the base that is about to be repacked from the queue. Each deleted patch has queued it,
+ * and one repack serves them all. */
 static void drop_duplicate_bases(struct collector *self)
 {
     struct queue *queue = &self->queue;
@@ -279,7 +288,9 @@ static void begin_repack(struct collector *self)
                                                       .arg = self});
 }
 
-/* A verdict holds only in this turn of the loop, so garbage over the limit is judged again. */
+/* Judges the last BATCH files of the queue and removes garbage. A verdict holds only in this turn
+ * of the loop, so garbage beyond UNLINKS_MAX is queued again. Returns false if no verdict is
+ * possible. */
 static bool collect_batch(struct collector *self)
 {
     struct queue *queue = &self->queue;
@@ -307,6 +318,7 @@ static bool collect_batch(struct collector *self)
 
 /* ---- steps ----------------------------------------------------------------------------------- */
 
+/* Warns once that documents are missing. Returns false, as the result for run_step(). */
 static bool suspend_removal(struct collector *self)
 {
     if (!self->has_logged_hold && host_has_caught_up(self->config->host)) {
@@ -317,7 +329,7 @@ static bool suspend_removal(struct collector *self)
     return false;
 }
 
-/* Returns true if it has started something that sets the timer when it ends. */
+/* Does one step. Returns true if it has started work that sets the timer when it ends. */
 static bool run_step(struct collector *self)
 {
     if (self->repack)
@@ -377,7 +389,8 @@ struct collector *collector_new(const struct sweep_config *config, struct pool *
     return self;
 }
 
-/* `testmesh rm` may start a node for one deletion, and stop it at once. */
+/* Finishes pending deletions first, because `testmesh rm` may start a node for one deletion and
+ * stop it at once. */
 void collector_free(struct collector *self_owned)
 {
     struct collector *self = self_owned;

@@ -1,4 +1,5 @@
-/* rate: how fast the sweep reads. The numbers keep it at a few percent of one core. */
+/* rate: limits how fast the sweep, the daily verification of all stored files, reads. The numbers
+ * keep it at a few percent of one core. */
 #ifndef NODE_SPACE_RATE_H
 #define NODE_SPACE_RATE_H
 
@@ -8,7 +9,7 @@
 
 #define RATE_BYTES_PER_S   (8u << 20)
 #define RATE_FILE_BYTES    (64u << 10) /* the cost of opening a file */
-#define RATE_RESULT_FACTOR 16          /* decoding is slower than hashing */
+#define RATE_RESULT_FACTOR 16          /* decoding a result is slower than hashing a blob */
 
 /* Returns the pause after a file of this size. */
 static inline struct timeval rate_pause(uint64_t bytes, bool is_result)

@@ -1,3 +1,10 @@
+/* Replaces a base (a project's archive that patches apply to) with one that has only the files that
+ * the patches use. A user is an evaluation with such a patch.
+ *
+ * The steps appear in this file from the bottom up. fetch_more() gets each user's patch and current
+ * base. trim_base() writes the new base in a thread. The store adopts it, and
+ * update_next_document() records it for one user at a time. The new base is pinned meanwhile, so
+ * that it is not collected before a document refers to it. */
 #include "node/space/repack.h"
 
 #include "proto/base/log.h"
@@ -11,15 +18,15 @@
 
 struct repack {
     struct pool_job job;
-    struct repack_spec spec; /* writing drops the users that do not need the result */
+    struct repack_spec spec; /* trim_base() drops the users that do not need the new base */
     struct store *store;
     enum { STARTING, FETCHING, WRITING, UPDATING } stage;
     bool is_offline;
-    size_t next;    /* blob to fetch, or user to note */
-    size_t waiting; /* calls of the host */
-    char *path;     /* temporary */
+    size_t next;    /* the index of the next blob to fetch, or user to update */
+    size_t waiting; /* the number of pending fetches */
+    char *path;     /* the temporary file of the new base */
     struct doc_base result;
-    bool is_pinned; /* the result */
+    bool is_pinned; /* the new base is pinned in the store */
     struct err err;
 };
 
@@ -122,7 +129,8 @@ static int open_blob(struct repack *self, const struct hash *hash)
     return fd;
 }
 
-/* `sound` remembers the last base that was verified, which most users share. */
+/* Says whether the user already has another base that is sound. `verified` remembers the last such
+ * base, which most users share. */
 static bool has_other_base(struct repack *self, const struct census_user *user,
                            struct hash *verified)
 {
@@ -135,6 +143,8 @@ static bool has_other_base(struct repack *self, const struct census_user *user,
     return is_same(base, verified);
 }
 
+/* Lists the base's files that any patch uses. Drops the users with another base or no readable
+ * patch. */
 static void find_used_files(struct repack *self, struct patched *tree, struct listing *out)
 {
     const struct listing *base = &tree->own[PATCHED_BASE];

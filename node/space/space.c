@@ -1,3 +1,9 @@
+/* Evicts files when the disk fills up or the operator's limits are exceeded.
+ *
+ * check_disk() runs every second. If space is missing, or the periodic check of the limits is due,
+ * it asks the store for a survey: a list of all blobs and trees (unpacked projects; they have no
+ * `ext`). on_found() adds the idle environments, lets eviction_choose() pick among all of them, and
+ * deletes its choice. on_evicted() then measures again and notifies the listeners. */
 #include "node/space/space.h"
 
 #include "node/space/watermark.h"
@@ -12,8 +18,8 @@
 #include <sys/statvfs.h>
 
 #define CHECK_EVERY_MS       1000
-#define LIMITS_EVERY_MS      600000 /* a large store takes a while to look through */
-#define CHECKS_PER_RETENTION 10 /* of the time for which something is kept, where that is short */
+#define LIMITS_EVERY_MS      600000 /* rarely, because surveying a large store is slow */
+#define CHECKS_PER_RETENTION 10     /* checks of the limits within a short `keep_ms` */
 #define LISTENERS_MAX        2
 #define WORKER_KEEP_MS       3600000
 #define DAY_S                86400
@@ -27,17 +33,18 @@ struct space {
     struct space_config config;
     char *trees;
     struct watermark watermark;
-    uint64_t missing_bytes; /* what the survey is for */
-    uint64_t freed_bytes;   /* what came of it */
-    uint64_t limits_ms;     /* when the limits are looked at next */
+    uint64_t missing_bytes; /* the space that the current eviction should free */
+    uint64_t freed_bytes;   /* the space that it has freed */
+    uint64_t limits_ms;     /* when the limits are checked next */
     bool was_short;
-    bool was_over; /* the files that cannot be evicted exceed the limit of the others */
+    bool was_over; /* the files that cannot be evicted exceeded the size limit at the last check */
     struct event *timer;
     struct listener listeners[LISTENERS_MAX];
     size_t listener_count;
 };
 
-/* Where the files run out before the bytes do, there is as little room. */
+/* Measures the disk. If a smaller fraction of the inodes than of the bytes is free, that fraction
+ * counts. */
 static struct disk_space measure_disk(const struct space *self)
 {
     struct statvfs disk;
@@ -59,7 +66,8 @@ static void notify_listeners(const struct space *self)
         self->listeners[i].fn(self->listeners[i].arg);
 }
 
-/* Returns whether that is news. */
+/* Logs that the node has become short of space or has recovered. Returns whether either
+ * happened. */
 static bool log_state_change(struct space *self, const struct disk_space *disk)
 {
     if (self->watermark.is_short == self->was_short)
@@ -76,7 +84,7 @@ static bool log_state_change(struct space *self, const struct disk_space *disk)
     return true;
 }
 
-/* ---- giving back ----------------------------------------------------------------------------- */
+/* ---- evicting -------------------------------------------------------------------------------- */
 
 static void check_disk(struct space *self);
 
@@ -92,7 +100,8 @@ static void on_evicted(void *arg)
                  disk.free_bytes);
     (void)log_state_change(self, &disk);
     if (self->watermark.requested_bytes >
-        0) /* meanwhile: who waits for that hears of the next time */
+        /* A request has arrived meanwhile. The listeners are called after the eviction for it. */
+        0)
         check_disk(self);
     if (!self->watermark.is_evicting)
         notify_listeners(self);
@@ -118,8 +127,9 @@ static void add_idle_env(void *arg, const char *key, uint64_t bytes, uint64_t us
     (void)snprintf(idle_env->key, sizeof idle_env->key, "%s", key);
 }
 
-/* One that was used today is about to be used again. The last one stays: without any, a node that
- * has room again cannot work before it has installed another. */
+/* An environment that was used within a day is likely to be used again. The most recent one is
+ * never evicted: without any, a node that has recovered could not work before installing
+ * another. */
 static void rank_idle_envs(struct idle_envs *idle_envs)
 {
     struct idle_env *last = NULL;
@@ -149,7 +159,7 @@ static void remove_chosen(struct space *self, const struct store_found *found, s
 
 /* ---- limits ---------------------------------------------------------------------------------- */
 
-/* By the wall clock: what is older than so many times the time for which things are kept. */
+/* Returns the wall-clock time `times` retention periods (`keep_ms`) ago; 0 if nothing expires. */
 static uint64_t find_cutoff_ms(const struct space *self, uint64_t times)
 {
     uint64_t now_ms = clock_wall_ms(), kept_ms = times * self->config.keep_ms;
@@ -166,15 +176,15 @@ static uint64_t find_files_limit(const struct space *self)
     return limit > stats.documents_bytes ? limit - stats.documents_bytes : 1;
 }
 
-/* Results may take half of all, so that there is room for the files of what comes. Returns how long
- * that is good for. */
+/* Expires old results. They may take half of `keep_bytes`, which leaves space for the files of new
+ * evaluations. Returns the milliseconds until the next check. */
 static uint64_t expire_results(const struct space *self)
 {
     const struct eviction_eval_rules rules = {.cutoff_ms = find_cutoff_ms(self, 2),
                                               .max_bytes = self->config.keep_bytes / 2};
     uint64_t part_ms = self->config.keep_ms / CHECKS_PER_RETENTION;
     if (store_let_go(self->config.store, &rules) > 0)
-        return 0; /* there may be more */
+        return 0; /* more results may be due */
     return part_ms > 0 && part_ms < LIMITS_EVERY_MS ? part_ms : LIMITS_EVERY_MS;
 }
 
@@ -244,7 +254,7 @@ static void on_timer(evutil_socket_t fd, short what, void *arg)
     check_disk(arg);
 }
 
-/* ---- life ------------------------------------------------------------------------------------ */
+/* ---- interface ------------------------------------------------------------------------------- */
 
 struct space *space_new(const struct space_config *config)
 {
@@ -253,7 +263,8 @@ struct space *space_new(const struct space_config *config)
     if (config->is_worker && config->keep_ms == 0)
         self->config.keep_ms = WORKER_KEEP_MS;
     self->trees = mem_printf("%s/cache", config->data);
-    /* Not at once: the clock of a machine that has just started may be wrong. */
+    /* The first expiry is delayed, because the clock of a machine that has just started may be
+     * wrong. */
     self->limits_ms = clock_mono_ms() + (config->keep_ms > 0 && config->keep_ms < LIMITS_EVERY_MS
                                              ? config->keep_ms
                                              : LIMITS_EVERY_MS);

@@ -1,7 +1,8 @@
-/* space: keeps room on the disk of the data folder. What no unfinished evaluation needs is given
- * back before anybody is refused; where that is not enough, the node says that it is short of it.
+/* space: keeps free space on the disk of the data folder, and enforces the operator's limits on
+ * size and age. Files that no unfinished evaluation needs are evicted before any request is
+ * refused. If that is not enough, the node is short of space and takes no work.
  *
- * watermark.h says when, node/store/eviction.h what goes first. */
+ * watermark.h decides when to evict, and node/store/eviction.h chooses the files. */
 #ifndef NODE_SPACE_SPACE_H
 #define NODE_SPACE_SPACE_H
 
@@ -12,32 +13,33 @@ struct event_base;
 struct space;
 
 struct space_config {
-    struct event_base *base; /* borrowed, as are the next ones */
+    struct event_base *base; /* borrowed, as are the other pointers */
     struct store *store;
-    struct prepare_host *prepare; /* its trees are in data/cache */
+    struct prepare_host *prepare; /* owns the unpacked projects (trees) in data/cache */
     struct env_store *envs;
     const char *data;
     uint64_t trees_max_bytes;
-    uint64_t files_max_bytes; /* sources and outputs of evaluations, if the next one is 0 */
-    uint64_t keep_bytes;      /* all of evaluations together; 0: results have no limit */
-    uint64_t keep_ms;         /* sources and outputs, and results twice as long; 0: for ever */
-    /* A worker hears of no deletion. So its trees expire as well, and `keep_ms` 0 means an hour. */
+    uint64_t files_max_bytes; /* the limit for sources and outputs, if `keep_bytes` is 0 */
+    uint64_t keep_bytes; /* the limit for those and results together; 0: results have no limit */
+    uint64_t keep_ms;    /* how long sources and outputs stay, results twice as long; 0: for ever */
+    /* A worker is not told about deletions, so its trees expire too, and `keep_ms` 0 means an
+     * hour. */
     bool is_worker;
 };
 
-/* Looks after the disk from now on. Returns owned. */
+/* Starts checking the disk periodically. Returns owned. */
 struct space *space_new(const struct space_config *config);
 void space_free(struct space *self_owned); /* NULL is fine */
 
-/* False while the disk is so full that the node takes no more work. */
+/* Returns true while the disk is so full that the node takes no more work. */
 bool space_is_short(const struct space *self);
 
-/* Says whether so much fits on the disk now, beside what the node needs itself. If not, what can go
- * is given back: space_on_room() tells when that is done. */
+/* Says whether `bytes` fit on the disk now, beside the node's own reserve. If not, starts an
+ * eviction, at whose end the listeners are called. */
 bool space_has(struct space *self, uint64_t bytes);
 
-/* Calls `fn` each time when something may have been given back, and when the node has become short
- * of room, or has it again. Two may be told; from the loop. */
+/* Adds a listener; there can be two. It is called on the event loop after each eviction, and when
+ * the node becomes short of space or recovers. */
 typedef void space_room_fn(void *arg);
 void space_on_room(struct space *self, space_room_fn *fn, void *arg);
 

@@ -1,3 +1,9 @@
+/* The daily pass that verifies every file of the data folder.
+ *
+ * A thread reads one file. Back on the event loop, damage is reported to the store for repair, the
+ * references of a result are added to the census, and a blob or tree (unpacked project) is offered
+ * to the garbage collector, which consults that census. A pause in proportion to the file's size
+ * follows. The position (cursor) is saved in DIR/SWEEP, so a restarted node resumes the pass. */
 #include "node/space/sweep.h"
 
 #include "node/space/collector.h"
@@ -24,12 +30,12 @@
 
 /* The thread's report on one file. */
 struct finding {
-    int listed; /* the result of walk_next() */
+    int listed; /* 1: a file was found; 0: the pass is complete; negative: an error */
     struct walk_file file;
     struct err err;
     uint64_t bytes;
     int64_t written_s;
-    struct census_row *row; /* of a sound result; owned */
+    struct census_row *row; /* the files that a sound result refers to; owned */
 };
 
 struct sweep {
@@ -88,7 +94,8 @@ static void verify_file(struct finding *found)
     found->written_s = stat(found->file.path, &st) ? INT64_MAX : st.st_mtime;
 }
 
-/* Trees and environments are verified by their owners, which know when they are being built. */
+/* Finds and verifies the next file. Trees and environments are left to the modules that own them,
+ * which know when they are being built. */
 static bool read_next_file(struct pool_job *job)
 {
     struct sweep *self = (struct sweep *)job;
@@ -119,7 +126,8 @@ static void on_checked(void *arg, uint64_t bytes)
     event_add(self->timer, &pause);
 }
 
-/* Returns true if on_checked() will be called. */
+/* Lets the owning module verify a tree or environment. Returns true if on_checked() will be
+ * called. */
 static bool hand_to_owner(struct sweep *self, const struct walk_file *file)
 {
     char key[HASH_HEX];

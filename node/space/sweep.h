@@ -1,14 +1,14 @@
-/* sweep: verifies all files of the data folder once a day, and removes the blobs and trees that no
- * document names.
+/* sweep: verifies all files of the data folder once a day, and removes the blobs and trees
+ * (unpacked projects) that no document refers to.
  *
- *   sweep.c      reads one file at a time, at a limited rate, and reports damage to its owner
+ *   sweep.c      reads one file at a time, at a limited rate, and reports damage for repair
  *   collector.c  removes garbage among these files, and among those of deleted evaluations
- *   repack.h     removes unused files from the base of patches
+ *   repack.h     removes unused files from archives that only patches still need
  *   census.h     decides which files are garbage
  *
- * Files are read in a thread of the sweep's own, so the log does not wait for them. DIR/SWEEP has
- * the name of the last file of an unfinished pass; otherwise it is empty, and dated at the end of
- * the last pass. */
+ * Files are read in a thread of the sweep's own, so the store's log does not wait for them. During
+ * a pass, DIR/SWEEP has the name of the file to resume after. Otherwise it is empty, and its
+ * modification time is the end of the last pass. */
 #ifndef NODE_SPACE_SWEEP_H
 #define NODE_SPACE_SWEEP_H
 
@@ -29,7 +29,7 @@ struct sweep_config {
 
 struct sweep;
 
-/* Returns owned. Errors: ERR_UNAVAILABLE. */
+/* Starts the thread and schedules the first pass. Returns owned. Errors: ERR_UNAVAILABLE. */
 struct sweep *sweep_new(const struct sweep_config *config, struct err *err);
 
 /* Call it after the loop has ended. Blocks until the pending deletions have been tried. NULL is

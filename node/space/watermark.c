@@ -1,14 +1,16 @@
+/* Two watermarks of free disk space. Below the target, an eviction begins. If it leaves less than
+ * the minimum, the node is short of space and takes no work. */
 #include "node/space/watermark.h"
 
 #include "proto/base/u64.h"
 
-/* Of the whole disk; and at most, for a large one. */
+/* Each watermark is a fraction of the disk's size, with a cap for large disks. */
 #define TARGET_DIVISOR    8
 #define TARGET_MAX_BYTES  (UINT64_C(2) << 30)
 #define MINIMUM_DIVISOR   32
 #define MINIMUM_MAX_BYTES (UINT64_C(256) << 20)
 
-/* Where nothing can be given back, it is looked for less and less often. */
+/* The pause between evictions doubles while they free nothing. */
 #define PAUSE_FIRST_MS 1000
 #define PAUSE_MAX_MS   60000
 
@@ -22,7 +24,7 @@ uint64_t watermark_minimum(const struct disk_space *disk)
     return u64_min(disk->total_bytes / MINIMUM_DIVISOR, MINIMUM_MAX_BYTES);
 }
 
-/* Twice the least: else it would be short again at once. */
+/* Recovery needs twice the minimum, or the node would be short again at once. */
 uint64_t watermark_deficit(const struct disk_space *disk)
 {
     uint64_t enough = 2 * watermark_minimum(disk);
@@ -47,7 +49,7 @@ uint64_t watermark_check(struct watermark *self, const struct disk_space *disk, 
         return 0;
     self->is_evicting = true;
     self->requested_at_start = self->requested_bytes;
-    /* Somewhat more, so that it is enough for a while. */
+    /* Evict beyond the target, so that the space lasts for a while. */
     return target - disk->free_bytes + watermark_target(disk) / 2;
 }
 

@@ -1,12 +1,9 @@
-/* watermark: when a disk needs some of its room back, and when a node stops to take work for want
- * of it.
+/* watermark: decides when a node evicts files, and when it stops taking work for lack of disk
+ * space. Pure: space.c measures the disk and does the evicting.
  *
- *            below `wanted`: what nobody needs goes      nothing more goes, and below `least`
- *   enough ───────────────────────────────────> enough ─────────────────────────────────────> short
- *      ^                                                                                        │
- *      └──────────────────────────── twice `least` is free again ───────────────────────────────┘
- *
- * Pure: it is told how full the disk is and what came of the last time. */
+ * There are two watermarks of free space. Below the target, files that are not needed are evicted.
+ * If the free space is still below the minimum afterwards, the node is short of space and takes no
+ * work, until twice the minimum is free again. */
 #ifndef NODE_SPACE_WATERMARK_H
 #define NODE_SPACE_WATERMARK_H
 
@@ -15,34 +12,36 @@
 
 struct disk_space {
     uint64_t total_bytes;
-    uint64_t free_bytes; /* for this user */
+    uint64_t free_bytes; /* available to this user */
 };
 
-/* How much is to be free, by the size of the disk. */
+/* Return the two watermarks in bytes. They depend on the size of the disk. */
 uint64_t watermark_target(const struct disk_space *disk);
-uint64_t watermark_minimum(const struct disk_space *disk); /* below it no more is taken in */
+uint64_t watermark_minimum(const struct disk_space *disk);
 
-/* What is lacking for a node that is short to take work again. */
+/* Returns how many more bytes must be free before a node that is short takes work again. */
 uint64_t watermark_deficit(const struct disk_space *disk);
 
 struct watermark {
-    uint64_t requested_bytes;    /* somebody has need of so much, beside what is wanted */
-    uint64_t requested_at_start; /* that was known of it when the last collection began */
-    uint64_t next_ms;            /* not before that again */
+    uint64_t requested_bytes;    /* the largest request that did not fit; it raises the target */
+    uint64_t requested_at_start; /* `requested_bytes` when the last eviction began */
+    uint64_t next_ms;            /* the earliest time for the next eviction, unless it is urgent */
     uint64_t pause_ms;
     bool is_evicting;
     bool is_short;
 };
 
-/* Says whether so much fits; else watermark_check() sees to it. */
+/* Says whether `bytes` fit above the minimum. If not, the next watermark_check() evicts for
+ * them. */
 bool watermark_request(struct watermark *self, const struct disk_space *disk, uint64_t bytes);
 
-/* Returns how much is to be given back now, 0 for nothing: then watermark_end_eviction() is called
- * when that is done. */
+/* Returns the number of bytes to evict now. Unless that is 0, call watermark_end_eviction()
+ * afterwards. */
 uint64_t watermark_check(struct watermark *self, const struct disk_space *disk, uint64_t now_ms);
 
-/* `gone_bytes`: what was given back. What was asked for meanwhile is still to be seen to:
- * `asked_bytes` stays, and watermark_check() does so at once. */
+/* Ends an eviction, and decides whether the node is short of space. A larger request that has
+ * arrived meanwhile stays in `requested_bytes`, and the next watermark_check() serves it without a
+ * pause. */
 void watermark_end_eviction(struct watermark *self, const struct disk_space *disk,
                             uint64_t freed_bytes, uint64_t now_ms);
 

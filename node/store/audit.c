@@ -1,3 +1,9 @@
+/* Verifies a data folder or backup without stopping its node.
+ *
+ * A running node replaces files by others, so one pass could miss data. The audit therefore works
+ * in rounds, at least two, until no listed file has vanished before it was read. Later rounds read
+ * only the files that are new or have grown. Data that is missing altogether is found through the
+ * index of results, the list of losses, and gaps in the log. */
 #include "node/store/audit.h"
 
 #include "node/store/entry.h"
@@ -14,15 +20,14 @@
 #define INDEX_MAX_BYTES ((size_t)4 << 30)
 #define ROUNDS_MAX      20
 
-/* A running node replaces files by others. A round that misses one is therefore followed by another
- * round, which reads only the files that are new or have grown. */
+/* The state that is carried from round to round. */
 struct rounds {
     struct audit *audit;
-    size_t total;          /* files at the start */
+    size_t total;          /* the number of files at the start, for the progress display */
     struct id_set read;    /* the hashes of the names in earlier rounds */
     struct id_set present; /* the evaluations that have a file, sound or not */
     uint64_t tail;         /* the hash of the name of the log's newest segment, if it was sound */
-    uint64_t tail_bytes;   /* that were read of it */
+    uint64_t tail_bytes;   /* how much of that segment was read */
     bool has_missed;
 };
 
@@ -58,7 +63,8 @@ static size_t count_files(struct audit *self)
     return count;
 }
 
-/* A node rebuilds its index from the results, so damage in the index is no fault. */
+/* Collects the ids of the indexed evaluations. A node rebuilds its index from the results, so
+ * damage in the index is no fault. */
 static void read_index(const char *root, struct id_set *out)
 {
     owned_mem char *path = mem_printf("%s/evals/index.jsonl", root);
@@ -81,7 +87,8 @@ static void read_index(const char *root, struct id_set *out)
 
 static uint64_t hash_name(const char *name) { return hash_u64(name, strlen(name)); }
 
-/* A new record may name the blob that has replaced another one (node/space/repack.h). */
+/* Says whether the file is the log's newest segment and has changed in size. It must then be read
+ * again, because a new record may name a blob that has replaced another (node/space/repack.h). */
 static bool has_grown(const struct rounds *self, const struct walk_file *file)
 {
     struct stat st;
@@ -144,7 +151,8 @@ static int run_round(struct rounds *self, struct err *err)
     return 0;
 }
 
-/* The second round finds the tombstones that replaced results in a folder not yet listed. */
+/* A second round is always needed: a result may have been replaced by a tombstone (the record of
+ * its deletion or expiry) in a folder that the first round had not listed. */
 static int run_rounds(struct rounds *self, struct err *err)
 {
     for (int i = 0; i < ROUNDS_MAX; i++) {
@@ -163,7 +171,8 @@ static void report_gap(void *arg, const char *file)
     buf_printf(self->report, "missing: records of %s/%s\n", self->root, file);
 }
 
-/* Lost records, and results without a line in the index, leave no other trace after a start. */
+/* Reports the entries in the node's list of losses that leave no other trace after a restart: lost
+ * records, and results without a line in the index. */
 static void report_losses(struct audit *self)
 {
     owned_mem char *path = mem_printf("%s/" LOSS_LIST_FILE, self->root);

@@ -1,3 +1,9 @@
+/* Backup and restore, which are the same copy in opposite directions.
+ *
+ * An audit verifies each file of the source and passes it to on_file(). Results and blobs never
+ * change, so they are copied unless the target has a sound copy. The records of logs and snapshots
+ * are merged in memory and written as one file. When a result expires, the node replaces it with a
+ * small tombstone; a backup prefers the full result. */
 #include "node/store/backup.h"
 
 #include "node/store/ext.h"
@@ -18,15 +24,15 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define FORMAT        3 /* no document has a version after 4 in 1, or after 5 in 2 */
+#define FORMAT        3 /* Format 1 has documents up to version 4, and format 2 up to version 5. */
 #define NODE_FILE_MAX 65536
 
 struct copy {
-    struct audit audit; /* of the source */
+    struct audit audit; /* verifies the source */
     const char *to;
     struct records records;
     struct needed_bases bases;
-    struct id_set results, expired; /* the evaluations with such a file in the source */
+    struct id_set results, expired; /* ids with a result, and with a tombstone of expiry */
     size_t files;
     uint64_t bytes;
 };
@@ -60,7 +66,7 @@ static int copy_bytes(int from, int to, const char *path, struct err *err)
     }
 }
 
-/* With its date, by which old files are deleted. */
+/* Copies a file atomically and durably. It keeps its times, by which a node evicts old files. */
 static int copy_file(const char *from, const char *to, struct err *err)
 {
     struct stat source;
@@ -69,7 +75,7 @@ static int copy_file(const char *from, const char *to, struct err *err)
     owned_fd int in = open(from, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     if (in < 0 || fstat(in, &source))
         return err_set(err, errno == ENOENT ? ERR_NOT_FOUND : ERR_IO, "open %s: %m", from);
-    (void)fcntl(in, F_SETFL, O_NOATIME); /* only the file's owner may */
+    (void)fcntl(in, F_SETFL, O_NOATIME); /* fails unless this user owns the file */
     if (file_make_dirs(folder, 0700, err))
         return err->code;
     owned_fd int out = open(tmp, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
@@ -80,20 +86,24 @@ static int copy_file(const char *from, const char *to, struct err *err)
     return rc ? rc : file_sync_dir(folder, err);
 }
 
+/* Secrets, and environments that were compressed for peers (parcels), are not backed up. */
 static bool is_left_out(const char *ext)
 {
     return ext && (strcmp(ext, STORE_EXT_SECRET) == 0 || strcmp(ext, STORE_EXT_PARCEL) == 0);
 }
 
+/* Says whether the file is the tombstone of an evaluation that expired, rather than was deleted. */
 static bool is_expiry(const struct walk_content *content)
 {
     return content->doc && doc_is_gone(content->doc) && !doc_is_purged(content->doc);
 }
 
-/* A file is named by its content, so different results of one evaluation are saved side by side,
- * and the restored node merges them as a mesh does. Only the tombstone of an expired result has the
- * name of another file, that result. A damaged file that is larger than the tombstone may be the
- * last copy of the marks. */
+/* Says whether the source's file (`ours`) should overwrite the target's file of the same name.
+ *
+ * Files are named by their content, so different results of one evaluation are saved side by side,
+ * and the restored node merges them as a mesh does. Only the tombstone of an expired result shares
+ * a name, with that result. It never replaces a larger damaged file, which may be the last copy of
+ * the marks. */
 static bool should_replace(const struct walk_content *ours, const struct walk_content *saved,
                            bool is_saved_sound)
 {
@@ -136,7 +146,7 @@ static int on_file(void *arg, const struct walk_file *file, const struct walk_co
     return 0;
 }
 
-/* Also collects the records of the source. */
+/* Copies the results and blobs, and collects the source's records in `self->records`. */
 static int copy_files(struct copy *self, struct err *err)
 {
     self->audit.last = WALK_BLOB;
@@ -155,8 +165,9 @@ static int write_records(const struct copy *self, const char *folder, struct err
     return file_replace(path, buf_str(&self->records.text), self->records.text.len, 0600, err);
 }
 
-/* The source may have lost records since the last backup, even without a trace. So an old record
- * stays until a newer one or a result replaces it. Earlier releases wrote several files. */
+/* Merges the node's previously saved records with its current ones, into one file; earlier releases
+ * wrote several. The source may have lost records since the last backup, even without a trace, so
+ * an old record stays until a newer one or a result replaces it. */
 static int update_records(struct copy *self, const char *folder, struct err *err)
 {
     const struct records_filed filed = {&self->audit.results, &self->audit.blobs};
@@ -187,7 +198,7 @@ static int update_records(struct copy *self, const char *folder, struct err *err
 /* ---- saving -----------------------------------------------------------------------------------
  */
 
-/* Returns owned, NULL where no node has been. */
+/* Returns the id of the node that owns the data folder, owned; NULL if no node has used it. */
 static char *read_node_id(const char *data)
 {
     static const char *const files[] = {"node.a.json", "node.b.json"};
@@ -261,8 +272,9 @@ int backup_save(const char *data, const char *folder, audit_progress_fn *progres
 
 /* ---- restoring ------------------------------------------------------------------------------- */
 
-/* A document may have changed between its backup and its expiry. Its tombstone then has another
- * name than the saved result, and would still replace it when the node merges the two. */
+/* Removes the restored tombstones of evaluations whose full result was restored too. If a document
+ * changed between its backup and its expiry, the two files have different names, and the tombstone
+ * would win when the node merges them. */
 static int remove_expiries(struct copy *self, struct err *err)
 {
     owned_walk walk = {.root = self->to, .first = WALK_RESULT, .last = WALK_RESULT};

@@ -1,6 +1,8 @@
-/* A check reads in a thread of its own, so that it never delays the log. If the file is damaged,
- * the disk thread verifies it again and moves it. Only that thread places blobs, so a sound file
- * that has replaced the damaged one in between is never quarantined. */
+/* Verifies blobs against their hashes, and moves damaged ones to quarantine/.
+ *
+ * A check reads in a thread of its own, so that it never delays the log. If the file is damaged,
+ * the store's disk thread verifies it again and moves it. Only that thread places blobs, so a sound
+ * file that has replaced the damaged one in between is never quarantined. */
 #include "node/store/blob_check.h"
 
 #include "node/store/store_inner.h"
@@ -19,7 +21,7 @@
 /* Results wait for small blobs, which therefore do not queue behind large ones. */
 enum { QUEUE_SMALL, QUEUE_LARGE, QUEUE_COUNT };
 
-/* A large file that was sound. */
+/* A large file that was found sound, and is trusted until `until_ms` unless its ctime changes. */
 struct recent {
     struct hash hash;
     struct timespec changed;
@@ -71,6 +73,8 @@ static bool read_small(struct pool_job *job)
     return false;
 }
 
+/* Says whether an earlier check still holds. For the base of a patch (BLOB_BASE), it never times
+ * out. */
 static bool is_recent(const struct blob_checks *checks, const struct blob_check *check,
                       const struct timespec *changed)
 {

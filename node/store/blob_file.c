@@ -11,6 +11,8 @@
 
 #define PIECE_BYTES 65536
 
+/* Only BLOB_USE should update the access time, which delays eviction. O_NOATIME fails for another
+ * user's file, which is then opened normally. */
 static int open_blob(const char *path, enum blob_access access)
 {
     const int flags = O_RDONLY | O_CLOEXEC | O_NONBLOCK;

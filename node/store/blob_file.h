@@ -9,7 +9,7 @@
 enum blob_access {
     BLOB_USE,     /* counts as a use, which delays eviction */
     BLOB_INSPECT, /* leaves the access time alone, if the process owns the file */
-    BLOB_BASE,    /* likewise, for the base of a patch (blob_check.h) */
+    BLOB_BASE,    /* like BLOB_INSPECT, for the archive that a patch applies to */
 };
 
 /* Returns an owned descriptor at offset 0, or one of these errors, whose text names the file:

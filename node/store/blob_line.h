@@ -1,8 +1,8 @@
-/* blob_line: a small blob as a record of the log. It has its file as any other, but the log's sync
- * makes it last, so that hundreds of them cost one.
+/* blob_line: encodes a small blob as a record of the store's write-ahead log. The blob also gets
+ * its usual file, but the log's sync makes it durable, so hundreds of blobs cost one sync. After a
+ * crash, replaying the record restores the file.
  *
- *     {"blob": hash, "ext": ending, "data": base64}
- */
+ *     {"blob": hash, "ext": file extension, "data": base64} */
 #ifndef NODE_STORE_BLOB_LINE_H
 #define NODE_STORE_BLOB_LINE_H
 
@@ -18,16 +18,16 @@ struct blob_line {
 
 void blob_line_fini(struct blob_line *self);
 
-/* Appends the record, framed as line_encode() does it. */
+/* Appends the record as a line of the log, with its checksum. */
 void blob_line_encode(const struct hash *hash, const char *ext, const void *bytes, size_t len,
                       struct buf *out);
 
-/* Says whether a record's JSON is one of these, and no delta. */
+/* Says whether a record's JSON holds a blob, rather than a change to a document. */
 bool blob_line_matches(const char *json, size_t len);
 
-/* Reads one; `out` is empty or zero before, and the caller's to blob_line_fini() afterwards in any
- * case. Errors: ERR_INVALID: a member is missing or malformed, or the bytes are not what the hash
- * names. */
+/* Decodes a record into `out`, which must be empty or zeroed. Call blob_line_fini() afterwards,
+ * also after an error. The bytes are not compared with the hash. Errors: ERR_INVALID a field is
+ * missing or malformed. */
 int blob_line_decode(const char *json, size_t len, struct blob_line *out,
                      struct err *err) ERR_CHECKED;
 

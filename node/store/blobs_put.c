@@ -1,6 +1,10 @@
-/* Putting blobs. A large one is synced by itself. A small one goes into the log as well, whose sync
- * it shares with all that is written at the same time (blob_line.h); its file is synced when the
- * log is compacted. */
+/* Adds blobs (files named by their hash) to the store, from memory or by adopting a temporary file.
+ * The store's disk thread does the writing.
+ *
+ * A large blob is synced by itself. A small one is also written to the write-ahead log, and shares
+ * one sync with all records written at the same time; its file is synced when the log is compacted.
+ * Each new blob is listed as `unnamed`, which protects it from eviction until a document refers to
+ * it. */
 #include "node/store/blob_file.h"
 #include "node/store/store_inner.h"
 #include "proto/base/file.h"
@@ -13,7 +17,7 @@
 #include <sys/stat.h>
 #include <time.h>
 
-/* Beyond this, writing it twice costs more than two syncs. */
+/* Beyond this size, writing a blob twice costs more than two syncs. */
 #define LOGGED_MAX_BYTES (64u << 10)
 
 struct blob_job {
@@ -21,7 +25,7 @@ struct blob_job {
     struct store *store;
     struct hash hash;
     char *path;
-    char *from; /* a file to write to or to adopt */
+    char *from; /* the temporary file to write, or to adopt; it is renamed to `path` */
     bool adopt;
     struct buf bytes;
     bool is_in_log;
@@ -36,7 +40,7 @@ static bool is_sound(const char *path, const struct hash *hash, struct err *err)
     return fd >= 0;
 }
 
-/* ---- by a sync of its own -------------------------------------------------------------------- */
+/* ---- blobs that are synced individually ------------------------------------------------------ */
 
 static int sync_file(const struct disk_ops *ops, const char *path, struct err *err)
 {
@@ -48,7 +52,7 @@ static int sync_file(const struct disk_ops *ops, const char *path, struct err *e
     return rc;
 }
 
-/* Used just now, for who collects. */
+/* Marks the existing file as just used, so that it is not evicted or collected soon. */
 static void touch_blob(const struct blob_job *self)
 {
     (void)utimensat(AT_FDCWD, self->path, NULL, 0);
@@ -60,7 +64,7 @@ static void run_synced(struct disk_job *job, struct segments *log)
     const struct disk_ops *ops = log->ops;
     if (is_sound(self->path, &self->hash, &self->existing_err)) {
         touch_blob(self);
-        /* Its name may not be on disk yet. */
+        /* The file exists, but its directory entry may not be durable yet. */
         if (disk_sync_parent(ops, self->path, &job->err) == 0 && self->adopt)
             (void)ops->unlink(ops->self, self->from);
     } else if (!self->adopt) {
@@ -71,7 +75,7 @@ static void run_synced(struct disk_job *job, struct segments *log)
     }
 }
 
-/* ---- by the log's ---------------------------------------------------------------------------- */
+/* ---- blobs that the log makes durable -------------------------------------------------------- */
 
 static int place_unsynced(const struct disk_ops *ops, const struct blob_job *self, struct err *err)
 {
@@ -83,7 +87,8 @@ static int place_unsynced(const struct disk_ops *ops, const struct blob_job *sel
     return 0;
 }
 
-/* The log has it by now: no crash leaves half a file that nothing makes whole. */
+/* Places the file after the log has the blob. It needs no sync, since a replay of the log repairs a
+ * file that a crash has left incomplete. */
 static void place_logged(struct disk_job *job, struct segments *log)
 {
     struct blob_job *self = (struct blob_job *)job;
@@ -102,13 +107,13 @@ int store_replay_blob(struct store *self, const struct blob_line *blob, struct e
 {
     owned_mem char *path = store_blob_path(self, &blob->hash, blob->ext);
     owned_mem char *tmp = mem_printf("%s/put-%" PRIu64, self->tmp_dir, ++self->put_count);
-    self->has_replayed_blobs = true; /* where there is a file, too: the disk may not have it yet */
+    self->has_replayed_blobs = true; /* even if the file exists, since it may not be synced yet */
     if (is_sound(path, &blob->hash, NULL))
         return 0;
     return disk_place_unsynced(self->ops, tmp, path, blob->bytes.data, blob->bytes.len, err);
 }
 
-/* ---- both ------------------------------------------------------------------------------------ */
+/* ---- submitting and completing jobs ---------------------------------------------------------- */
 
 static void done_blob(struct disk_job *job)
 {
@@ -117,7 +122,7 @@ static void done_blob(struct disk_job *job)
     if (job->err.code == ERR_NONE)
         store->log_bytes += job->line.len;
     else if (job->line.len > 0 && !self->is_in_log)
-        store_give_up(store, job->err.text); /* as for any other line that the log did not take */
+        store_give_up(store, job->err.text); /* any failed write to the log stops the store */
     if (job->err.code == ERR_NONE)
         store_end_blob_loss(store, &self->hash);
     if (self->existing_err.code == ERR_CORRUPT)
@@ -132,7 +137,8 @@ static void done_blob(struct disk_job *job)
     store_compact(store);
 }
 
-/* The log is kept for a while: nothing is put there that is to be gone at a word. */
+/* Says whether a blob goes into the log. Secrets never do: they must be deletable at once, and the
+ * log is kept for a while. */
 static bool is_logged(const char *ext, size_t len)
 {
     return len <= LOGGED_MAX_BYTES && strcmp(ext, STORE_EXT_SECRET) != 0;

@@ -1,6 +1,10 @@
-/* deletions: keeps the list of store_sweep.h. DIR/deleted/<id> has a line with the hash of each
- * blob. It needs no checksum: a listed blob stays while a document names it, and the sweep finds an
- * unlisted one later. */
+/* deletions: remembers the blobs of deleted evaluations until the garbage collector (the sweep,
+ * node/space/) has removed them. A deleted document is replaced by a tombstone that names no blobs,
+ * so DIR/deleted/<id> lists their hashes, one on each line. The list needs no checksum: a listed
+ * blob stays while a document names it, and the sweep finds an unlisted one later.
+ *
+ * The same lists serve for replaced bases. A base is the archive (bundle) of a project that later
+ * uploads are patches to. */
 #include "node/store/store_inner.h"
 #include "proto/base/array.h"
 #include "proto/base/dir.h"
@@ -13,6 +17,7 @@
 
 #define LIST_MAX_BYTES (1u << 30)
 
+/* Writes or unlinks one list in the disk thread. */
 struct list_job {
     struct disk_job job;
     struct store *store;
@@ -81,7 +86,7 @@ void store_free_deletions(struct store *self)
         remove_deletion(self, self->deletions);
 }
 
-/* ---- the beginning --------------------------------------------------------------------------- */
+/* ---- beginning a deletion -------------------------------------------------------------------- */
 
 static void run_write(struct disk_job *job, struct segments *log)
 {
@@ -110,13 +115,14 @@ static void write_list(struct store *self, const struct store_deletion *deletion
         buf_printf(&list->text, "%s\n", hash_hex(&deletion->blobs[i], hex));
     if (self->disk) {
         disk_submit(self->disk, &list->job);
-        store_compact_now(self); /* the log has its records and its small blobs */
+        store_compact_now(self); /* the log still has the deleted records and small blobs */
     } else {
         run_write(&list->job, NULL);
         done_write(&list->job);
     }
 }
 
+/* Takes the bundle that later patches may need off the list. Only workers do this. */
 static void spare_base(struct store *store, struct store_deletion *self, const struct doc *doc)
 {
     struct doc_project project = {0};
@@ -129,7 +135,9 @@ static void spare_base(struct store *store, struct store_deletion *self, const s
         if (!project.is_listed || memcmp(&self->blobs[i], base, sizeof *base) != 0)
             self->blobs[kept++] = self->blobs[i];
     self->count = kept;
-    store_name_blob(store, base); /* it came after its document, and may expire now */
+    /* The bundle arrived after its document, so it is still protected as a new blob. Let it
+     * expire. */
+    store_name_blob(store, base);
 }
 
 /* The list reaches the disk before the tombstone replaces the document's file or records. After a
@@ -151,6 +159,7 @@ struct retiring {
     const struct hash *current;
 };
 
+/* Begins the deletion of a base, unless it is the current one, absent, or already queued. */
 static void retire_base(void *arg, const struct hash *base)
 {
     const struct retiring *self = arg;
@@ -183,7 +192,7 @@ void store_name_copy(struct store *self, const struct hash *hash, uint64_t id)
         store_retire_bases(self, doc);
 }
 
-/* ---- the end --------------------------------------------------------------------------------- */
+/* ---- ending a deletion ----------------------------------------------------------------------- */
 
 static void run_unlink(struct disk_job *job, struct segments *log)
 {
@@ -199,7 +208,8 @@ static void done_unlink(struct disk_job *job)
         log_info("eval_deleted", "id=%" PRIu64, self->id);
 }
 
-/* Until the compaction has ended, a replay of the log would bring small blobs back. */
+/* Removes the list after any running compaction. Until then, a replay of the log would bring small
+ * blobs back. */
 static void unlink_when_compacted(void *arg)
 {
     struct list_job *self = arg;

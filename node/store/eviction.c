@@ -1,3 +1,10 @@
+/* The eviction policy: least recently used, within ranks of value (`use`).
+ *
+ * A first pass over the sorted items chooses those that have expired or exceed their group's limit.
+ * A second pass chooses more until the missing disk space is covered. If even evicting everything
+ * would not free enough, the second pass takes only items that can be rebuilt locally, so that no
+ * data is lost in vain. The documents of evaluations are chosen separately, by age and total
+ * size. */
 #include "node/store/eviction.h"
 
 #include "proto/base/mem.h"
@@ -14,10 +21,10 @@ static int compare_eviction_order(const void *a, const void *b)
         return x->use < y->use ? -1 : 1;
     if (x->used_s != y->used_s)
         return x->used_s < y->used_s ? -1 : 1;
-    return (x > y) - (x < y); /* as they lie in memory: the same each time */
+    return (x > y) - (x < y); /* addresses break ties, so that the order is repeatable */
 }
 
-/* What all that is left could still give. */
+/* Returns the size of the items that are not chosen yet but could be. */
 static uint64_t sum_evictable_bytes(struct eviction_item *const *items, size_t count)
 {
     uint64_t bytes = 0;

@@ -1,11 +1,13 @@
-/* Letting go: documents that are too old, or too much. */
+/* Expires finished evaluations that are too old or exceed the size limit. node/space/ calls
+ * store_let_go() periodically. An expired document is reduced to a tombstone (`past`), which keeps
+ * its digest and a summary. The tombstone is logged first, and the rest is dropped afterwards. */
 #include "node/store/store_inner.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
 
 #include <inttypes.h>
 
-/* Each is read and written once more. */
+/* Each expiry reads and rewrites a document, so one call does only a few. */
 #define EXPIRIES_PER_CALL 4
 
 struct expiry {
@@ -13,7 +15,8 @@ struct expiry {
     uint64_t id;
 };
 
-/* The log has by now what stays of it: the rest goes with its file, which is written anew. */
+/* The log has the tombstone now. Drops the rest of the document, and marks the entry as not final
+ * so that its file is written again. */
 static void on_tombstone_logged(void *arg, const struct err *err, unsigned changed)
 {
     owned_mem struct expiry *expiry = arg;

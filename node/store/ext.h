@@ -1,14 +1,15 @@
-/* ext: what a blob is, by the ending of its file's name. */
+/* ext: the kinds of blobs. A blob is stored as <hash>.<extension>, and the extension tells its
+ * kind. */
 #ifndef NODE_STORE_EXT_H
 #define NODE_STORE_EXT_H
 
-#define STORE_EXT_BUNDLE "zst"    /* a project's files, or an overlay's */
-#define STORE_EXT_CASES  "jsonl"  /* every test of a module */
-#define STORE_EXT_OUTPUT "log"    /* what a module printed */
+#define STORE_EXT_BUNDLE "zst"    /* the archive of a project or of an instructor's tests */
+#define STORE_EXT_CASES  "jsonl"  /* the result of each test in a module */
+#define STORE_EXT_OUTPUT "log"    /* the output of a module */
 #define STORE_EXT_FILES  "zip"    /* the files that a process of tests returned */
-#define STORE_EXT_SET_UP "txt"    /* what a project's set-up said */
-#define STORE_EXT_SECRET "sealed" /* node/eval/secret.h */
-#define STORE_EXT_PARCEL "env"    /* an environment for other nodes: node/parcels/ */
+#define STORE_EXT_SET_UP "txt"    /* the output of a project's set-up */
+#define STORE_EXT_SECRET "sealed" /* an evaluation's encrypted secrets */
+#define STORE_EXT_PARCEL "env"    /* an installed environment, compressed for other nodes */
 
 #define STORE_EXTS                                                                                 \
     STORE_EXT_BUNDLE, STORE_EXT_CASES, STORE_EXT_OUTPUT, STORE_EXT_SET_UP, STORE_EXT_SECRET,       \

@@ -1,3 +1,4 @@
+/* The JSON form of an entry in the list of data that this node has lost. */
 #include "node/store/loss.h"
 
 #include "proto/base/id.h"

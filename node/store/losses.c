@@ -1,3 +1,7 @@
+/* Tracks the results, blobs and log records that this node has lost. There are two lists: the open
+ * losses, and those that the operator has acknowledged. Each change rewrites DIR/losses.jsonl as a
+ * whole in the disk thread. While the store is being opened, that thread (`disk`) does not exist
+ * yet, and store_save_losses() writes the file directly. */
 #include "node/store/losses.h"
 
 #include "node/store/line.h"
@@ -13,7 +17,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define FLAG_FILE      "DAMAGED" /* of earlier releases */
+#define FLAG_FILE      "DAMAGED" /* earlier releases marked damage with this file */
 #define LIST_MAX_BYTES (1u << 30)
 
 typedef bool is_over_fn(const struct store *self, const struct store_loss *loss, const void *arg);
@@ -32,7 +36,7 @@ static void append_loss(struct losses *losses, const struct store_loss *loss)
     if (loss->kind == LOSS_OF_RECORDS && loss->found_ms > losses->records_ms)
         losses->records_ms = loss->found_ms;
     if (loss->kind == LOSS_OF_RECORDS && loss->is_acknowledged)
-        return; /* Only its time matters. */
+        return; /* Of an acknowledged loss of records, only the time is kept. */
     array_append(list->items, list->count, list->room, *loss);
 }
 
@@ -81,7 +85,8 @@ static void encode_losses(struct losses *losses, struct buf *out)
 {
     encode_list(&losses->open, out);
     encode_list(&losses->acknowledged, out);
-    /* The lost records may have held votes, so the time of the last such loss outlives it. */
+    /* Lost records may have held this node's votes on leaders and results, so the time of the last
+     * such loss is saved even after its entry has ended. */
     struct store_loss last = {
         .id = 1, .kind = LOSS_OF_RECORDS, .found_ms = losses->records_ms, .is_acknowledged = true};
     encode_list(&(struct loss_list){.items = &last, .count = last.found_ms > 0}, out);
@@ -135,7 +140,7 @@ static void done_save(struct disk_job *job)
         schedule_save(self->store);
 }
 
-/* All changes that happen during one write share the next one. */
+/* Saves the lists in the background. All changes during one write share the next write. */
 static void schedule_save(struct store *self)
 {
     self->losses.has_changed = true;
@@ -177,7 +182,7 @@ int store_load_losses(struct store *self, struct err *err)
 
 /* ---- new losses ------------------------------------------------------------------------------ */
 
-/* Returns the entry, which may have been listed before; NULL for an acknowledged blob. */
+/* Lists a loss. Returns its entry, which may have existed before; NULL for an acknowledged blob. */
 static struct store_loss *add_loss(struct store *self, struct store_loss loss, const char *file)
 {
     struct losses *losses = &self->losses;
@@ -249,7 +254,8 @@ static void end_losses(struct store *self, is_over_fn *is_over, const void *arg)
     end_listed_losses(self, &self->losses.acknowledged, is_over, arg);
 }
 
-/* `arg` is the id of an evaluation, or 0 for all. */
+/* Says whether the lost data is back or no longer needed. `arg` points to the id of the evaluation
+ * to consider, or to 0 for all. */
 static bool is_resolved(const struct store *self, const struct store_loss *loss, const void *arg)
 {
     uint64_t eval = *(const uint64_t *)arg;
@@ -319,8 +325,9 @@ static bool is_acknowledged(const struct store *self, const struct store_loss *l
     return loss->is_acknowledged;
 }
 
-/* Acknowledged losses are remembered: the mesh reports a blob again after each start, and the node
- * must never vote on a lost result. The index would report an evaluation again. */
+/* Acknowledged losses are remembered, because the mesh reports a missing blob again after each
+ * start, and the node must never vote on a result that it has lost. A lost evaluation is removed
+ * from the index, which would otherwise report it again. */
 int store_acknowledge(struct store *self, uint64_t id, struct err *err)
 {
     struct loss_list *open = &self->losses.open;

@@ -1,3 +1,6 @@
+/* Reports the projects that a backup has as a patch, but without the earlier archive (base) that
+ * the patch applies to. Evaluations that have expired or were deleted (`past`), or that are old
+ * enough for their files to have been evicted, are exempt. */
 #include "node/store/needed_bases.h"
 
 #include "node/store/blob_file.h"
@@ -24,6 +27,8 @@ void needed_bases_add(struct needed_bases *self, const struct doc *doc)
         records_join(&self->patched, &delta);
 }
 
+/* Says whether the project's patch is among the `copied` blobs, while its base is neither among
+ * them nor in the backup already. */
 static bool lacks_base(const struct doc_project *project, const struct id_set *copied,
                        const char *backup)
 {

@@ -1,3 +1,7 @@
+/* Merges the records of several logs without duplicates. A change to a document (delta) is kept if
+ * applying it changes the merged document. Blobs and unreadable records are kept unless the same
+ * bytes are there already. `filed` lists the results and blobs that have files, and so need no
+ * records. */
 #include "node/store/records.h"
 
 #include "node/doc/doc_copy.h"
@@ -32,6 +36,7 @@ bool records_join(struct records *self, const struct delta *delta)
     return doc_apply(doc, delta, &changed, &err) == 0 && changed;
 }
 
+/* Says whether the delta has only a tombstone (`past`), and not that of a deletion (DOC_PURGED). */
 static bool is_expiry(struct delta delta)
 {
     const struct doc_past *past = delta.past;

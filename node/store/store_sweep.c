@@ -1,3 +1,5 @@
+/* The store's operations for the background sweep: discarding unreferenced blobs, and rewriting
+ * damaged files from memory. */
 #include "node/store/store_sweep.h"
 
 #include "node/store/store_inner.h"
@@ -33,6 +35,7 @@ const struct unnamed *store_unnamed(const struct store *self) { return &self->un
 
 void store_rewrite_records(struct store *self) { store_compact_now(self); }
 
+/* Reopens the entry and finalises (seals) it again, which writes its file. */
 void store_rewrite_result(struct store *self, uint64_t id)
 {
     struct entry *entry = entries_find(&self->entries, id);

@@ -1,5 +1,10 @@
-/* Survey: what takes room below the data folder, and what of it nobody needs. The disk thread looks
- * at a folder at a time, so that records do not wait for it. */
+/* survey: measures and ranks the candidates for eviction, and deletes the blobs that the caller
+ * (node/space/space.c) then chooses.
+ *
+ * The disk thread lists the folders of blobs, and then measures each tree (unpacked project). Each
+ * job handles one folder or tree and is then queued again, so that writes to the log do not wait
+ * for the whole survey. Back on the event loop, each blob is ranked by the evaluations that refer
+ * to it. */
 #include "node/store/id_set.h"
 #include "node/store/store_inner.h"
 #include "proto/base/array.h"
@@ -16,16 +21,18 @@
 #include <time.h>
 
 #define BLOB_FOLDERS 256
-#define SHARERS_MAX  16 /* limits the number of trees, each of which the sweep reads in full */
+/* A hard-linked file is divided among at most this many trees. So every tree has a cost, which
+ * limits their number; the daily verification reads each of them in full. */
+#define SHARERS_MAX 16
 
 struct survey {
     struct disk_job job;
     struct store *store;
     char *trees;
-    unsigned next; /* folder of blobs; then all trees are named */
+    unsigned next; /* the next folder of blobs; at BLOB_FOLDERS, the trees are listed */
     struct store_found *found;
     size_t count, capacity;
-    size_t measured; /* of the trees, which come last */
+    size_t measured; /* the index in `found` of the next tree to measure; trees follow the blobs */
     size_t blob_count;
     store_found_fn *done;
     void *arg;
@@ -49,7 +56,7 @@ static bool parse_hash(const char *name, struct hash *out)
     return hash_from_hex(out, hex) == 0;
 }
 
-/* What has no name of ours is not ours to remove. */
+/* Adds a blob or tree to `found`. Entries with foreign names are ignored, and so never deleted. */
 static void add_entry(struct survey *self, int folder, const char *name, enum eviction_group group)
 {
     struct stat st;
@@ -76,7 +83,7 @@ static void scan_folder(struct survey *self, const char *path, enum eviction_gro
         add_entry(self, dirfd(folder), name, group);
 }
 
-/* A file's blocks are divided among its links. */
+/* Returns a file's size on the disk, divided among its hard links. */
 static uint64_t count_shared_bytes(const struct stat *file)
 {
     uint64_t links = S_ISDIR(file->st_mode) || file->st_nlink == 0 ? 1 : file->st_nlink;
@@ -116,8 +123,7 @@ static void run_survey(struct disk_job *job, struct segments *log)
     self->next += self->next <= BLOB_FOLDERS;
 }
 
-/* ---- on the loop: who needs a blob ------------------------------------------------------------
- */
+/* ---- on the loop: ranking the blobs ---------------------------------------------------------- */
 
 static bool add_doc(void *names, const struct doc *doc)
 {
@@ -125,6 +131,8 @@ static bool add_doc(void *names, const struct doc *doc)
     return true;
 }
 
+/* Collects the blobs that must stay: those of unfinished evaluations, those in use, and the sources
+ * of evaluations that are exempt from expiry. */
 static void find_needed(const struct store *store, struct id_set *out)
 {
     store_each_unsealed((struct store *)(uintptr_t)store, add_doc, out);
@@ -139,6 +147,7 @@ static void find_needed(const struct store *store, struct id_set *out)
     id_set_sort(out);
 }
 
+/* Collects the sources of the latest evaluation of each name. */
 static void find_latest(const struct store *store, struct id_set *out)
 {
     owned_mem struct eviction_eval *runs = mem_new_array(store->entries.count + 1, sizeof *runs);
@@ -168,7 +177,8 @@ static int compare_found(const void *a, const void *b)
     return compare_short_hash(&(uint64_t){hash_short(&((const struct store_found *)a)->hash)}, b);
 }
 
-/* A base is used whenever one of its patches is, so it is not evicted before them. */
+/* A base (the archive that patches apply to) counts as used whenever one of its patches is, so that
+ * it is not evicted before them. */
 static void update_base_times(const struct store *store, struct store_found *blobs, size_t count)
 {
     bool is_sorted = false;
@@ -201,7 +211,8 @@ static void rank_blobs(struct survey *self)
     for (size_t i = 0; i < self->blob_count; i++) {
         struct store_found *found = &self->found[i];
         uint64_t name = hash_short(&found->hash);
-        bool is_secret = strcmp(found->ext, STORE_EXT_SECRET) == 0; /* forget.c looks after those */
+        /* Secrets are never evicted; forget.c deletes them. */
+        bool is_secret = strcmp(found->ext, STORE_EXT_SECRET) == 0;
         store->blob_bytes += found->thing.bytes;
         if (is_secret || id_set_has(&needed, name) || unnamed_has(&store->unnamed, &found->hash))
             found->thing.use = EVICTION_NEVER;
@@ -236,7 +247,7 @@ void store_survey(struct store *self, const char *trees, store_found_fn *done, v
     disk_submit(self->disk, &survey->job);
 }
 
-/* ---- giving back ----------------------------------------------------------------------------- */
+/* ---- deleting blobs -------------------------------------------------------------------------- */
 
 struct drop_job {
     struct disk_job job;
@@ -246,10 +257,11 @@ struct drop_job {
     char **paths;
     size_t count;
     uint64_t bytes;
-    int64_t evicted_s; /* 0: unchanged */
+    int64_t evicted_s; /* the new time for DIR/EVICTED; 0: unchanged */
 };
 
-/* The file is empty and says it by its date, so that a full disk can store it. */
+/* DIR/EVICTED records the latest time of use of any evicted blob. The file is empty and has the
+ * value as its modification time, so that a full disk can store it. */
 static char *make_evicted_path(const char *dir) { return mem_printf("%s/EVICTED", dir); }
 
 int64_t store_read_evicted(const char *dir)
@@ -272,7 +284,8 @@ static void run_drop(struct disk_job *job, struct segments *log)
 {
     const struct drop_job *self = (const struct drop_job *)job;
     for (size_t i = 0; i < self->count; i++)
-        (void)log->ops->unlink(log->ops->self, self->paths[i]); /* one that stays is found again */
+        /* If this fails, the next survey finds the file again. */
+        (void)log->ops->unlink(log->ops->self, self->paths[i]);
     if (self->evicted_s > 0)
         save_evicted(self->store, self->evicted_s);
 }
@@ -291,7 +304,8 @@ static void done_drop(struct disk_job *job)
     free(self);
 }
 
-/* Who asks for it before it is gone must not rely on it. */
+/* Says whether the blob is queued for deletion. Its file may still exist, but must not be relied
+ * on. */
 bool store_is_going(const struct store *self, const struct hash *hash)
 {
     for (const struct drop_job *at = LIST_FIRST(&self->drops); at; at = LIST_NEXT(at, links))

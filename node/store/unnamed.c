@@ -1,3 +1,5 @@
+/* Counts, for each newly stored blob, the references from documents that are still expected.
+ * unnamed_put() adds one and unnamed_name() removes one. A blob in this table is not evicted. */
 #include "node/store/unnamed.h"
 
 #include "proto/base/byid.h"
@@ -7,10 +9,12 @@
 #include <stdlib.h>
 
 struct unnamed_blob {
-    uint64_t id; /* first: see byid.h. hash_short(): of two alike both are kept for longer */
+    /* The blob's short hash, which byid_find() needs as the first field. A collision only keeps
+     * both blobs for longer. */
+    uint64_t id;
     int64_t put_s;
     uint32_t put_count;
-    uint32_t copies; /* of `times` */
+    uint32_t copies; /* how many of `put_count` were copies from other nodes */
 };
 
 void unnamed_fini(struct unnamed *self)

@@ -1,8 +1,9 @@
-/* unnamed: blobs that were put and that no document names yet: an upload that goes on, a result
- * that was not told. Nothing on the disk says that they are needed.
+/* unnamed: the blobs that were stored but that no document refers to (names) yet, such as those of
+ * a running upload or of an unreported result. Nothing on the disk shows that they are needed, so
+ * eviction and garbage collection consult this table.
  *
- * One that is put several times waits for as many names, since each may be another upload. One that
- * nobody names is forgotten after a while. */
+ * A blob that is stored several times waits for as many references, since each may come from
+ * another upload. A blob that gets no reference is forgotten after UNNAMED_FOR_S seconds. */
 #ifndef NODE_STORE_UNNAMED_H
 #define NODE_STORE_UNNAMED_H
 
@@ -15,18 +16,20 @@
 struct unnamed_blob;
 
 struct unnamed {
-    struct unnamed_blob **blobs; /* by id */
+    struct unnamed_blob **blobs; /* sorted by short hash; owned */
     size_t count, capacity;
 };
 
 void unnamed_fini(struct unnamed *self);
+/* Records that the blob was stored, and waits for one more reference. */
 void unnamed_put(struct unnamed *self, const struct hash *blob, int64_t now_s);
 
-/* The put before this call was of a copy from another node. */
+/* Records that the preceding unnamed_put() was for a copy from another node. */
 void unnamed_mark_copy(struct unnamed *self, const struct hash *blob);
+/* Records one reference to the blob, and forgets the blob after the last. */
 void unnamed_name(struct unnamed *self, const struct hash *blob);
 
-/* Forgets those that were put too long ago. */
+/* Forgets the blobs that were last stored at least UNNAMED_FOR_S seconds ago. */
 void unnamed_expire(struct unnamed *self, int64_t now_s);
 bool unnamed_has(const struct unnamed *self, const struct hash *blob);
 

@@ -1,3 +1,6 @@
+/* `testmesh verify`: audits every file of a data folder or backup, and counts the blobs that
+ * documents refer to but the folder lacks. Those are no faults, since they may be evicted or on
+ * other nodes. */
 #include "node/store/verify.h"
 
 #include "node/store/backup.h"
@@ -12,7 +15,7 @@
 struct verify {
     struct audit audit;
     struct records records;
-    struct id_set named; /* blobs */
+    struct id_set named; /* the blobs that documents refer to */
 };
 
 static void verify_fini(struct verify *self)
@@ -45,6 +48,7 @@ static size_t count_absent(struct verify *self)
     return count;
 }
 
+/* Checks that the folder is a data folder or a backup, and verifies the files that identify it. */
 static int check_kind(struct audit *audit, struct err *err)
 {
     owned_mem char *log = mem_printf("%s/log", audit->root);

@@ -1,3 +1,6 @@
+/* Iterates over the files of a data folder or backup, and verifies them. The top-level folders
+ * (areas) are visited in the order of the table below, and their contents in the order of the
+ * names. So the name of one file is enough as a cursor to resume a walk. */
 #include "node/store/walk.h"
 
 #include "node/store/blob_file.h"
@@ -43,7 +46,8 @@ static const char *parse_extension(const char *suffix)
     return NULL;
 }
 
-/* Fills the fields that the file's name gives. Returns false if the name is not one of ours. */
+/* Fills the fields that follow from the file's name. Returns false if the store uses no such
+ * name. */
 static bool parse_name(struct walk_file *file)
 {
     const char *name = path_base_name(file->path);
@@ -59,7 +63,7 @@ static bool parse_name(struct walk_file *file)
     return file->kind == WALK_BLOB ? file->ext != NULL : name[HASH_HEX - 1] == '\0';
 }
 
-/* A name in no area counts as one in the first. */
+/* Returns the index of the area that a relative path lies in, or 0 if it lies in none. */
 static size_t find_area(const char *name)
 {
     size_t i = countof(areas) - 1;
@@ -156,7 +160,8 @@ void walk_fini(struct walk *self)
 
 /* ---- verifying ------------------------------------------------------------------------------- */
 
-/* A torn write leaves the beginning of a line. */
+/* Checks all lines. With `may_be_torn`, an incomplete last line is an interrupted write, not
+ * damage. */
 static bool is_damaged(const struct buf *text, bool may_be_torn)
 {
     struct line_scan scan;
