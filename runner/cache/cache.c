@@ -2,6 +2,7 @@
 
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
+#include "proto/base/str.h"
 #include "runner/cache/cache_manifest.h"
 
 #include <dirent.h>
@@ -9,23 +10,17 @@
 #include <string.h>
 #include <sys/stat.h>
 
-static bool has_ext(const char *name, const char *ext)
-{
-    const char *dot = strrchr(name, '.');
-    return dot && strcmp(dot, ext) == 0;
-}
-
 static int is_covered(const struct dirent *entry)
 {
     const char *name = entry->d_name;
-    return name[0] != '.' && !has_ext(name, CACHE_CODES_EXT) &&
-           strncmp(name, CACHE_RUN_PREFIX, strlen(CACHE_RUN_PREFIX)) != 0;
+    return name[0] != '.' && !str_ends_with(name, CACHE_CODES_EXT) &&
+           !str_starts_with(name, CACHE_RUN_PREFIX);
 }
 
 static int verify_entry(const char *dir, const char *name, uint64_t *bytes, struct err *err)
 {
     owned_mem char *path = mem_printf("%s/%s", dir, name);
-    if (!has_ext(name, CACHE_MANIFEST_EXT))
+    if (!str_ends_with(name, CACHE_MANIFEST_EXT))
         return cache_manifest_check(path, bytes, err);
     path[strlen(path) - strlen(CACHE_MANIFEST_EXT)] = '\0';
     return file_exists(path) ? 0 : err_set(err, ERR_CORRUPT, "%s is missing", path);

@@ -1,9 +1,9 @@
 #include "runner/egress/authorities.h"
 
+#include "proto/base/dir.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
 
-#include <dirent.h>
 #include <string.h>
 
 #define FILE_MAX_BYTES ((size_t)16 << 20)
@@ -31,16 +31,15 @@ static bool add_file(struct buf *bundle, const char *path)
 
 bool authorities_add(struct buf *bundle, const char *path)
 {
-    DIR *folder = opendir(path);
+    owned_dir DIR *folder = opendir(path);
     if (!folder)
         return add_file(bundle, path);
     bool has_any = false;
-    for (const struct dirent *entry; (entry = readdir(folder));) {
-        owned_mem char *file = mem_printf("%s/%s", path, entry->d_name);
-        if (entry->d_name[0] != '.')
+    for (const char *name; (name = dir_next_name(folder));) {
+        owned_mem char *file = mem_printf("%s/%s", path, name);
+        if (name[0] != '.')
             has_any |= add_file(bundle, file);
     }
-    closedir(folder);
     return has_any;
 }
 

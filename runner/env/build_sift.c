@@ -3,6 +3,7 @@
 #include "proto/base/file.h"
 #include "proto/base/json.h"
 #include "proto/base/mem.h"
+#include "proto/base/str.h"
 #include "runner/env/build_inner.h"
 #include "runner/env/requirements.h"
 
@@ -116,8 +117,7 @@ int build_sift_take(struct build *self, const struct buf *json, struct buf *pins
     if (found == NULL)
         return (int)err->code;
     const char *list = json_in_str(found, "requirements", "");
-    bool has_pre =
-        strncmp(self->spec.requirements, REQUIREMENTS_PRE, strlen(REQUIREMENTS_PRE)) == 0;
+    bool has_pre = str_starts_with(self->spec.requirements, REQUIREMENTS_PRE);
     char *requirements = mem_printf("%s%s%s", has_pre ? REQUIREMENTS_PRE : "", list,
                                     requirements_have(list, "pytest") ? "" : "pytest\n");
     size_t known = omitted->notes.len;

@@ -1,12 +1,12 @@
 #include "runner/env/lend.h"
 
+#include "proto/base/dir.h"
 #include "proto/base/file.h"
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
 #include "runner/cache/cache_manifest.h"
 #include "runner/env/env.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <fts.h>
@@ -158,12 +158,11 @@ static int trim_one(const char *shared, const char *name, struct err *err)
 
 int lend_trim(const char *shared, struct err *err)
 {
-    DIR *dir = opendir(shared);
+    owned_dir DIR *dir = opendir(shared);
     if (dir == NULL)
         return errno == ENOENT ? 0 : err_set(err, ERR_IO, "open %s: %m", shared);
     int rc = 0;
-    for (struct dirent *at; rc == 0 && (at = readdir(dir)) != NULL;)
-        rc = trim_one(shared, at->d_name, err);
-    closedir(dir);
+    for (const char *name; rc == 0 && (name = dir_next_name(dir));)
+        rc = trim_one(shared, name, err);
     return rc;
 }

@@ -1,6 +1,7 @@
 #include "runner/env/list_policy.h"
 
 #include "proto/base/mem.h"
+#include "proto/base/str.h"
 
 #include <string.h>
 #include <strings.h>
@@ -63,9 +64,9 @@ static bool is_in_force(const struct env_settings *settings, const char *url)
     bool has_index = false;
     for (const char *at = settings->index; *at != '\0'; at += strcspn(at, "\n") + 1) {
         const char *value = at + strcspn(at, "=") + 1;
-        if (strncmp(at, "PIP_FIND_LINKS", 14) == 0 || strncmp(at, "PIP_NO_INDEX", 12) == 0)
+        if (str_starts_with(at, "PIP_FIND_LINKS") || str_starts_with(at, "PIP_NO_INDEX"))
             continue;
-        has_index = has_index || strncmp(at, "PIP_INDEX_URL", 13) == 0;
+        has_index = has_index || str_starts_with(at, "PIP_INDEX_URL");
         if (is_same_place(value, url))
             return true;
     }

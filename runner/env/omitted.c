@@ -2,6 +2,7 @@
 
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/base/str.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -17,11 +18,6 @@ struct set {
     size_t count;
 };
 
-static int compare(const void *a, const void *b)
-{
-    return strcmp(*(char *const *)a, *(char *const *)b);
-}
-
 static struct set set_of(const char *text)
 {
     struct set self = {.text = mem_strdup(text)};
@@ -30,14 +26,14 @@ static struct set set_of(const char *text)
         array_append(self.lines, self.count, capacity, strsep(&rest, "\n"));
     }
     if (self.count > 0)
-        qsort(self.lines, self.count, sizeof *self.lines, compare);
+        qsort(self.lines, self.count, sizeof *self.lines, str_compare_items);
     return self;
 }
 
 static bool set_has(const struct set *self, const char *line)
 {
     return self->count > 0 &&
-           bsearch(&line, self->lines, self->count, sizeof *self->lines, compare) != NULL;
+           bsearch(&line, self->lines, self->count, sizeof *self->lines, str_compare_items) != NULL;
 }
 
 static void set_fini(struct set *self)

@@ -1,5 +1,6 @@
 #include "runner/intake/clashes.h"
 
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "runner/intake/bundle_walk.h"
 #include "runner/intake/given.h"
@@ -107,18 +108,16 @@ static void listing_fini(struct listing *self)
     free(self->files);
 }
 
+static int compare_with_key(const void *ending, const void *file)
+{
+    return -compare_ending(((const struct file *)file)->key, ending);
+}
+
 /* The index of the first file whose key ends with `ending`, if there is one. */
 static size_t first_with(const struct listing *self, const char *ending)
 {
-    size_t low = 0, high = self->count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (compare_ending(self->files[middle].key, ending) < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return array_lower_bound(ending, self->files, self->count, sizeof *self->files,
+                             compare_with_key);
 }
 
 static const struct file *find_at(const struct listing *self, const struct file *like)

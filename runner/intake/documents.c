@@ -1,6 +1,7 @@
 #include "runner/intake/documents.h"
 
 #include "proto/base/mem.h"
+#include "proto/base/path.h"
 
 #include <string.h>
 #include <strings.h>
@@ -21,8 +22,7 @@ bool documents_include(const char *path)
 
 void documents_note(struct documents *self, const char *path)
 {
-    const char *slash = strrchr(path, '/');
-    const char *base = slash ? slash + 1 : path;
+    const char *base = path_base_name(path);
     if (documents_include(base))
         self->has_document = true;
     else if (*base != '.' && strcasecmp(base, "Thumbs.db") != 0 &&

@@ -3,7 +3,9 @@
 #include "proto/base/array.h"
 #include "proto/base/folders.h"
 #include "proto/base/mem.h"
+#include "proto/base/path.h"
 #include "proto/base/saved.h"
+#include "proto/base/str.h"
 #include "runner/intake/bundle_walk.h"
 #include "runner/intake/name.h"
 
@@ -12,12 +14,6 @@
 #include <strings.h>
 
 /* ---- names ----------------------------------------------------------------------------------- */
-
-static const char *base_of(const char *path)
-{
-    const char *slash = strrchr(path, '/');
-    return slash ? slash + 1 : path;
-}
 
 static bool ends_with(const char *text, const char *end)
 {
@@ -47,7 +43,7 @@ static bool is_in_skipped_folder(const char *path)
 
 bool given_is_module(const char *path, const char *patterns)
 {
-    const char *base = base_of(path);
+    const char *base = path_base_name(path);
     if (!ends_with(base, ".py") || is_in_skipped_folder(path))
         return false;
     if (!patterns || !*patterns)
@@ -88,7 +84,7 @@ void given_patterns(const char *text, struct buf *out)
     static const char key[] = "python_files";
     for (const char *line = text; *line; line += strcspn(line, "\n"), line += *line == '\n') {
         const char *at = line + strspn(line, " \t");
-        if (strncmp(at, key, strlen(key)) != 0)
+        if (!str_starts_with(at, key))
             continue;
         at += strlen(key);
         at += strspn(at, " \t");
@@ -131,7 +127,7 @@ static const char *mark_of(const char *base)
 
 bool given_is_settings(const char *path)
 {
-    const char *base = base_of(path);
+    const char *base = path_base_name(path);
     return mark_of(base) || strcasecmp(base, "testmesh.ini") == 0 ||
            strcmp(base, "conftest.py") == 0;
 }
@@ -161,7 +157,7 @@ static void take_settings(struct given *self, struct reading *reading, const cha
                           const struct buf *bytes)
 {
     owned_buf text = BUF_INIT;
-    const char *base = base_of(path);
+    const char *base = path_base_name(path);
     saved_text(bytes->data, bytes->len, &text);
     if (strcasecmp(base, "testmesh.ini") == 0) {
         if (self->settings && strlen(self->settings_path) <= strlen(path))
@@ -182,7 +178,7 @@ static void take_settings(struct given *self, struct reading *reading, const cha
 static int begin_item(void *arg, const struct tar_item *item, struct err *err)
 {
     struct reading *reading = arg;
-    const char *base = base_of(item->path);
+    const char *base = path_base_name(item->path);
     (void)err;
     if (item->kind == ARCHIVE_FILE && ends_with(base, ".py")) {
         array_append(reading->files, reading->file_count, reading->file_capacity,
@@ -213,11 +209,6 @@ static int end_item(void *arg, const struct tar_item *item, struct err *err)
     return 0;
 }
 
-static int by_text(const void *a, const void *b)
-{
-    return strcmp(*(char *const *)a, *(char *const *)b);
-}
-
 static int choose_modules(struct given *self, const struct reading *reading,
                           const struct buf *patterns, struct err *err)
 {
@@ -229,8 +220,8 @@ static int choose_modules(struct given *self, const struct reading *reading,
             is_module ? &self->modules[self->module_count++] : &self->files[self->file_count++];
         *to = mem_strdup(reading->files[i]);
     }
-    qsort(self->modules, self->module_count, sizeof *self->modules, by_text);
-    qsort(self->files, self->file_count, sizeof *self->files, by_text);
+    qsort(self->modules, self->module_count, sizeof *self->modules, str_compare_items);
+    qsort(self->files, self->file_count, sizeof *self->files, str_compare_items);
     if (self->module_count > GIVEN_MODULES_MAX || self->file_count > GIVEN_MODULES_MAX)
         return err_refuse(err, ERR_UNPROCESSABLE, "archive-too-large",
                           "the tests have more than %d Python files", GIVEN_MODULES_MAX);
@@ -387,7 +378,7 @@ static bool take_choice(const json_t *from, struct given *to)
 static bool take_solution(const json_t *from, struct given_solution *to)
 {
     const char *problem = json_in_str(from, "problem", NULL);
-    to->problem = problem ? mem_strdup(problem) : NULL;
+    to->problem = str_dup_or_null(problem);
     to->source_bytes = (uint64_t)json_in_int(from, "source_bytes", 0);
     to->file_count = (uint32_t)json_in_int(from, "file_count", 0);
     to->has_only_documents = json_in_bool(from, "only_documents", false);

@@ -73,19 +73,13 @@ struct heir {
     bool has_own, is_written, is_copying;
 };
 
-static const char *base_of(const char *path)
-{
-    const char *slash = strrchr(path, '/');
-    return slash ? slash + 1 : path;
-}
-
 /* Folders are ignored, because formats move files. A name without a dot may be any word. */
 static int list_previous(void *arg, const struct tar_item *item, struct err *err)
 {
     struct heir *self = arg;
     (void)err;
-    if (item->kind != ARCHIVE_FOLDER && strchr(base_of(item->path), '.'))
-        json_object_set_new(self->lost, base_of(item->path), json_true());
+    if (item->kind != ARCHIVE_FOLDER && strchr(path_base_name(item->path), '.'))
+        json_object_set_new(self->lost, path_base_name(item->path), json_true());
     return 0;
 }
 
@@ -93,7 +87,7 @@ static int list_new(void *arg, const struct tar_item *item, struct err *err)
 {
     struct heir *self = arg;
     (void)err;
-    json_object_del(self->lost, base_of(item->path));
+    json_object_del(self->lost, path_base_name(item->path));
     self->has_folder |= item->kind == ARCHIVE_FOLDER && path_is_in(self->previous_path, item->path);
     return 0;
 }
@@ -172,7 +166,7 @@ static int rewrite(struct heir *self, int previous_fd, int dir_fd, const char *n
     if (ini_read(buf_str(&self->text), check_row, self, &why) == ERR_UNPROCESSABLE)
         return (*err = why).code;
 
-    const char *path = self->has_folder ? self->previous_path : base_of(self->previous_path);
+    const char *path = self->has_folder ? self->previous_path : path_base_name(self->previous_path);
     self->item = (struct tar_item){.kind = ARCHIVE_FILE, .size_bytes = self->text.len};
     (void)snprintf(self->item.path, sizeof self->item.path, "%s",
                    self->has_own ? given->settings_path : path);

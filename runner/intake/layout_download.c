@@ -2,6 +2,7 @@
  * one student lies in one folder again, and files have their own names. */
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/base/u64.h"
 #include "runner/intake/layout_internal.h"
 #include "runner/intake/layout_platform.h"
 
@@ -128,7 +129,7 @@ static int by_student(const void *a, const void *b)
     int order = compare_parts(left, left->name.who, right, right->name.who);
     order = order ? order : compare_parts(left, left->name.id, right, right->name.id);
     order = order ? order : compare_files(left, right);
-    return order ? order : (left->begin > right->begin) - (left->begin < right->begin);
+    return order ? order : u64_compare(left->begin, right->begin);
 }
 
 /* Blackboard writes the assignment in front of the student, and both can have underscores: what all
@@ -207,7 +208,7 @@ static void choose(struct layout_download *self, const struct archive *archive, 
     uint64_t last = 0;
     size_t files = 0;
     for (size_t i = 0; i < count; i++)
-        last = items[i].name.when > last ? items[i].name.when : last;
+        last = u64_max(items[i].name.when, last);
     for (size_t i = 0; i < count; i++) {
         if (items[i].name.when != last)
             drop(self, archive, &items[i], "an earlier attempt");
@@ -367,9 +368,7 @@ static int by_path(const void *a, const void *b)
     const struct archive_entry *left = a;
     const struct archive_entry *right = b;
     int order = archive_path_compare(left->path, right->path);
-    return order ? order
-                 : (left->header_offset < right->header_offset) -
-                       (left->header_offset > right->header_offset);
+    return order ? order : u64_compare(right->header_offset, left->header_offset);
 }
 
 static bool is_one_path(const struct archive_entry *before, const struct archive_entry *entry)

@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "proto/base/path.h"
+
 #define FILES_READ 1000 /* of an upload; the program of several folders says so soon */
 #define BYTES_READ 8192 /* imports stand at the top */
 
@@ -93,8 +95,7 @@ bool layout_is_joined(const struct archive *archive, const struct layout_folder 
     size_t left = archive->peek ? FILES_READ : 0;
     for (size_t i = folder->begin; i < folder->end && left > 0; i++) {
         const struct archive_entry *entry = &archive->entries[i];
-        const char *base = strrchr(entry->path, '/');
-        base = base ? base + 1 : entry->path;
+        const char *base = path_base_name(entry->path);
         if (entry->skipped || entry->fault || entry->kind != ARCHIVE_FILE ||
             !layout_python(base, strlen(base)))
             continue;

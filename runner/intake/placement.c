@@ -1,6 +1,7 @@
 #include "runner/intake/placement.h"
 
 #include "proto/base/mem.h"
+#include "proto/base/path.h"
 #include "runner/intake/fold.h"
 #include "runner/intake/layout_internal.h"
 #include "runner/intake/layout_platform.h"
@@ -212,7 +213,7 @@ static void see_folder(struct placement *self, const char *path)
 
 void placement_see(struct placement *self, const struct tar_item *item)
 {
-    const char *slash = strrchr(item->path, '/'), *base = slash ? slash + 1 : item->path;
+    const char *base = path_base_name(item->path);
     bool is_taken = item->kind != ARCHIVE_FILE;
     if (item->kind == ARCHIVE_FOLDER)
         see_folder(self, item->path);
@@ -266,7 +267,7 @@ char *placement_path(const struct placement *self, const char *path)
 {
     if (!self)
         return mem_strdup(path);
-    const char *slash = strrchr(path, '/'), *base = slash ? slash + 1 : path, *name = base;
+    const char *base = path_base_name(path), *name = base;
     for (size_t i = 0; i < self->accepted_count; i++)
         if (is_renamed(&self->accepted[i]) && strcmp(self->accepted[i].candidates[0], path) == 0)
             name = self->accepted[i].name;

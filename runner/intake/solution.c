@@ -27,19 +27,13 @@ struct splitter {
     struct tar_item moved;
 };
 
-static const char *base_of(const char *path)
-{
-    const char *slash = strrchr(path, '/');
-    return slash ? slash + 1 : path;
-}
-
 /* ---- the key --------------------------------------------------------------------------------- */
 
 /* Resolves "." and "..", and takes a backslash for a slash. Returns owned; "" for a place outside.
  */
 static char *place_of_text(const char *settings_path, const char *said)
 {
-    size_t len = (size_t)(base_of(settings_path) - settings_path);
+    size_t len = (size_t)(path_base_name(settings_path) - settings_path);
     char *place = mem_printf("%.*s%s/", (int)len, settings_path, said); /* it only gets shorter */
     for (const char *at = said; *at; at += strspn(at, "/\\")) {
         size_t part = strcspn(at, "/\\");
@@ -102,8 +96,8 @@ static char *find_problem(const struct splitter *self)
     for (size_t i = 0; i < self->places.count; i++) {
         const char *place = self->places.items[i], *said = self->said.items[i];
         for (size_t k = 0; k < i; k++)
-            if (strcmp(base_of(place), base_of(self->places.items[k])) == 0)
-                return mem_printf("has the name %.100s twice", base_of(place));
+            if (strcmp(path_base_name(place), path_base_name(self->places.items[k])) == 0)
+                return mem_printf("has the name %.100s twice", path_base_name(place));
         if (!self->is_found[i])
             return mem_printf("names %.200s, which is not among the files of the tests; send a "
                               "solution that lies elsewhere with --solution",
@@ -122,7 +116,7 @@ static int begin_item(void *arg, const struct tar_item *item, struct err *err)
     if (!self->is_copying || !self->writes_solution)
         return self->is_copying ? bundle_writer_item(self->writer, item, err) : 0;
     const char *place = self->places.items[at];
-    const char *path = item->path + (base_of(place) - place);
+    const char *path = item->path + (path_base_name(place) - place);
     bool is_inside = strlen(item->path) > strlen(place);
     self->is_found[at] = true;
     if (self->is_project && is_inside)

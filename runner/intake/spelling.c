@@ -2,6 +2,7 @@
 
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/base/path.h"
 
 #include <string.h>
 #include <strings.h>
@@ -73,8 +74,7 @@ static void look_for(struct spelling_list *self, const char *text, size_t len, u
 {
     *work += (uint64_t)len * self->count;
     for (size_t i = 0; *work < WORK_MAX && i < self->count; i++) {
-        const char *slash = strrchr(self->items[i].path, '/');
-        const char *name = slash ? slash + 1 : self->items[i].path;
+        const char *name = path_base_name(self->items[i].path);
         if (!self->items[i].is_used)
             self->items[i].is_used = memmem(text, len, name, strlen(name)) != NULL;
     }

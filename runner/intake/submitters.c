@@ -2,6 +2,7 @@
 
 #include "proto/base/mem.h"
 #include "proto/base/saved.h"
+#include "proto/base/str.h"
 #include "proto/base/utf8.h"
 
 #include <string.h>
@@ -162,11 +163,6 @@ static void read_members(const struct pair *list, struct members *out)
     }
 }
 
-static int by_text(const void *a, const void *b)
-{
-    return strcmp(*(char *const *)a, *(char *const *)b);
-}
-
 static bool has_all(char *const *texts, size_t count)
 {
     for (size_t i = 0; i < count; i++)
@@ -191,7 +187,7 @@ static void tell(const struct pair *submission, struct members *members, submitt
 {
     bool has_ids = has_all(members->ids, members->count);
     if (has_ids)
-        qsort(members->ids, members->count, sizeof *members->ids, by_text);
+        qsort(members->ids, members->count, sizeof *members->ids, str_compare_items);
     owned_mem char *folder = mem_strndup(submission->key, submission->key_len);
     owned_mem char *name = joined(members->names, members->count);
     owned_mem char *id = has_ids ? joined(members->ids, members->count) : NULL;
@@ -220,7 +216,7 @@ void submitters_read(const char *text, submitters_fn *each, void *arg)
     static const char byte_order_mark[] = "\xef\xbb\xbf";
     const char *end = text + strlen(text);
     struct pair submission;
-    if (strncmp(text, byte_order_mark, strlen(byte_order_mark)) == 0)
+    if (str_starts_with(text, byte_order_mark))
         text += strlen(byte_order_mark);
     while (next_pair(&text, end, &submission))
         read_submission(&submission, each, arg);

@@ -1,8 +1,8 @@
 #include "runner/jail/file_rules.h"
 
+#include "proto/base/dir.h"
 #include "proto/base/mem.h"
 
-#include <dirent.h>
 #include <fcntl.h>
 #include <linux/landlock.h>
 #include <string.h>
@@ -65,17 +65,13 @@ static void allow_except_secrets(const struct rules *self, const char *real_path
         allow(self, real_path, READ);
         return;
     }
-    DIR *folder = opendir(real_path);
-    if (folder == NULL)
-        return;
-    for (const struct dirent *entry; (entry = readdir(folder)) != NULL;) {
+    owned_dir DIR *folder = opendir(real_path);
+    for (const char *name; (name = dir_next_name(folder));) {
         struct stat st;
-        owned_mem char *path = mem_printf("%s/%s", real_path, entry->d_name);
-        if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0 &&
-            lstat(path, &st) == 0 && !S_ISLNK(st.st_mode))
+        owned_mem char *path = mem_printf("%s/%s", real_path, name);
+        if (lstat(path, &st) == 0 && !S_ISLNK(st.st_mode))
             allow_except_secrets(self, path);
     }
-    closedir(folder);
 }
 
 static void allow_reading(const struct rules *self, const char *path)

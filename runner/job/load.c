@@ -1,6 +1,7 @@
 /* Measures the jobs: their time, and what they hold of the machine. */
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
+#include "proto/base/u64.h"
 #include "runner/job/job_inner.h"
 
 #include <time.h>
@@ -68,7 +69,7 @@ static void note_load(struct job *self, uint64_t now_ms, const struct tree_usage
 /* Without a cgroup, only measuring enforces the memory limit. */
 static bool is_due(const struct engine *self, uint64_t now_ms)
 {
-    uint64_t gap_ms = self->thread_count < ALL_MS_MOST ? self->thread_count : ALL_MS_MOST;
+    uint64_t gap_ms = u64_min(self->thread_count, ALL_MS_MOST);
     return self->cgroups.kind == CGROUP_NONE || now_ms >= self->measured_ms + gap_ms;
 }
 
@@ -100,7 +101,7 @@ struct tree_usage *engine_measure(struct engine *self)
 
 void engine_measure_job(struct engine *self, struct job *job)
 {
-    uint64_t gap_ms = self->thread_count > JOB_MS_LEAST ? self->thread_count : JOB_MS_LEAST;
+    uint64_t gap_ms = u64_max(self->thread_count, JOB_MS_LEAST);
     if (clock_mono_ms() < job->own_time.total.wall_us / 1000 + gap_ms)
         return;
     struct own_sample sample = look_around(self);

@@ -1,6 +1,7 @@
 #include "runner/job/own_time.h"
 
 #include "proto/base/mem.h"
+#include "proto/base/u64.h"
 
 #include <assert.h>
 #include <string.h>
@@ -9,10 +10,6 @@
 #define MARGIN_PARTS    4
 #define MARGIN_MS       250
 #define SAMPLE_US       50000 /* that taking a sample may last */
-
-static uint64_t least(uint64_t a, uint64_t b) { return a < b ? a : b; }
-
-static uint64_t most(uint64_t a, uint64_t b) { return a > b ? a : b; }
 
 static uint64_t minus(uint64_t a, uint64_t b) { return a > b ? a - b : 0; }
 
@@ -56,7 +53,7 @@ static struct activity compare(const struct own_time *self, const struct own_sam
             continue; /* it is not new: the last sample raced with a fork and missed it */
         sum.worked_us += worked_us;
         sum.waited_us += waited_us;
-        sum.longest_us = most(sum.longest_us, worked_us + waited_us);
+        sum.longest_us = u64_max(sum.longest_us, worked_us + waited_us);
     }
     return sum;
 }
@@ -85,16 +82,16 @@ void own_time_note(struct own_time *self, const struct own_sample *sample)
     uint64_t elapsed_us = sample->now_ms * 1000 - total->wall_us;
     struct activity live = compare(self, sample, elapsed_us);
     uint64_t worked_us =
-        most(live.worked_us, minus(self->earlier_cpu_us + sample->cpu_ms * 1000, total->cpu_us));
+        u64_max(live.worked_us, minus(self->earlier_cpu_us + sample->cpu_ms * 1000, total->cpu_us));
     uint64_t paused_us =
-        least((sample->paused_ms - self->node_paused_ms) * 1000, minus(elapsed_us, worked_us));
+        u64_min((sample->paused_ms - self->node_paused_ms) * 1000, minus(elapsed_us, worked_us));
     /* The kernel reports a wait when it is over, so it may reach back before the last sample. */
-    uint64_t awake_us = minus(most(elapsed_us, live.longest_us), paused_us);
-    uint64_t queued_us = least(awake_us, with_ended_threads(&live, worked_us));
-    uint64_t waited_us = least(queued_us, minus(awake_us, worked_us));
+    uint64_t awake_us = minus(u64_max(elapsed_us, live.longest_us), paused_us);
+    uint64_t queued_us = u64_min(awake_us, with_ended_threads(&live, worked_us));
+    uint64_t waited_us = u64_min(queued_us, minus(awake_us, worked_us));
     /* Threads that come and go may use CPU time that nobody reports. */
     if (live.is_steady && !sample->has_moved)
-        total->proven_us += least(waited_us, minus(live.longest_us, worked_us));
+        total->proven_us += u64_min(waited_us, minus(live.longest_us, worked_us));
     total->wall_us += elapsed_us;
     total->cpu_us += worked_us;
     total->paused_us += paused_us;
@@ -140,14 +137,14 @@ uint64_t own_span_counted_ms(const struct own_span *span, unsigned slowest)
 {
     assert(slowest > 0);
     uint64_t awake_us = minus(span->wall_us, span->paused_us);
-    uint64_t own_us = most(minus(awake_us, span->waited_us), awake_us / slowest);
-    return most(own_us, least(span->cpu_us, awake_us)) / 1000;
+    uint64_t own_us = u64_max(minus(awake_us, span->waited_us), awake_us / slowest);
+    return u64_max(own_us, u64_min(span->cpu_us, awake_us)) / 1000;
 }
 
 struct disturbance own_span_judge(const struct own_span *span, uint64_t limit_ms)
 {
-    uint64_t outside_us = least(span->queued_us, minus(span->machine_us, span->cpu_us));
-    uint64_t lost_us = least(span->paused_us + outside_us, span->wall_us);
+    uint64_t outside_us = u64_min(span->queued_us, minus(span->machine_us, span->cpu_us));
+    uint64_t lost_us = u64_min(span->paused_us + outside_us, span->wall_us);
     uint64_t tolerated_us = span->wall_us / DISTURBED_PARTS;
     if (lost_us <= tolerated_us || (limit_ms > 0 && span->cpu_us >= limit_ms * 1000))
         return (struct disturbance){0};

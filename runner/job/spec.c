@@ -1,10 +1,9 @@
 #include "runner/job/spec.h"
 
 #include "proto/base/mem.h"
+#include "proto/base/str.h"
 #include "proto/base/wipe.h"
 #include "runner/job/environment.h"
-
-static const char *copy_text(const char *text) { return text ? mem_strdup(text) : NULL; }
 
 /* What a copy points to is its own, whatever the type says to readers. */
 static void release(const void *owned) { free((void *)(uintptr_t)owned); }
@@ -32,8 +31,8 @@ static const struct job_given *copy_given(const struct job_given *from)
     struct job_points *points = mem_new_array(from->point_count + 1, sizeof(*points));
     for (size_t i = 0; i < from->point_count; i++)
         points[i] = (struct job_points){
-            .test = copy_text(from->points[i].test),
-            .marker = copy_text(from->points[i].marker),
+            .test = str_dup_or_null(from->points[i].test),
+            .marker = str_dup_or_null(from->points[i].marker),
             .milli = from->points[i].milli,
             .rule = from->points[i].rule,
             .is_of_format = from->points[i].is_of_format,
@@ -67,13 +66,13 @@ void spec_copy(struct job_spec *out, const struct job_spec *from)
         out->layers[i] = mem_strdup(from->layers[i]);
     for (size_t i = 0; i < from->arg_count; i++)
         out->args[i] = mem_strdup(from->args[i]);
-    out->output_dir = copy_text(from->output_dir);
-    out->project = copy_text(from->project);
-    out->module = copy_text(from->module);
-    out->services = copy_text(from->services);
+    out->output_dir = str_dup_or_null(from->output_dir);
+    out->project = str_dup_or_null(from->project);
+    out->module = str_dup_or_null(from->module);
+    out->services = str_dup_or_null(from->services);
     out->given = copy_given(from->given);
     const struct job_asked *asked = &from->asked;
-    out->asked.directory = copy_text(asked->directory);
+    out->asked.directory = str_dup_or_null(asked->directory);
     out->asked.fetch = copy_texts(asked->fetch, asked->fetch_count);
     out->asked.variables = copy_texts(asked->variables, asked->variable_count);
     out->asked.secrets = asked->secrets_len ? wipe_keep(asked->secrets, asked->secrets_len) : NULL;
