@@ -10,7 +10,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-static int is_covered(const struct dirent *entry)
+static int needs_check(const struct dirent *entry)
 {
     const char *name = entry->d_name;
     return name[0] != '.' && !str_ends_with(name, CACHE_CODES_EXT) &&
@@ -29,15 +29,15 @@ static int verify_entry(const char *dir, const char *name, uint64_t *bytes, stru
 int cache_verify_tree(const char *dir, uint64_t *bytes, struct err *err)
 {
     owned_mem struct dirent **entries = NULL;
-    int count = scandir(dir, &entries, is_covered, NULL);
+    int count = scandir(dir, &entries, needs_check, NULL);
     if (count < 0)
         return err_set(err, errno == ENOENT ? ERR_NOT_FOUND : ERR_UNAVAILABLE, "read %s: %m", dir);
     int rc = 0;
     for (int i = 0; i < count; i++) {
-        struct err why = ERR_INIT;
-        int found = rc == ERR_CORRUPT ? 0 : verify_entry(dir, entries[i]->d_name, bytes, &why);
-        if (found && (rc == 0 || found != ERR_NOT_FOUND)) /* the gravest finding counts */
-            rc = err_set(err, why.code, "%s", why.text);
+        struct err cause = ERR_INIT;
+        int entry_rc = rc == ERR_CORRUPT ? 0 : verify_entry(dir, entries[i]->d_name, bytes, &cause);
+        if (entry_rc && (rc == 0 || entry_rc != ERR_NOT_FOUND)) /* the gravest finding counts */
+            rc = err_set(err, cause.code, "%s", cause.text);
         free(entries[i]);
     }
     return rc;

@@ -20,7 +20,7 @@
 
 struct walk {
     const char *root;
-    int (*take)(struct walk *self, const struct buf *line, struct err *err);
+    int (*on_line)(struct walk *self, const struct buf *line, struct err *err);
     struct buf *manifest;
     size_t matched; /* bytes of the manifest, in a check */
     uint64_t bytes; /* of all content so far */
@@ -29,7 +29,7 @@ struct walk {
     const char *origin_lines; /* the rest of the origin's manifest; NULL without an origin */
 };
 
-struct sum {
+struct checksum {
     uint32_t crc;
     uint64_t bytes;
 };
@@ -46,7 +46,7 @@ static int fail_to_read(const char *path, int code, struct err *err)
 }
 
 /* Sums the content of a file or the target of a link. Returns 0 or an errno. */
-static int sum_content(const FTSENT *entry, struct sum *out)
+static int sum_content(const FTSENT *entry, struct checksum *out)
 {
     char piece[PIECE_BYTES];
     bool is_link = entry->fts_info == FTS_SL;
@@ -66,7 +66,7 @@ static int sum_content(const FTSENT *entry, struct sum *out)
     return 0;
 }
 
-static char kind_of(mode_t mode)
+static char kind_letter(mode_t mode)
 {
     if (S_ISREG(mode))
         return mode & S_IXUSR ? 'x' : 'f';
@@ -76,7 +76,7 @@ static char kind_of(mode_t mode)
 }
 
 /* Both manifests are in the same order, so the origin's is read once. */
-static bool copy_line(struct walk *self, const FTSENT *entry, struct buf *out)
+static bool copy_origin_line(struct walk *self, const FTSENT *entry, struct buf *out)
 {
     const char *path = entry->fts_path + strlen(self->root) + 1;
     size_t len = strlen(path);
@@ -96,27 +96,28 @@ static bool copy_line(struct walk *self, const FTSENT *entry, struct buf *out)
     return false;
 }
 
-static int visit(struct walk *self, const FTSENT *entry, struct err *err)
+static int visit_entry(struct walk *self, const FTSENT *entry, struct err *err)
 {
     int info = entry->fts_info;
-    struct sum sum = {0};
+    struct checksum sum = {0};
     if (info == FTS_DP)
         return 0;
     if (info == FTS_DNR || info == FTS_ERR || info == FTS_NS)
         return fail_to_read(entry->fts_path, entry->fts_errno, err);
     owned_buf line = BUF_INIT;
     if (info == FTS_F && entry->fts_level > 0 && self->origin_lines &&
-        copy_line(self, entry, &line))
-        return self->take(self, &line, err);
+        copy_origin_line(self, entry, &line))
+        return self->on_line(self, &line, err);
     if (info == FTS_F && self->bytes + (uint64_t)entry->fts_statp->st_size > self->max_bytes)
         return err_set(err, ERR_TOO_LARGE, "%s is too large for a manifest", self->root);
     int code = info == FTS_F || info == FTS_SL ? sum_content(entry, &sum) : 0;
     if (code)
         return fail_to_read(entry->fts_path, code, err);
     self->bytes += sum.bytes;
-    buf_printf(&line, "%c %08" PRIx32 " %012" PRIu64 " .%s\n", kind_of(entry->fts_statp->st_mode),
-               sum.crc, sum.bytes, entry->fts_path + strlen(self->root));
-    return self->take(self, &line, err);
+    buf_printf(&line, "%c %08" PRIx32 " %012" PRIu64 " .%s\n",
+               kind_letter(entry->fts_statp->st_mode), sum.crc, sum.bytes,
+               entry->fts_path + strlen(self->root));
+    return self->on_line(self, &line, err);
 }
 
 static int by_name(const FTSENT **a, const FTSENT **b)
@@ -124,7 +125,7 @@ static int by_name(const FTSENT **a, const FTSENT **b)
     return strcmp((*a)->fts_name, (*b)->fts_name);
 }
 
-static int walk_all(struct walk *self, struct err *err)
+static int walk_tree(struct walk *self, struct err *err)
 {
     owned_mem char *root = mem_strdup(self->root);
     FTS *tree = fts_open((char *[]){root, NULL}, FTS_PHYSICAL | FTS_NOCHDIR, by_name);
@@ -132,7 +133,7 @@ static int walk_all(struct walk *self, struct err *err)
         return fail_to_read(root, errno, err);
     int rc = 0;
     for (const FTSENT *entry; rc == 0 && (entry = fts_read(tree)) != NULL;)
-        rc = visit(self, entry, err);
+        rc = visit_entry(self, entry, err);
     if (rc == 0 && errno != 0) /* fts_read() clears it at the end */
         rc = fail_to_read(root, errno, err);
     fts_close(tree);
@@ -143,17 +144,17 @@ static int walk_all(struct walk *self, struct err *err)
 
 int cache_write_file(const char *path, const void *bytes, size_t len, mode_t mode, struct err *err)
 {
-    owned_mem char *fresh = mem_printf("%s.new", path);
-    (void)unlink(fresh); /* a killed process or a package may have left anything there */
-    owned_fd int fd = open(fresh, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
+    owned_mem char *temp_path = mem_printf("%s.new", path);
+    (void)unlink(temp_path); /* a killed process or a package may have left anything there */
+    owned_fd int fd = open(temp_path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
     if (fd < 0)
-        return err_set(err, ERR_IO, "create %s: %m", fresh);
+        return err_set(err, ERR_IO, "create %s: %m", temp_path);
     int rc = fchmod(fd, mode) == 0 ? file_write_all(fd, bytes, len, err)
-                                   : err_set(err, ERR_IO, "chmod %s: %m", fresh);
-    if (rc == 0 && rename(fresh, path) != 0)
-        rc = err_set(err, ERR_IO, "rename %s: %m", fresh);
+                                   : err_set(err, ERR_IO, "chmod %s: %m", temp_path);
+    if (rc == 0 && rename(temp_path, path) != 0)
+        rc = err_set(err, ERR_IO, "rename %s: %m", temp_path);
     if (rc)
-        (void)unlink(fresh);
+        (void)unlink(temp_path);
     return rc;
 }
 
@@ -173,19 +174,19 @@ int cache_manifest_write(const char *path, uint64_t max_bytes, struct err *err)
 int cache_manifest_derive(const char *path, const char *origin, uint64_t max_bytes, struct err *err)
 {
     owned_mem char *origin_name = origin ? cache_manifest_path(origin) : NULL;
-    owned_buf known = BUF_INIT;
+    owned_buf origin_manifest = BUF_INIT;
     owned_fd int fd = origin ? open(origin, O_PATH | O_DIRECTORY | O_CLOEXEC) : -1;
-    if (origin && (fd < 0 || file_read(origin_name, MANIFEST_MAX, &known, NULL)))
+    if (origin && (fd < 0 || file_read(origin_name, MANIFEST_MAX, &origin_manifest, NULL)))
         return err_set(err, ERR_UNAVAILABLE, "%s has no manifest", origin);
     owned_mem char *name = cache_manifest_path(path);
     owned_buf text = BUF_INIT;
     struct walk walk = {.root = path,
-                        .take = append_line,
+                        .on_line = append_line,
                         .manifest = &text,
                         .max_bytes = max_bytes,
                         .origin_fd = fd,
-                        .origin_lines = known.data};
-    int rc = walk_all(&walk, err);
+                        .origin_lines = origin_manifest.data};
+    int rc = walk_tree(&walk, err);
     buf_puts(&text, LAST_LINE);
     return rc ? rc : cache_write_file(name, text.data, text.len, 0644, err);
 }
@@ -224,8 +225,8 @@ int cache_manifest_check(const char *path, uint64_t *bytes, struct err *err)
     if (rc)
         return fail_to_read(name, rc == ERR_IO ? errno : EFBIG, err);
     struct walk walk = {
-        .root = path, .take = match_line, .manifest = &text, .max_bytes = UINT64_MAX};
-    rc = walk_all(&walk, err);
+        .root = path, .on_line = match_line, .manifest = &text, .max_bytes = UINT64_MAX};
+    rc = walk_tree(&walk, err);
     *bytes += text.len + walk.bytes;
     if (rc == 0 && strcmp(buf_str(&text) + walk.matched, LAST_LINE) != 0)
         return fail_to_match(&walk, err);

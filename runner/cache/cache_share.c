@@ -16,18 +16,18 @@
 #define PYCACHE      "__pycache__"
 #define PIECE_BYTES  ((size_t)64 << 10)
 #define SETTINGS_MAX ((size_t)1 << 20)
-#define READING      (O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)
+#define READ_FLAGS   (O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)
 
 /* `from` is the folder that is walked. Descriptors that a visitor does not need are -1. */
 struct folders {
     int from, tree, base, out;
-    const char *spare; /* an unused path outside of all these */
+    const char *temp_path; /* an unused path outside of all these */
 };
 
 enum visit { VISIT_NEXT, VISIT_SKIP_FOLDER, VISIT_FAILED /* with errno */ };
 
 /* `path` is relative. A folder comes before its content. */
-typedef enum visit visit_fn(const struct folders *at, const char *path, bool is_folder);
+typedef enum visit visit_fn(const struct folders *folders, const char *path, bool is_folder);
 
 static int open_folder(const char *path) { return open(path, O_PATH | O_DIRECTORY | O_CLOEXEC); }
 
@@ -36,10 +36,10 @@ static int by_name(const FTSENT **a, const FTSENT **b)
     return strcmp((*a)->fts_name, (*b)->fts_name);
 }
 
-static int walk(const char *from, struct folders at, visit_fn *visit, struct err *err)
+static int walk_tree(const char *from, struct folders folders, visit_fn *visit, struct err *err)
 {
     owned_mem char *root = mem_strdup(from);
-    owned_fd int fd = at.from = open_folder(from);
+    owned_fd int fd = folders.from = open_folder(from);
     int flags = FTS_PHYSICAL | FTS_NOCHDIR | FTS_NOSTAT;
     FTS *entries = fd < 0 ? NULL : fts_open((char *[]){root, NULL}, flags, by_name);
     if (!entries)
@@ -49,7 +49,7 @@ static int walk(const char *from, struct folders at, visit_fn *visit, struct err
         errno = entry->fts_errno;
         enum visit next = errno ? VISIT_FAILED : VISIT_NEXT;
         if (next == VISIT_NEXT && entry->fts_level > 0 && entry->fts_info != FTS_DP)
-            next = visit(&at, entry->fts_path + strlen(root) + 1, entry->fts_info == FTS_D);
+            next = visit(&folders, entry->fts_path + strlen(root) + 1, entry->fts_info == FTS_D);
         if (next == VISIT_SKIP_FOLDER)
             fts_set(entries, entry, FTS_SKIP);
         else if (next == VISIT_FAILED)
@@ -61,31 +61,32 @@ static int walk(const char *from, struct folders at, visit_fn *visit, struct err
     return rc;
 }
 
-static bool look(int folder, const char *path, struct stat *out)
+static bool stat_entry(int folder, const char *path, struct stat *out)
 {
     return fstatat(folder, path, out, AT_SYMLINK_NOFOLLOW) == 0;
 }
 
 /* Keeps later paths from leading through a symbolic link of `folder`. */
-static enum visit enter_if_in(int folder, const char *path)
+static enum visit enter_if_folder_in(int folder, const char *path)
 {
     struct stat info;
-    return look(folder, path, &info) && S_ISDIR(info.st_mode) ? VISIT_NEXT : VISIT_SKIP_FOLDER;
+    return stat_entry(folder, path, &info) && S_ISDIR(info.st_mode) ? VISIT_NEXT
+                                                                    : VISIT_SKIP_FOLDER;
 }
 
 /* ---- links ----------------------------------------------------------------------------------- */
 
-static bool copy(const struct folders *at, const char *path)
+static bool copy_file(const struct folders *folders, const char *path)
 {
     char target[PATH_MAX] = "";
     struct stat info;
-    if (readlinkat(at->from, path, target, sizeof target - 1) >= 0)
-        return symlinkat(target, at->out, path) == 0;
-    owned_fd int in = openat(at->from, path, READING);
+    if (readlinkat(folders->from, path, target, sizeof target - 1) >= 0)
+        return symlinkat(target, folders->out, path) == 0;
+    owned_fd int in = openat(folders->from, path, READ_FLAGS);
     if (in < 0 || fstat(in, &info))
         return false;
     owned_fd int out =
-        openat(at->out, path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, info.st_mode & 0755);
+        openat(folders->out, path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, info.st_mode & 0755);
     ssize_t sent = out < 0 ? -1 : 1;
     while (sent > 0)
         sent = sendfile(out, in, NULL, PIECE_BYTES);
@@ -93,30 +94,31 @@ static bool copy(const struct folders *at, const char *path)
 }
 
 /* Makes the missing folders above the file, too. */
-static enum visit add(const struct folders *at, const char *path)
+static enum visit link_file(const struct folders *folders, const char *path)
 {
-    if (linkat(at->from, path, at->out, path, 0) == 0)
+    if (linkat(folders->from, path, folders->out, path, 0) == 0)
         return VISIT_NEXT;
     for (const char *end = strchr(path, '/'); end; end = strchr(end + 1, '/')) {
         owned_mem char *folder = mem_strndup(path, (size_t)(end - path));
-        if (mkdirat(at->out, folder, 0755) && errno != EEXIST)
+        if (mkdirat(folders->out, folder, 0755) && errno != EEXIST)
             return VISIT_FAILED;
     }
-    bool is_added = linkat(at->from, path, at->out, path, 0) == 0 || copy(at, path);
+    bool is_added =
+        linkat(folders->from, path, folders->out, path, 0) == 0 || copy_file(folders, path);
     return is_added ? VISIT_NEXT : VISIT_FAILED;
 }
 
-static enum visit add_any(const struct folders *at, const char *path, bool is_folder)
+static enum visit link_entry(const struct folders *folders, const char *path, bool is_folder)
 {
     if (!is_folder)
-        return add(at, path);
-    return mkdirat(at->out, path, 0755) ? VISIT_FAILED : VISIT_NEXT;
+        return link_file(folders, path);
+    return mkdirat(folders->out, path, 0755) ? VISIT_FAILED : VISIT_NEXT;
 }
 
 int cache_share_all(const char *tree, const char *out, struct err *err)
 {
     owned_fd int fd = open_folder(out);
-    return walk(tree, (struct folders){.tree = -1, .base = -1, .out = fd}, add_any, err);
+    return walk_tree(tree, (struct folders){.tree = -1, .base = -1, .out = fd}, link_entry, err);
 }
 
 /* ---- byte code ------------------------------------------------------------------------------- */
@@ -144,16 +146,17 @@ static bool may_have_pass_hook(const char *tree)
 static bool has_inode(int folder, const char *path, const struct stat *file)
 {
     struct stat info;
-    return look(folder, path, &info) && info.st_ino == file->st_ino && info.st_dev == file->st_dev;
+    return stat_entry(folder, path, &info) && info.st_ino == file->st_ino &&
+           info.st_dev == file->st_dev;
 }
 
 /* FOLDER/__pycache__/STEM.TAG.pyc is made from FOLDER/STEM.py. Stem and tag may both have dots, so
  * every source of the base that fits must be unchanged. */
-static enum visit add_code(const struct folders *at, const char *path, bool is_folder)
+static enum visit link_bytecode(const struct folders *folders, const char *path, bool is_folder)
 {
     const char *name = basename(path);
     if (is_folder)
-        return strcmp(name, PYCACHE) == 0 ? VISIT_NEXT : enter_if_in(at->tree, path);
+        return strcmp(name, PYCACHE) == 0 ? VISIT_NEXT : enter_if_folder_in(folders->tree, path);
     int folder_len = (int)(name - path) - (int)strlen(PYCACHE "/");
     bool has_source = false;
     if (folder_len < 0 || strncmp(path + folder_len, PYCACHE, strlen(PYCACHE)) != 0)
@@ -163,57 +166,60 @@ static enum visit add_code(const struct folders *at, const char *path, bool is_f
         owned_mem char *source =
             mem_printf("%.*s%.*s.py", folder_len, path, (int)(dot - name), name);
         struct stat old;
-        if (!look(at->base, source, &old))
+        if (!stat_entry(folders->base, source, &old))
             continue;
-        if (!has_inode(at->tree, source, &old))
+        if (!has_inode(folders->tree, source, &old))
             return VISIT_NEXT;
         has_source = true;
     }
-    return has_source ? add(at, path) : VISIT_NEXT;
+    return has_source ? link_file(folders, path) : VISIT_NEXT;
 }
 
-static enum visit add_changed(const struct folders *at, const char *path, bool is_folder)
+static enum visit link_changed_source(const struct folders *folders, const char *path,
+                                      bool is_folder)
 {
     const char *dot = strrchr(path, '.');
     struct stat info;
     if (is_folder || !dot || strcmp(dot, ".py") != 0 ||
-        (look(at->tree, path, &info) && has_inode(at->base, path, &info)))
+        (stat_entry(folders->tree, path, &info) && has_inode(folders->base, path, &info)))
         return VISIT_NEXT;
-    return add(at, path);
+    return link_file(folders, path);
 }
 
-static int add_some(const char *tree, const char *base, const char *from, const char *out,
-                    visit_fn *visit, struct err *err)
+static int link_selected(const char *tree, const char *base, const char *from, const char *out,
+                         visit_fn *visit, struct err *err)
 {
     owned_fd int tree_fd = open_folder(tree);
     owned_fd int base_fd = open_folder(base);
     owned_fd int out_fd = open_folder(out);
-    return walk(from, (struct folders){.tree = tree_fd, .base = base_fd, .out = out_fd}, visit,
-                err);
+    return walk_tree(from, (struct folders){.tree = tree_fd, .base = base_fd, .out = out_fd}, visit,
+                     err);
 }
 
 int cache_share_code(const char *tree, const char *base, const char *code, const char *out,
                      struct err *err)
 {
-    return may_have_pass_hook(tree) ? 0 : add_some(tree, base, code, out, add_code, err);
+    return may_have_pass_hook(tree) ? 0 : link_selected(tree, base, code, out, link_bytecode, err);
 }
 
 int cache_share_changed(const char *tree, const char *base, const char *out, struct err *err)
 {
-    return add_some(tree, base, tree, out, may_have_pass_hook(tree) ? add_any : add_changed, err);
+    return link_selected(tree, base, tree, out,
+                         may_have_pass_hook(tree) ? link_entry : link_changed_source, err);
 }
 
 /* ---- equal files ----------------------------------------------------------------------------- */
 
-static bool is_equal(const struct folders *at, const char *path)
+static bool is_equal(const struct folders *folders, const char *path)
 {
     struct stat ours, theirs;
-    if (!look(at->from, path, &ours) || !look(at->base, path, &theirs) || !S_ISREG(ours.st_mode) ||
-        ours.st_mode != theirs.st_mode || ours.st_size != theirs.st_size ||
-        ours.st_mtime != theirs.st_mtime || ours.st_mtim.tv_nsec != theirs.st_mtim.tv_nsec)
+    if (!stat_entry(folders->from, path, &ours) || !stat_entry(folders->base, path, &theirs) ||
+        !S_ISREG(ours.st_mode) || ours.st_mode != theirs.st_mode ||
+        ours.st_size != theirs.st_size || ours.st_mtime != theirs.st_mtime ||
+        ours.st_mtim.tv_nsec != theirs.st_mtim.tv_nsec)
         return false;
-    owned_fd int a = openat(at->from, path, READING);
-    owned_fd int b = openat(at->base, path, READING);
+    owned_fd int a = openat(folders->from, path, READ_FLAGS);
+    owned_fd int b = openat(folders->base, path, READ_FLAGS);
     for (char left[PIECE_BYTES], right[PIECE_BYTES]; a >= 0 && b >= 0;) {
         ssize_t got = read(a, left, sizeof left);
         if (got <= 0 || read(b, right, sizeof right) != got ||
@@ -223,22 +229,23 @@ static bool is_equal(const struct folders *at, const char *path)
     return false;
 }
 
-static enum visit replace_equal(const struct folders *at, const char *path, bool is_folder)
+static enum visit replace_equal(const struct folders *folders, const char *path, bool is_folder)
 {
     if (is_folder)
-        return enter_if_in(at->base, path);
-    if (!is_equal(at, path) || linkat(at->base, path, AT_FDCWD, at->spare, 0))
+        return enter_if_folder_in(folders->base, path);
+    if (!is_equal(folders, path) || linkat(folders->base, path, AT_FDCWD, folders->temp_path, 0))
         return VISIT_NEXT;
-    return renameat(AT_FDCWD, at->spare, at->from, path) ? VISIT_FAILED : VISIT_NEXT;
+    return renameat(AT_FDCWD, folders->temp_path, folders->from, path) ? VISIT_FAILED : VISIT_NEXT;
 }
 
 int cache_share_equal(const char *tree, const char *base, struct err *err)
 {
-    owned_mem char *spare = mem_printf("%s.tmp", tree);
+    owned_mem char *temp_path = mem_printf("%s.tmp", tree);
     owned_fd int fd = open_folder(base);
-    int rc = walk(tree, (struct folders){.tree = -1, .base = fd, .out = -1, .spare = spare},
+    int rc =
+        walk_tree(tree, (struct folders){.tree = -1, .base = fd, .out = -1, .temp_path = temp_path},
                   replace_equal, err);
-    (void)unlink(spare);
+    (void)unlink(temp_path);
     return rc;
 }
 

@@ -49,9 +49,9 @@ static bool find_one_v1(const char *controller, const char *name, const char *li
 {
     char mount[192];
     char own[128] = "";
-    if (!cgroup_mount_of("cgroup", controller, mount, sizeof mount))
+    if (!cgroup_find_mount("cgroup", controller, mount, sizeof mount))
         return false;
-    (void)cgroup_path_of(controller, own, sizeof own);
+    (void)cgroup_find_path(controller, own, sizeof own);
     /* In a container the path may be the host's, and not exist below the mount. */
     const char *places[] = {own, ""};
     for (size_t i = 0; i < countof(places); i++) {
@@ -123,9 +123,9 @@ static bool find_parent_v2(char out[static 256])
 {
     char mount[192];
     char own[128] = "";
-    if (!cgroup_mount_of("cgroup2", NULL, mount, sizeof mount))
+    if (!cgroup_find_mount("cgroup2", NULL, mount, sizeof mount))
         return false;
-    (void)cgroup_path_of("", own, sizeof own);
+    (void)cgroup_find_path("", own, sizeof own);
     char *last = strrchr(own, '/');
     if (last && strcmp(last, LEAF) == 0)
         *last = '\0';
@@ -149,7 +149,7 @@ static bool find_v2(struct cgroup_root *out, const char *name)
     owned_buf controllers = BUF_INIT;
     if (cgroup_read(parent, "cgroup.controllers", &controllers) != 0 ||
         !strstr(buf_str(&controllers), "memory")) {
-        if (!cgroup_mount_of("cgroup", "memory", mount, sizeof mount)) /* else version 1 has said why */
+        if (!cgroup_find_mount("cgroup", "memory", mount, sizeof mount)) /* else version 1 has said why */
             snprintf(out->why, sizeof out->why,
                      "cgroup v2: the memory controller is not available");
         return false;

@@ -37,12 +37,12 @@ uint64_t cgroup_read_keyed(const char *folder, const char *name, const char *key
 }
 
 /* Is it one of a list with commas? The empty word is in the empty list alone. */
-static bool has_word(const char *list, const char *word)
+static bool has_item(const char *list, const char *item)
 {
-    size_t len = strlen(word);
+    size_t len = strlen(item);
     for (const char *at = list;; at++) {
         size_t next = strcspn(at, ",");
-        if (next == len && memcmp(at, word, len) == 0)
+        if (next == len && memcmp(at, item, len) == 0)
             return true;
         at += next;
         if (*at == '\0')
@@ -50,7 +50,7 @@ static bool has_word(const char *list, const char *word)
     }
 }
 
-bool cgroup_mount_of(const char *type, const char *option, char *out, size_t size)
+bool cgroup_find_mount(const char *type, const char *option, char *out, size_t size)
 {
     owned_buf text = BUF_INIT;
     if (file_read("/proc/self/mounts", FILE_MAX, &text, NULL) != 0)
@@ -61,7 +61,7 @@ bool cgroup_mount_of(const char *type, const char *option, char *out, size_t siz
         if (sscanf(line, "%*s %191s %31s %511s", path, kind, options) != 3 ||
             strcmp(kind, type) != 0)
             continue;
-        if (option && !has_word(options, option))
+        if (option && !has_item(options, option))
             continue;
         snprintf(out, size, "%s", path);
         return true;
@@ -69,7 +69,7 @@ bool cgroup_mount_of(const char *type, const char *option, char *out, size_t siz
     return false;
 }
 
-bool cgroup_path_of(const char *controller, char *out, size_t size)
+bool cgroup_find_path(const char *controller, char *out, size_t size)
 {
     owned_buf text = BUF_INIT;
     if (file_read("/proc/self/cgroup", FILE_MAX, &text, NULL) != 0)
@@ -81,7 +81,7 @@ bool cgroup_path_of(const char *controller, char *out, size_t size)
         if (!path)
             continue;
         *path++ = '\0';
-        if (!has_word(list + 1, controller))
+        if (!has_item(list + 1, controller))
             continue;
         snprintf(out, size, "%s", strcmp(path, "/") == 0 ? "" : path);
         return true;

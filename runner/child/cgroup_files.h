@@ -19,10 +19,10 @@ uint64_t cgroup_read_keyed(const char *folder, const char *name, const char *key
 
 /* Finds where a hierarchy is mounted: the first mount of this type and, for version 1, with this
  * option. */
-bool cgroup_mount_of(const char *type, const char *option, char *out, size_t size);
+bool cgroup_find_mount(const char *type, const char *option, char *out, size_t size);
 
 /* Finds this process's group in the hierarchy of a controller, as a path below its mount: "" for
  * the root. The controller "" stands for version 2. In a container the path may be the host's. */
-bool cgroup_path_of(const char *controller, char *out, size_t size);
+bool cgroup_find_path(const char *controller, char *out, size_t size);
 
 #endif

@@ -17,14 +17,14 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define SERVER_FD 3 /* the connection, in the server */
-#define FDS_MAX   64
-#define ORDER_MAX ((size_t)128 << 10)
-#define PATIENCE  ((struct timeval){.tv_sec = 10})
+#define SERVER_FD     3 /* the connection, in the server */
+#define FDS_MAX       64
+#define REQUEST_MAX   ((size_t)128 << 10)
+#define REPLY_TIMEOUT ((struct timeval){.tv_sec = 10})
 
-enum { FD_REPORT, FD_IN, FD_OUT, FD_ERR, FD_CGROUP, FD_OWN };
+enum { FD_REPORT, FD_IN, FD_OUT, FD_ERR, FD_CGROUP, FD_EXTRA };
 
-struct order {
+struct request {
     struct child_limits limits;
     int nice;
     int oom_score_adj;
@@ -34,7 +34,7 @@ struct order {
     size_t argc;
     size_t envc;
     size_t fd_count;
-    int targets[FDS_MAX - FD_OWN];
+    int targets[FDS_MAX - FD_EXTRA];
 };
 
 static struct {
@@ -46,16 +46,16 @@ static struct {
 
 /* ---- the side of the node -------------------------------------------------------------------- */
 
-static void launch(void)
+static void start_server(void)
 {
     int pair[2];
     if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair) != 0)
         return;
-    owned_fd int ours = pair[0];
-    owned_fd int theirs = pair[1];
+    owned_fd int node_end = pair[0];
+    owned_fd int server_end = pair[1];
     owned_fd int null = open("/dev/null", O_RDWR | O_CLOEXEC);
     const char *const argv[] = {server.program, "--helper", FORKSERVER_NAME, NULL};
-    const struct child_fd fds[] = {{.from = theirs, .to = SERVER_FD}};
+    const struct child_fd fds[] = {{.from = server_end, .to = SERVER_FD}};
     const struct child_spec spec = {
         .argv = argv, .fds = fds, .fd_count = countof(fds), .nice = CHILD_NICE_OURS};
     const struct spawn_streams streams = {.in = null, .out = null, .err = STDERR_FILENO};
@@ -64,12 +64,12 @@ static void launch(void)
         log_warn("forkserver_failed", "%s", err.text);
         return;
     }
-    (void)setsockopt(ours, SOL_SOCKET, SO_RCVTIMEO, &PATIENCE, sizeof PATIENCE);
-    server.fd = steal_fd(&ours);
+    (void)setsockopt(node_end, SOL_SOCKET, SO_RCVTIMEO, &REPLY_TIMEOUT, sizeof REPLY_TIMEOUT);
+    server.fd = steal_fd(&node_end);
     server.is_ready = false;
 }
 
-static void end(void)
+static void stop_server(void)
 {
     mem_close_at(&server.fd);
     if (server.process.pidfd < 0)
@@ -83,12 +83,12 @@ static void end(void)
 void forkserver_open(const char *program)
 {
     server.program = mem_strdup(program);
-    launch();
+    start_server();
 }
 
 void forkserver_close(void)
 {
-    end();
+    stop_server();
     free(steal_ptr(&server.program));
 }
 
@@ -102,13 +102,13 @@ static bool is_helper(const struct child_spec *spec)
 
 static bool is_ready(void)
 {
-    char word;
+    char byte;
     if (!server.is_ready)
-        server.is_ready = recv(server.fd, &word, sizeof word, MSG_DONTWAIT) == sizeof word;
+        server.is_ready = recv(server.fd, &byte, sizeof byte, MSG_DONTWAIT) == sizeof byte;
     return server.is_ready;
 }
 
-static size_t add_texts(struct buf *out, const char *const *texts)
+static size_t append_strings(struct buf *out, const char *const *texts)
 {
     size_t count = 0;
     for (; texts && texts[count]; count++)
@@ -116,23 +116,23 @@ static size_t add_texts(struct buf *out, const char *const *texts)
     return count;
 }
 
-static void write_order(const struct setup *setup, struct buf *out)
+static void encode_request(const struct setup *setup, struct buf *out)
 {
     const struct child_spec *spec = setup->spec;
-    struct order order = {.limits = spec->limits,
-                          .nice = spec->nice,
-                          .oom_score_adj = spec->oom_score_adj,
-                          .parent = setup->parent,
-                          .has_cgroup = spec->cgroup && spec->cgroup->procs_fd >= 0,
-                          .has_cwd = spec->cwd != NULL,
-                          .fd_count = spec->fd_count};
+    struct request request = {.limits = spec->limits,
+                              .nice = spec->nice,
+                              .oom_score_adj = spec->oom_score_adj,
+                              .parent = setup->parent,
+                              .has_cgroup = spec->cgroup && spec->cgroup->procs_fd >= 0,
+                              .has_cwd = spec->cwd != NULL,
+                              .fd_count = spec->fd_count};
     for (size_t i = 0; i < spec->fd_count; i++)
-        order.targets[i] = spec->fds[i].to;
-    buf_append(out, &order, sizeof order);
-    order.argc = add_texts(out, spec->argv);
-    order.envc = add_texts(out, spec->envp);
-    add_texts(out, (const char *const[]){spec->cwd, NULL});
-    memcpy(out->data, &order, sizeof order);
+        request.targets[i] = spec->fds[i].to;
+    buf_append(out, &request, sizeof request);
+    request.argc = append_strings(out, spec->argv);
+    request.envc = append_strings(out, spec->envp);
+    append_strings(out, (const char *const[]){spec->cwd, NULL});
+    memcpy(out->data, &request, sizeof request);
 }
 
 /* Returns how many there are. Where there is no control group, something stands in its place. */
@@ -146,19 +146,19 @@ static size_t list_fds(const struct setup *setup, int *fds)
     fds[FD_CGROUP] =
         spec->cgroup && spec->cgroup->procs_fd >= 0 ? spec->cgroup->procs_fd : setup->streams.in;
     for (size_t i = 0; i < spec->fd_count; i++)
-        fds[FD_OWN + i] = spec->fds[i].from;
-    return FD_OWN + spec->fd_count;
+        fds[FD_EXTRA + i] = spec->fds[i].from;
+    return FD_EXTRA + spec->fd_count;
 }
 
 union fds_message {
     struct cmsghdr header;
-    char room[CMSG_SPACE(FDS_MAX * sizeof(int))];
+    char buffer[CMSG_SPACE(FDS_MAX * sizeof(int))];
 };
 
-static bool send_order(const struct buf *order, const int *fds, size_t fd_count)
+static bool send_request(const struct buf *request, const int *fds, size_t fd_count)
 {
     union fds_message control = {0};
-    struct iovec bytes = {.iov_base = order->data, .iov_len = order->len};
+    struct iovec bytes = {.iov_base = request->data, .iov_len = request->len};
     struct msghdr message = {.msg_iov = &bytes,
                              .msg_iovlen = 1,
                              .msg_control = &control,
@@ -168,7 +168,7 @@ static bool send_order(const struct buf *order, const int *fds, size_t fd_count)
     header->cmsg_type = SCM_RIGHTS;
     header->cmsg_len = CMSG_LEN(fd_count * sizeof *fds);
     memcpy(CMSG_DATA(header), fds, fd_count * sizeof *fds);
-    return sendmsg(server.fd, &message, MSG_NOSIGNAL) == (ssize_t)order->len;
+    return sendmsg(server.fd, &message, MSG_NOSIGNAL) == (ssize_t)request->len;
 }
 
 static pid_t receive_pid(void)
@@ -184,22 +184,22 @@ static pid_t receive_pid(void)
 pid_t forkserver_start(const struct setup *setup)
 {
     if (!server.program || !is_helper(setup->spec) ||
-        setup->spec->fd_count > FDS_MAX - (size_t)FD_OWN)
+        setup->spec->fd_count > FDS_MAX - (size_t)FD_EXTRA)
         return -1;
     if (server.fd >= 0 && !is_ready())
         return -1;
-    owned_buf order = BUF_INIT;
+    owned_buf request = BUF_INIT;
     int fds[FDS_MAX];
-    write_order(setup, &order);
-    if (order.len > ORDER_MAX)
+    encode_request(setup, &request);
+    if (request.len > REQUEST_MAX)
         return -1;
     pid_t pid = -1;
-    if (server.fd >= 0 && send_order(&order, fds, list_fds(setup, fds)))
+    if (server.fd >= 0 && send_request(&request, fds, list_fds(setup, fds)))
         pid = receive_pid();
     if (pid < 0) {
         log_warn("forkserver_ended", "helpers start more slowly until a new fork server is ready");
-        end();
-        launch();
+        stop_server();
+        start_server();
     }
     return pid;
 }
@@ -209,7 +209,7 @@ pid_t forkserver_start(const struct setup *setup)
 /* What an order says, in the shape that setup_run() takes. The texts are in the bytes of the order.
  */
 struct received {
-    struct order order;
+    struct request request;
     struct child_spec spec;
     struct cgroup cgroup;
     struct child_fd fds[FDS_MAX];
@@ -220,7 +220,7 @@ struct received {
     size_t passed_count;
 };
 
-static char **take_texts(char **at, size_t count)
+static char **read_strings(char **at, size_t count)
 {
     char **texts = mem_new_array(count + 1, sizeof *texts);
     for (size_t i = 0; i < count; i++) {
@@ -230,27 +230,28 @@ static char **take_texts(char **at, size_t count)
     return texts;
 }
 
-static void read_order(struct received *self, char *bytes)
+static void decode_request(struct received *self, char *bytes)
 {
-    memcpy(&self->order, bytes, sizeof self->order);
-    const struct order *order = &self->order;
-    char *at = bytes + sizeof *order;
-    self->argv = take_texts(&at, order->argc);
-    self->envp = take_texts(&at, order->envc);
+    memcpy(&self->request, bytes, sizeof self->request);
+    const struct request *request = &self->request;
+    char *at = bytes + sizeof *request;
+    self->argv = read_strings(&at, request->argc);
+    self->envp = read_strings(&at, request->envc);
     self->streams = (struct spawn_streams){
         .in = self->passed[FD_IN], .out = self->passed[FD_OUT], .err = self->passed[FD_ERR]};
     self->cgroup = (struct cgroup){.procs_fd = self->passed[FD_CGROUP]};
-    for (size_t i = 0; i < order->fd_count; i++)
-        self->fds[i] = (struct child_fd){.from = self->passed[FD_OWN + i], .to = order->targets[i]};
+    for (size_t i = 0; i < request->fd_count; i++)
+        self->fds[i] =
+            (struct child_fd){.from = self->passed[FD_EXTRA + i], .to = request->targets[i]};
     self->spec = (struct child_spec){.argv = (const char *const *)self->argv,
                                      .envp = (const char *const *)self->envp,
-                                     .cwd = order->has_cwd ? at : NULL,
+                                     .cwd = request->has_cwd ? at : NULL,
                                      .fds = self->fds,
-                                     .fd_count = order->fd_count,
-                                     .limits = order->limits,
-                                     .nice = order->nice,
-                                     .oom_score_adj = order->oom_score_adj,
-                                     .cgroup = order->has_cgroup ? &self->cgroup : NULL};
+                                     .fd_count = request->fd_count,
+                                     .limits = request->limits,
+                                     .nice = request->nice,
+                                     .oom_score_adj = request->oom_score_adj,
+                                     .cgroup = request->has_cgroup ? &self->cgroup : NULL};
 }
 
 /* Closes what executing a program would have closed; the report is among it. */
@@ -262,10 +263,10 @@ static void close_like_exec(int first_free)
     (void)syscall(SYS_close_range, (unsigned)first_free, ~0U, 0U);
 }
 
-static void become(struct received *self)
+static void set_up_helper(struct received *self)
 {
     struct setup setup;
-    setup_init(&setup, &self->spec, &self->streams, self->order.parent);
+    setup_init(&setup, &self->spec, &self->streams, self->request.parent);
     setup.report_fd = fcntl(self->passed[FD_REPORT], F_DUPFD_CLOEXEC, setup.first_free);
     enum setup_step step = setup.report_fd < 0 ? SETUP_DESCRIPTORS : setup_run(&setup);
     if (step != SETUP_DONE)
@@ -276,11 +277,11 @@ static void become(struct received *self)
 }
 
 /* Returns the number of bytes; 0 when the node is gone. */
-static size_t receive(char *bytes, struct received *out)
+static size_t receive_request(char *bytes, struct received *out)
 {
     union fds_message control;
-    struct iovec room = {.iov_base = bytes, .iov_len = ORDER_MAX};
-    struct msghdr message = {.msg_iov = &room,
+    struct iovec buffer = {.iov_base = bytes, .iov_len = REQUEST_MAX};
+    struct msghdr message = {.msg_iov = &buffer,
                              .msg_iovlen = 1,
                              .msg_control = &control,
                              .msg_controllen = sizeof control};
@@ -305,27 +306,27 @@ static pid_t fork_sibling(void)
 
 /* Ends here and not in main(): the environment is in `bytes`, and what runs at exit may read it. */
 static void __attribute__((noreturn))
-serve(struct received *received, char *bytes, char *name, int (*run)(int argc, char **argv))
+run_helper(struct received *received, char *bytes, char *name, int (*run)(int argc, char **argv))
 {
-    read_order(received, bytes);
-    become(received);
+    decode_request(received, bytes);
+    set_up_helper(received);
     snprintf(name, sizeof FORKSERVER_NAME, "%s", received->argv[2]);
-    exit(run((int)received->order.argc, received->argv));
+    exit(run((int)received->request.argc, received->argv));
 }
 
 int forkserver_main(char *name, int (*run)(int argc, char **argv))
 {
-    owned_mem char *bytes = mem_new(ORDER_MAX);
+    owned_mem char *bytes = mem_new(REQUEST_MAX);
     (void)fcntl(SERVER_FD, F_SETFD, FD_CLOEXEC);
     (void)!send(SERVER_FD, "", 1, MSG_NOSIGNAL);
     for (;;) {
         struct received received = {0};
-        size_t len = receive(bytes, &received);
+        size_t len = receive_request(bytes, &received);
         if (len == 0)
             return 0;
         pid_t pid = fork_sibling();
         if (pid == 0)
-            serve(&received, bytes, name, run);
+            run_helper(&received, bytes, name, run);
         explicit_bzero(bytes, len); /* the next helper need not know */
         for (size_t i = 0; i < received.passed_count; i++)
             close(received.passed[i]);

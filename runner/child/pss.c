@@ -14,18 +14,18 @@
 #include <unistd.h>
 
 struct pss {
-    pid_t *ids;
+    pid_t *pids;
     size_t count;
     _Atomic uint64_t bytes;
     _Atomic enum pss_state state;
-    atomic_int holders; /* the caller and the thread; the last one frees */
+    atomic_int refcount; /* the caller and the thread; the last one frees */
 };
 
-static void release(struct pss *self)
+static void drop_reference(struct pss *self)
 {
-    if (atomic_fetch_sub(&self->holders, 1) > 1)
+    if (atomic_fetch_sub(&self->refcount, 1) > 1)
         return;
-    free(self->ids);
+    free(self->pids);
     free(self);
 }
 
@@ -47,35 +47,35 @@ static bool add_process(struct pss *self, pid_t id)
     return line != NULL;
 }
 
-static void *add_all(void *arg)
+static void *measure_processes(void *arg)
 {
     struct pss *self = arg;
     bool is_known = true;
-    for (size_t i = 0; is_known && i < self->count && self->holders > 1; i++)
-        is_known = add_process(self, self->ids[i]);
+    for (size_t i = 0; is_known && i < self->count && self->refcount > 1; i++)
+        is_known = add_process(self, self->pids[i]);
     self->state = is_known ? PSS_DONE : PSS_UNKNOWN;
-    release(self);
+    drop_reference(self);
     return NULL;
 }
 
 struct pss *pss_start(pid_t root)
 {
     struct pss *self = mem_new_array(1, sizeof *self);
-    self->ids = tree_list(root, &self->count);
+    self->pids = tree_list(root, &self->count);
     atomic_init(&self->bytes, 0);
     atomic_init(&self->state, PSS_RUNNING);
-    atomic_init(&self->holders, 2);
+    atomic_init(&self->refcount, 2);
 
     /* Signals are for the caller's thread. */
     sigset_t all, before;
     pthread_t thread;
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &before);
-    if (pthread_create(&thread, NULL, add_all, self) == 0) {
+    if (pthread_create(&thread, NULL, measure_processes, self) == 0) {
         pthread_detach(thread);
     } else {
         self->state = PSS_UNKNOWN;
-        self->holders = 1;
+        self->refcount = 1;
     }
     pthread_sigmask(SIG_SETMASK, &before, NULL);
     return self;
@@ -91,6 +91,6 @@ enum pss_state pss_poll(const struct pss *self, uint64_t *bytes)
 void pss_drop(struct pss **self)
 {
     if (*self)
-        release(*self);
+        drop_reference(*self);
     *self = NULL;
 }

@@ -12,7 +12,7 @@
 /* The limit of one group; 0: none. */
 typedef uint64_t limit_fn(enum cgroup_kind kind, const char *folder);
 
-static uint64_t cpu_limit(enum cgroup_kind kind, const char *folder)
+static uint64_t read_cpu_limit(enum cgroup_kind kind, const char *folder)
 {
     owned_buf text = BUF_INIT;
     long long quota_us = 0;
@@ -26,7 +26,7 @@ static uint64_t cpu_limit(enum cgroup_kind kind, const char *folder)
     return quota_us > 0 && period_us > 0 ? (uint64_t)quota_us * 1000 / (uint64_t)period_us : 0;
 }
 
-static uint64_t memory_limit(enum cgroup_kind kind, const char *folder)
+static uint64_t read_memory_limit(enum cgroup_kind kind, const char *folder)
 {
     uint64_t limit =
         cgroup_read_number(folder, kind == CGROUP_V1 ? "memory.limit_in_bytes" : "memory.max");
@@ -34,23 +34,23 @@ static uint64_t memory_limit(enum cgroup_kind kind, const char *folder)
 }
 
 /* From this process's group up to the mount. */
-static void find_tightest(const char *controller, limit_fn *limit_of, struct quota_group *out)
+static void find_tightest(const char *controller, limit_fn *read_limit, struct quota_group *out)
 {
     char mount[192];
     char path[256] = "";
     enum cgroup_kind kind = CGROUP_V1;
     *out = (struct quota_group){.kind = CGROUP_NONE};
-    if (!cgroup_mount_of("cgroup", controller, mount, sizeof mount)) {
+    if (!cgroup_find_mount("cgroup", controller, mount, sizeof mount)) {
         kind = CGROUP_V2;
-        if (!cgroup_mount_of("cgroup2", NULL, mount, sizeof mount))
+        if (!cgroup_find_mount("cgroup2", NULL, mount, sizeof mount))
             return;
     }
-    (void)cgroup_path_of(kind == CGROUP_V1 ? controller : "", path, sizeof path);
+    (void)cgroup_find_path(kind == CGROUP_V1 ? controller : "", path, sizeof path);
     for (char *end = path + strlen(path); end; end = strrchr(path, '/')) {
         *end = '\0';
         char folder[sizeof out->folder];
         snprintf(folder, sizeof folder, "%s%s", mount, path);
-        uint64_t limit = limit_of(kind, folder);
+        uint64_t limit = read_limit(kind, folder);
         if (limit == 0 || (out->kind != CGROUP_NONE && limit >= out->limit))
             continue;
         out->kind = kind;
@@ -61,8 +61,8 @@ static void find_tightest(const char *controller, limit_fn *limit_of, struct quo
 
 void quota_find(struct quota *out)
 {
-    find_tightest("cpu", cpu_limit, &out->cpu);
-    find_tightest("memory", memory_limit, &out->memory);
+    find_tightest("cpu", read_cpu_limit, &out->cpu);
+    find_tightest("memory", read_memory_limit, &out->memory);
 }
 
 uint64_t quota_memory_left(const struct quota *self)

@@ -34,16 +34,16 @@ struct failure {
     int code;
 };
 
-static int set_limit(int what, uint64_t soft, uint64_t hard)
+static int set_limit(int resource, uint64_t soft, uint64_t hard)
 {
     struct rlimit limit = {.rlim_cur = soft, .rlim_max = hard};
     struct rlimit now;
-    if (getrlimit((__rlimit_resource_t)what, &now) == 0 && now.rlim_max < hard) {
+    if (getrlimit((__rlimit_resource_t)resource, &now) == 0 && now.rlim_max < hard) {
         limit.rlim_max = now.rlim_max; /* only root may raise it; a lower one is as good */
         if (limit.rlim_cur > now.rlim_max)
             limit.rlim_cur = now.rlim_max;
     }
-    return setrlimit((__rlimit_resource_t)what, &limit);
+    return setrlimit((__rlimit_resource_t)resource, &limit);
 }
 
 static int set_limits(const struct child_limits *limits)
@@ -65,7 +65,7 @@ static int set_limits(const struct child_limits *limits)
     return 0;
 }
 
-static int place(int from, int to)
+static int move_descriptor(int from, int to)
 {
     /* dup2() onto itself would leave close-on-exec set; `from` is parked above every target. */
     return dup2(from, to) == to ? 0 : -1;
@@ -86,10 +86,10 @@ static int set_descriptors(const struct setup *self)
     }
     /* Ours are close-on-exec from birth; this is for what a library opened. */
     (void)syscall(SYS_close_range, 3U, ~0U, CLOSE_RANGE_CLOEXEC);
-    if (place(in, 0) != 0 || place(out, 1) != 0 || place(err, 2) != 0)
+    if (move_descriptor(in, 0) != 0 || move_descriptor(out, 1) != 0 || move_descriptor(err, 2) != 0)
         return -1;
     for (size_t i = 0; i < spec->fd_count; i++)
-        if (place(self->parked[i], spec->fds[i].to) != 0)
+        if (move_descriptor(self->parked[i], spec->fds[i].to) != 0)
             return -1;
     return 0;
 }
@@ -122,7 +122,7 @@ static int tie_to_parent(const struct setup *self)
     return -1;
 }
 
-static void default_signals(void)
+static void reset_signals(void)
 {
     struct sigaction action = {.sa_handler = SIG_DFL};
     for (int signal = 1; signal < NSIG; signal++)
@@ -143,7 +143,7 @@ static int set_nice(int at_least)
 enum setup_step setup_run(const struct setup *self)
 {
     const struct child_spec *spec = self->spec;
-    default_signals();
+    reset_signals();
     if (setsid() < 0)
         return SETUP_SESSION;
     if (tie_to_parent(self) != 0)
@@ -168,7 +168,7 @@ void setup_fail(const struct setup *self, enum setup_step step)
     _exit(127);
 }
 
-static int first_free(const struct child_spec *spec)
+static int find_first_free_fd(const struct child_spec *spec)
 {
     int highest = 2;
     for (size_t i = 0; i < spec->fd_count; i++)
@@ -183,7 +183,7 @@ void setup_init(struct setup *self, const struct child_spec *spec,
     *self = (struct setup){.spec = spec,
                            .streams = *streams,
                            .report_fd = -1,
-                           .first_free = first_free(spec),
+                           .first_free = find_first_free_fd(spec),
                            .parked = mem_new_array(spec->fd_count + 1, sizeof(int)),
                            .parent = parent};
     snprintf(self->oom, sizeof self->oom, "%d", spec->oom_score_adj);

@@ -11,9 +11,9 @@
 
 #define ROUNDS_MAX                                                                                 \
     4 /* a package more that fails to build needs another one; the last builds none */
-#define ALL       ":all:"
-#define NOTES_MAX 200
-#define NOTE_MAX  600
+#define ALL_PACKAGES ":all:"
+#define NOTES_MAX    200
+#define NOTE_MAX     600
 
 bool build_may_sift(const struct build *self, const struct diagnosis *blame)
 {
@@ -27,7 +27,7 @@ int build_sift_prepare(struct build *self, const char *output, struct err *err)
     owned_mem char *path = mem_printf("%s/in/failed.txt", self->spec.work);
     buf_clear(&self->pins);
     if (++self->sifted == ROUNDS_MAX)
-        buf_printf(&self->no_build, "--only-binary " ALL "\n");
+        buf_printf(&self->no_build, "--only-binary " ALL_PACKAGES "\n");
     owned_mem char *errors_path = mem_printf("%s/in/index-errors.txt", self->spec.work);
     owned_buf errors = BUF_INIT;
     blame_put_index_errors(&errors);
@@ -38,7 +38,7 @@ int build_sift_prepare(struct build *self, const char *output, struct err *err)
 }
 
 /* A name for an option of the installer's. */
-static int take_no_build(struct build *self, const json_t *names, struct err *err)
+static int read_no_build(struct build *self, const json_t *names, struct err *err)
 {
     size_t i;
     const json_t *name;
@@ -46,14 +46,14 @@ static int take_no_build(struct build *self, const json_t *names, struct err *er
     json_array_foreach(names, i, name)
     {
         const char *text = json_string_value(name);
-        if (text == NULL || (strcmp(text, ALL) != 0 && !requirements_is_name(text)))
+        if (text == NULL || (strcmp(text, ALL_PACKAGES) != 0 && !requirements_is_name(text)))
             return err_set(err, ERR_INVALID, "sift.py returned an invalid package name");
         buf_printf(&self->no_build, "--only-binary %s\n", text);
     }
     return 0;
 }
 
-static void take_notes(struct build *self, const json_t *notes)
+static void read_notes(struct build *self, const json_t *notes)
 {
     size_t i;
     const json_t *note;
@@ -62,14 +62,14 @@ static void take_notes(struct build *self, const json_t *notes)
         const char *text = json_string_value(note);
         if (text == NULL || i >= NOTES_MAX || strpbrk(text, "\r\n") != NULL)
             continue;
-        owned_buf shown = BUF_INIT;
-        env_settings_redact(self->spec.settings, text, strlen(text), &shown);
-        buf_printf(&self->result.omitted.notes, "%.*s\n", NOTE_MAX, buf_str(&shown));
+        owned_buf redacted = BUF_INIT;
+        env_settings_redact(self->spec.settings, text, strlen(text), &redacted);
+        buf_printf(&self->result.omitted.notes, "%.*s\n", NOTE_MAX, buf_str(&redacted));
     }
 }
 
 /* The marker tells it too, for those who find this environment: helper.c. */
-static int keep_omitted(const struct build *self, struct err *err)
+static int save_omitted(const struct build *self, struct err *err)
 {
     owned_mem char *path = mem_printf("%s/" BUILD_LEFT_OUT, self->spec.work);
     owned_buf text = BUF_INIT;
@@ -101,7 +101,7 @@ static int use_lists(struct build *self, char *requirements_owned, char *constra
     omitted->found_ms = clock_wall_ms();
     if (omitted->lines.len > ENV_MISSING_MAX)
         return err_set(err, ERR_TOO_LARGE, "too many of the requirements cannot be installed");
-    return keep_omitted(self, err);
+    return save_omitted(self, err);
 }
 
 static bool follows_request(const struct build *self)
@@ -113,27 +113,27 @@ static bool follows_request(const struct build *self)
 int build_sift_take(struct build *self, const struct buf *json, struct buf *pins, struct err *err)
 {
     struct omitted *omitted = &self->result.omitted;
-    owned_json *found = json_in_parse(buf_str(json), json->len, err);
-    if (found == NULL)
+    owned_json *report = json_in_parse(buf_str(json), json->len, err);
+    if (report == NULL)
         return (int)err->code;
-    const char *list = json_in_str(found, "requirements", "");
+    const char *list = json_in_str(report, "requirements", "");
     bool has_pre = str_starts_with(self->spec.requirements, REQUIREMENTS_PRE);
     char *requirements = mem_printf("%s%s%s", has_pre ? REQUIREMENTS_PRE : "", list,
                                     requirements_have(list, "pytest") ? "" : "pytest\n");
-    size_t known = omitted->notes.len;
-    buf_puts(pins, json_in_str(found, "pins", ""));
-    take_notes(self, json_object_get(found, "left_out"));
-    omitted->is_from_index |= json_is_true(json_object_get(found, "from_index"));
-    int rc = use_lists(self, requirements, mem_strdup(json_in_str(found, "constraints", "")), err);
+    size_t old_notes_len = omitted->notes.len;
+    buf_puts(pins, json_in_str(report, "pins", ""));
+    read_notes(self, json_object_get(report, "left_out"));
+    omitted->is_from_index |= json_is_true(json_object_get(report, "from_index"));
+    int rc = use_lists(self, requirements, mem_strdup(json_in_str(report, "constraints", "")), err);
     if (rc == 0 && !follows_request(self)) {
-        const char *note = buf_str(&omitted->notes) + known;
+        const char *note = buf_str(&omitted->notes) + old_notes_len;
         rc = err_set(err, ERR_UNAVAILABLE,
                      "this node cannot install the packages that the project was first prepared "
                      "with: %.*s",
                      (int)strcspn(note, "\n"), note);
     }
     if (rc == 0)
-        rc = take_no_build(self, json_object_get(found, "no_build"), err);
+        rc = read_no_build(self, json_object_get(report, "no_build"), err);
     return rc == 0 ? build_inputs_write(self, err) : rc;
 }
 

@@ -9,20 +9,20 @@
 #include <fcntl.h>
 #include <stdio.h>
 
-#define PINS_MAX    (REQUIREMENTS_MAX_BYTES + ((size_t)512 << 10))
-#define FILE_MAX    ((uint64_t)2 << 30)
-#define PLUGINS_MAX ((uint64_t)64 << 20) /* of their byte code */
-#define BUILD_NICE  5
-#define OWN_WALL_MS 120000 /* of a step that works on what is installed */
+#define PINS_MAX             (REQUIREMENTS_MAX_BYTES + ((size_t)512 << 10))
+#define FILE_MAX             ((uint64_t)2 << 30)
+#define PLUGINS_MAX          ((uint64_t)64 << 20) /* of their byte code */
+#define BUILD_NICE           5
+#define POST_INSTALL_WALL_MS 120000 /* of a step that works on what is installed */
 
-static bool has_gate(const struct build *self)
+static bool uses_proxy(const struct build *self)
 {
     return build_installs(self) && self->spec.config->egress != NULL;
 }
 
 static bool is_on_host_network(const struct build *self)
 {
-    return build_installs(self) && !has_gate(self);
+    return build_installs(self) && !uses_proxy(self);
 }
 
 static int create_rewritten(const struct build *self, int *fd_owned, struct err *err)
@@ -43,16 +43,16 @@ static int start_child(struct build *self, child_done_fn *done, struct err *err)
         return rc;
     uint64_t now = clock_mono_ms();
     uint64_t left_ms = self->deadline_ms > now ? self->deadline_ms - now : 1;
-    uint64_t most = self->spec.config->build_max_bytes;
+    uint64_t max_bytes = self->spec.config->build_max_bytes;
     struct child_spec child = {
         .argv = command.argv,
         .envp = command.envp,
         .out = {.kind = CHILD_COLLECT, .head_bytes = PINS_MAX, .tail_bytes = ENV_LOG_BYTES},
         .err = {.kind = CHILD_COLLECT, .head_bytes = ENV_LOG_BYTES, .tail_bytes = ENV_LOG_BYTES},
-        .limits = {.wall_ms = build_installs(self) ? left_ms : OWN_WALL_MS,
+        .limits = {.wall_ms = build_installs(self) ? left_ms : POST_INSTALL_WALL_MS,
                    .output_bytes = (uint64_t)64 << 20,
                    .memory_bytes = (uint64_t)4 << 30,
-                   .file_bytes = most < FILE_MAX ? most : FILE_MAX},
+                   .file_bytes = max_bytes < FILE_MAX ? max_bytes : FILE_MAX},
         .nice = BUILD_NICE,
     };
     if (rewritten >= 0) {
@@ -70,7 +70,7 @@ static int start_child(struct build *self, child_done_fn *done, struct err *err)
                                         .paths = command.binds,
                                         .path_count = command.bind_count};
         self->child = restrictions_start(config->restrictions, self->base, &spec, done, self, err);
-    } else if (!has_gate(self) || build_gate_open(self, &gate, err) == 0) {
+    } else if (!uses_proxy(self) || build_gate_open(self, &gate, err) == 0) {
         struct jail_spec jail = {.runtime_dir = config->runtime_dir,
                                  .helper = config->self,
                                  .binds = command.binds,
@@ -92,7 +92,7 @@ static int start_child(struct build *self, child_done_fn *done, struct err *err)
 }
 
 /* Moves the tree of an attempt that was in vain out of the way, where there is one. */
-static int set_aside(struct build *self, const char *dir, struct err *err)
+static int discard_tree(struct build *self, const char *dir, struct err *err)
 {
     if (!file_exists(dir))
         return 0;
@@ -102,7 +102,7 @@ static int set_aside(struct build *self, const char *dir, struct err *err)
     return 0;
 }
 
-static int prepare(struct build *self, struct err *err)
+static int prepare_tree(struct build *self, struct err *err)
 {
     const struct build_spec *spec = &self->spec;
     int rc = 0;
@@ -111,17 +111,17 @@ static int prepare(struct build *self, struct err *err)
     case BUILD_SIFT:
     case BUILD_PROBE:
         self->is_direct = false;
-        rc = set_aside(self, spec->dir, err);
+        rc = discard_tree(self, spec->dir, err);
         if (rc == 0)
-            rc = set_aside(self, self->scratch, err);
+            rc = discard_tree(self, self->scratch, err);
         return rc == 0 ? build_tree_make(self, self->scratch, err) : rc;
     case BUILD_UNPACK:
     case BUILD_BUILDS: /* nothing of the step before is left */
-        rc = set_aside(self, spec->dir, err);
+        rc = discard_tree(self, spec->dir, err);
         return rc == 0 ? build_tree_make(self, spec->dir, err) : rc;
     case BUILD_WHEELS:
     case BUILD_PIP:
-        rc = set_aside(self, spec->dir, err);
+        rc = discard_tree(self, spec->dir, err);
         if (rc == 0)
             rc = build_tree_make(self, spec->dir, err);
         return rc == 0 ? build_inputs_write(self, err) : rc;
@@ -138,6 +138,6 @@ static int prepare(struct build *self, struct err *err)
 
 int build_step_start(struct build *self, child_done_fn *done, struct err *err)
 {
-    int rc = prepare(self, err);
+    int rc = prepare_tree(self, err);
     return rc == 0 ? start_child(self, done, err) : rc;
 }

@@ -15,7 +15,7 @@ from typing import Dict, List, Set
 
 UNABLE = 99  # BUILD_EXIT_NO_DATES in build_inner.h
 # The oldest pytest that the harness supports (describe_reader.py), and the earliest dates for it and its dependencies.
-LEAST = "pytest>=6.2.5\n"
+PYTEST_CONSTRAINT = "pytest>=6.2.5\n"
 EARLIEST = {"pytest": "2021-08-31", "py": "2021-11-05", "pluggy": "2019-11-22", "attrs": "2019-10-16",
             "iniconfig": "2020-10-17", "toml": "2018-10-05", "packaging": "2019-01-21", "pyparsing": "2019-04-08",
             "six": "2018-12-11"}
@@ -34,7 +34,7 @@ SCRIPT_OUTPUT = re.compile(r"\[std(?:out|err)\]")  # A package's build script ma
 NOT_IN_INDEX = re.compile(r"was not found in the package registry|there is no version of")
 
 
-class Unable(Exception):
+class DatesUnsupported(Exception):
     """The text says why no date can be applied."""
 
 
@@ -49,20 +49,20 @@ class Limits:
         self.hides_links = has_links  # uv takes the files of --find-links whatever their age.
 
     def options(self) -> List[str]:
-        limits = {**{name: end_of(day) for name, day in self.later.items()}, **dict.fromkeys(self.exempt, "false")}
-        return ["--exclude-newer=" + end_of(self.date)] + [
+        limits = {**{name: end_of_day(day) for name, day in self.later.items()}, **dict.fromkeys(self.exempt, "false")}
+        return ["--exclude-newer=" + end_of_day(self.date)] + [
             "--exclude-newer-package=%s=%s" % pair for pair in sorted(limits.items())]
 
-    def relax(self, words: str) -> bool:
+    def relax(self, output: str) -> bool:
         """Lifts a limit that may have caused the failure with this output. Returns False if there is none."""
-        if UNKNOWN_OPTION.match(words):
-            raise Unable("the node's uv is too old")
-        if BUILD_FAILED.search(words) and self.exempt_build_tools():
+        if UNKNOWN_OPTION.match(output):
+            raise DatesUnsupported("the node's uv is too old")
+        if BUILD_FAILED.search(output) and self.exempt_build_tools():
             return True
-        words = SCRIPT_OUTPUT.split(words)[0]
-        if self.postpone(words):
+        output = SCRIPT_OUTPUT.split(output)[0]
+        if self.postpone(output):
             return True
-        if self.hides_links and NOT_IN_INDEX.search(words):
+        if self.hides_links and NOT_IN_INDEX.search(output):
             self.hides_links = False
             return True
         return False
@@ -74,16 +74,16 @@ class Limits:
         self.exempt |= BUILD_TOOLS
         return is_new
 
-    def postpone(self, words: str) -> bool:
+    def postpone(self, output: str) -> bool:
         """The limit moves by years: an early release fits the other packages best, and stays the same in future."""
         late = {}
-        for name, hint in FILTERED.findall(words):
+        for name, hint in FILTERED.findall(output):
             published, limit = PUBLISHED.search(hint), self.later.get(name, self.date)
             if not published:
-                raise Unable("the package index does not say when the files of %s were uploaded" % name)
+                raise DatesUnsupported("the package index does not say when the files of %s were uploaded" % name)
             if published.group(1) > limit:
                 late[name] = limit
-        for name in set(NO_WHEEL.findall(words)) - self.exempt:  # Its build has failed, and wheels may have come later.
+        for name in set(NO_WHEEL.findall(output)) - self.exempt:  # Its build has failed, and wheels may have come later.
             limit = self.later.get(name, self.date)
             if limit < time.strftime("%Y-%m-%d"):
                 late[name] = limit
@@ -93,16 +93,16 @@ class Limits:
         return bool(late)
 
 
-def end_of(day: str) -> str:
+def end_of_day(day: str) -> str:
     return day + "T23:59:59Z"
 
 
-def read(folder: str, name: str) -> str:
+def read_file(folder: str, name: str) -> str:
     with open(os.path.join(folder, name), encoding="utf-8") as file:
         return file.read()
 
 
-def run(command: List[str], limits: Limits) -> "subprocess.CompletedProcess[bytes]":
+def run_resolver(command: List[str], limits: Limits) -> "subprocess.CompletedProcess[bytes]":
     while True:
         env = {name: value for name, value in os.environ.items() if name != "UV_FIND_LINKS" or not limits.hides_links}
         done = subprocess.run(command + limits.options(), env=env, capture_output=True, check=False)
@@ -113,12 +113,12 @@ def run(command: List[str], limits: Limits) -> "subprocess.CompletedProcess[byte
 def main(date: str, lists: str, temp: str, *command: str) -> int:
     least = os.path.join(temp, "least.txt")
     with open(least, "w", encoding="utf-8") as file:
-        file.write(LEAST)
-    limits = Limits(date, read(lists, "requirements.txt") + read(lists, "constraints.txt"),
+        file.write(PYTEST_CONSTRAINT)
+    limits = Limits(date, read_file(lists, "requirements.txt") + read_file(lists, "constraints.txt"),
                     "UV_FIND_LINKS" in os.environ)
     try:
-        done = run([*command, "-c", least], limits)
-    except Unable as error:
+        done = run_resolver([*command, "-c", least], limits)
+    except DatesUnsupported as error:
         sys.stderr.write("packages as of %s cannot be chosen: %s" % (date, error))
         return UNABLE
     sys.stdout.buffer.write(done.stdout)

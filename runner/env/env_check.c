@@ -10,7 +10,7 @@
 #define REPORT_MAX ((size_t)8 * ERR_TEXT_MAX) /* an error's text, escaped */
 
 /* Projects that hold the folder keep it; env_disk_evict() removes it after the last one. */
-static void condemn(struct env_store *self, struct entry *home, const char *damage)
+static void mark_damaged(struct env_store *self, struct entry *home, const char *damage)
 {
     log_warn("env_damaged", "%s", damage);
     for (size_t i = 0; i < self->entry_count; i++)
@@ -21,7 +21,7 @@ static void condemn(struct env_store *self, struct entry *home, const char *dama
 }
 
 /* A check without a result says nothing about the folder, so the next request repeats it. */
-static void give_up(struct env_store *self, struct entry *home, const char *why)
+static void fail_waiting_requests(struct env_store *self, struct entry *home, const char *why)
 {
     log_warn("env_not_checked", "key=%.12s %s", home->key, why);
     for (struct env_ticket *ticket = self->tickets; ticket; ticket = ticket->next) {
@@ -45,9 +45,10 @@ static void on_checked(void *arg, struct child_result *result)
     if (json_in_bool(report, "adopted", false))
         log_info("env_adopted", "key=%.12s", home->key);
     if (!report)
-        give_up(self, home, result->err.len > 0 ? buf_str(&result->err) : result->text);
+        fail_waiting_requests(self, home,
+                              result->err.len > 0 ? buf_str(&result->err) : result->text);
     else if (damage)
-        condemn(self, home, damage);
+        mark_damaged(self, home, damage);
     else
         home->is_checked = true;
     env_kick(self);
@@ -69,7 +70,7 @@ bool env_check_start(struct env_store *self, struct entry *home)
                                     .nice = CHECK_NICE};
     home->check.child = child_start(self->base, &spec, on_checked, home, &err);
     if (!home->check.child) {
-        give_up(self, home, err.text);
+        fail_waiting_requests(self, home, err.text);
         return false;
     }
     home->used++;

@@ -27,14 +27,14 @@ static enum env_presence presence_of(const struct entry *entry)
     return entry->build && build_is_portable(entry->build) ? ENV_COMING : ENV_ABSENT;
 }
 
-static struct entry *find(const struct env_store *self, const struct hash *name,
-                          enum env_presence presence)
+static struct entry *find_entry(const struct env_store *self, const struct hash *name,
+                                enum env_presence presence)
 {
     for (size_t i = 0; i < self->entry_count; i++) {
         if (presence_of(self->entries[i]) != presence)
             continue;
-        struct hash own = parcel_name(self->entries[i]->content);
-        if (memcmp(&own, name, sizeof own) == 0)
+        struct hash entry_name = parcel_name(self->entries[i]->content);
+        if (memcmp(&entry_name, name, sizeof entry_name) == 0)
             return self->entries[i];
     }
     return NULL;
@@ -42,9 +42,9 @@ static struct entry *find(const struct env_store *self, const struct hash *name,
 
 enum env_presence env_store_presence(const struct env_store *self, const struct hash *name)
 {
-    if (find(self, name, ENV_PRESENT))
+    if (find_entry(self, name, ENV_PRESENT))
         return ENV_PRESENT;
-    return find(self, name, ENV_COMING) ? ENV_COMING : ENV_ABSENT;
+    return find_entry(self, name, ENV_COMING) ? ENV_COMING : ENV_ABSENT;
 }
 
 static void on_packed(void *arg, struct child_result *result)
@@ -52,20 +52,20 @@ static void on_packed(void *arg, struct child_result *result)
     owned_mem struct env_packing *self = arg;
     struct hash hash;
     struct err err = ERR_INIT;
-    bool is_whole = hash_from_hex(&hash, buf_str(&result->out)) == 0;
-    if (!is_whole) {
+    bool is_packed = hash_from_hex(&hash, buf_str(&result->out)) == 0;
+    if (!is_packed) {
         err_set(&err, ERR_IO, "%s %s", result->text, buf_str(&result->err));
         env_check_start(self->entry->store, self->entry);
     }
     self->entry->used--;
-    self->done(self->arg, is_whole ? &hash : NULL, &err);
+    self->done(self->arg, is_packed ? &hash : NULL, &err);
 }
 
 struct env_packing *env_pack_start(struct env_store *self, const struct hash *name,
                                    const char *path, env_packed_fn *done, void *arg,
                                    struct err *err)
 {
-    struct entry *entry = find(self, name, ENV_PRESENT);
+    struct entry *entry = find_entry(self, name, ENV_PRESENT);
     if (!entry) {
         err_set(err, ERR_NOT_FOUND, "there is no such environment");
         return NULL;

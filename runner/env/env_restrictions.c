@@ -3,8 +3,9 @@
 #include "runner/env/env_inner.h"
 #include "runner/jail/restrictions.h"
 
-static void probe(const struct env_store *self, struct restrictions *restrictions,
-                  struct restrictions_needs needs, const char *const *more_paths, size_t more_count)
+static void probe_with_pythons(const struct env_store *self, struct restrictions *restrictions,
+                               struct restrictions_needs needs, const char *const *more_paths,
+                               size_t more_count)
 {
     size_t count = 0;
     owned_mem const char **pythons = mem_new_array(self->python_count + 1, sizeof *pythons);
@@ -25,15 +26,16 @@ static void probe(const struct env_store *self, struct restrictions *restriction
 
 void env_probe_installers(const struct env_store *self)
 {
-    probe(self, self->config.restrictions,
-          (struct restrictions_needs){.uid = self->config.uid, .program = self->uv},
-          (const char *const *)self->settings.binds, self->settings.bind_count);
+    probe_with_pythons(self, self->config.restrictions,
+                       (struct restrictions_needs){.uid = self->config.uid, .program = self->uv},
+                       (const char *const *)self->settings.binds, self->settings.bind_count);
 }
 
 void env_store_probe_tests(const struct env_store *self, const char *runtime_dir, uid_t uid,
                            struct restrictions *restrictions)
 {
-    probe(self, restrictions, (struct restrictions_needs){.uid = uid}, &runtime_dir, 1);
+    probe_with_pythons(self, restrictions, (struct restrictions_needs){.uid = uid}, &runtime_dir,
+                       1);
 }
 
 bool env_has_own_user(const struct env_config *config)

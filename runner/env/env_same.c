@@ -16,16 +16,16 @@
 #include <string.h>
 #include <unistd.h>
 
-#define NOTE_MAX ((size_t)512 << 10)
+#define ALIAS_MAX ((size_t)512 << 10)
 
-static char *note_path(const struct env_store *self, const char *key)
+static char *alias_path(const struct env_store *self, const char *key)
 {
     return mem_printf("%s/%s" ENV_SAME_EXT, self->config.dir, key);
 }
 
-static void write_note(const struct env_store *self, const struct entry *entry)
+static void write_alias(const struct env_store *self, const struct entry *entry)
 {
-    owned_mem char *path = note_path(self, entry->key);
+    owned_mem char *path = alias_path(self, entry->key);
     owned_buf text = BUF_INIT;
     struct json_out out;
     struct err err = ERR_INIT;
@@ -35,13 +35,13 @@ static void write_note(const struct env_store *self, const struct entry *entry)
     omitted_put(&entry->omitted, &out);
     json_out_close_object(&out);
     if (cache_write_file(path, text.data, text.len, 0644, &err) != 0 ||
-        cache_manifest_write(path, NOTE_MAX, &err) != 0)
+        cache_manifest_write(path, ALIAS_MAX, &err) != 0)
         log_warn("env_note", "%s is not kept", path);
 }
 
 void env_same_drop(struct env_store *self, struct entry *entry)
 {
-    owned_mem char *path = note_path(self, entry->key);
+    owned_mem char *path = alias_path(self, entry->key);
     owned_mem char *manifest = cache_manifest_path(path);
     (void)unlink(path);
     (void)unlink(manifest);
@@ -50,7 +50,7 @@ void env_same_drop(struct env_store *self, struct entry *entry)
 
 /* ---- while environments are built ---- */
 
-static void name_content(const struct env_store *self, struct entry *entry, const char *pins)
+static void hash_content(const struct env_store *self, struct entry *entry, const char *pins)
 {
     owned_buf text = BUF_INIT;
     env_identity(self, entry->python, &entry->wish, &text);
@@ -88,7 +88,7 @@ bool env_same_chosen(void *arg, const char *pins)
     memcpy(before, entry->content, sizeof before);
     entry->content[0] = '\0';
     if (pins != NULL) {
-        name_content(self, entry, pins);
+        hash_content(self, entry, pins);
         entry->home = find_home(self, entry);
     }
     if (entry->home != NULL || strcmp(entry->content, before) != 0)
@@ -103,7 +103,7 @@ void env_same_take(struct env_store *self, struct entry *entry)
         return;
     }
     env_entry_fill(self, entry, entry->python);
-    write_note(self, entry);
+    write_alias(self, entry);
     log_info("env_same", "key=%.12s as=%.12s", entry->key, entry->home->key);
 }
 
@@ -137,19 +137,19 @@ void env_same_forget(struct env_store *self, const struct entry *home)
 
 void env_same_read(struct env_store *self, const char *key)
 {
-    owned_mem char *path = note_path(self, key);
+    owned_mem char *path = alias_path(self, key);
     owned_buf text = BUF_INIT;
     struct err err = ERR_INIT;
     bool is_damaged = cache_manifest_check(path, &(uint64_t){0}, &err) == ERR_CORRUPT;
     if (is_damaged)
         log_warn("env_damaged", "%s", err.text);
-    owned_json *note = !is_damaged && file_read(path, NOTE_MAX, &text, &err) == 0
-                           ? json_in_parse(buf_str(&text), text.len, &err)
-                           : NULL;
+    owned_json *alias = !is_damaged && file_read(path, ALIAS_MAX, &text, &err) == 0
+                            ? json_in_parse(buf_str(&text), text.len, &err)
+                            : NULL;
     struct entry *entry = env_entry_new(self, key);
     entry->state = ENTRY_WAITING;
-    omitted_read(&entry->omitted, note);
-    snprintf(entry->content, sizeof entry->content, "%s", json_in_str(note, "content", ""));
+    omitted_read(&entry->omitted, alias);
+    snprintf(entry->content, sizeof entry->content, "%s", json_in_str(alias, "content", ""));
 }
 
 void env_same_find_homes(struct env_store *self)

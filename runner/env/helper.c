@@ -105,7 +105,7 @@ static int seal(const char *dir, struct sealed *out, struct err *err)
 static void give(const struct lend_place *place, const char *dir)
 {
     struct err err = ERR_INIT;
-    if (*place->shared != '\0' && lend_give(place, dir, &err) != 0)
+    if (*place->shared != '\0' && lend_publish(place, dir, &err) != 0)
         fprintf(stderr, "not shared: %s\n", err.text);
 }
 

@@ -4,19 +4,19 @@
 
 #include <string.h>
 
-#define SPACES    " \t\r\n"
-#define URL_CHARS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._~+:/[]"
-#define FLAT      ".html"
+#define SPACES         " \t\r\n"
+#define URL_CHARS      "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._~+:/[]"
+#define FLAT_INDEX_EXT ".html"
 
 /* A URL whose text says where it leads: no user part, no escapes, no way up. */
-static bool is_plain(const char *url)
+static bool is_plain_url(const char *url)
 {
     size_t scheme = strncmp(url, "https://", 8) == 0 ? 8 : strncmp(url, "http://", 7) == 0 ? 7 : 0;
     return scheme > 0 && strcspn(url + scheme, "/") > 0 && url[strspn(url, URL_CHARS)] == '\0' &&
            strstr(url, "/.") == NULL;
 }
 
-static size_t without_slashes(const char *url)
+static size_t len_without_slashes(const char *url)
 {
     size_t len = strlen(url);
     while (len > 0 && url[len - 1] == '/')
@@ -27,7 +27,7 @@ static size_t without_slashes(const char *url)
 int indexes_check(const struct opt_list *allowed, struct err *err)
 {
     for (size_t i = 0; allowed != NULL && i < allowed->count; i++)
-        if (!is_plain(allowed->items[i])) /* not shown: it may hold a password */
+        if (!is_plain_url(allowed->items[i])) /* not shown: it may hold a password */
             return err_set(err, ERR_INVALID,
                            "--allow-index takes a URL such as https://HOST/PATH, without a user, "
                            "a password or a query");
@@ -37,9 +37,9 @@ int indexes_check(const struct opt_list *allowed, struct err *err)
 bool indexes_allow(const struct opt_list *allowed, const char *url)
 {
     for (size_t i = 0; allowed != NULL && i < allowed->count; i++) {
-        size_t len = without_slashes(allowed->items[i]);
+        size_t len = len_without_slashes(allowed->items[i]);
         if (strncmp(url, allowed->items[i], len) == 0 && (url[len] == '\0' || url[len] == '/'))
-            return is_plain(url);
+            return is_plain_url(url);
     }
     return false;
 }
@@ -47,17 +47,18 @@ bool indexes_allow(const struct opt_list *allowed, const char *url)
 void indexes_split(const struct opt_list *allowed, const char *text, struct buf *urls,
                    struct buf *rest)
 {
-    const size_t head = strlen(INDEXES_LINE);
+    const size_t prefix_len = strlen(INDEXES_LINE);
     for (size_t len; *text != '\0'; text += len) {
         size_t end = strcspn(text, "\n");
         len = end + (text[end] == '\n');
-        owned_mem char *url =
-            strncmp(text, INDEXES_LINE, head) == 0 ? mem_strndup(text + head, end - head) : NULL;
+        owned_mem char *url = strncmp(text, INDEXES_LINE, prefix_len) == 0
+                                  ? mem_strndup(text + prefix_len, end - prefix_len)
+                                  : NULL;
         if (url == NULL || !indexes_allow(allowed, url)) {
             buf_append(rest, text, len);
             continue;
         }
-        owned_mem char *line = mem_printf("%.*s\n", (int)without_slashes(url), url);
+        owned_mem char *line = mem_printf("%.*s\n", (int)len_without_slashes(url), url);
         if (strstr(buf_str(urls), line) == NULL)
             buf_puts(urls, line);
     }
@@ -69,7 +70,8 @@ void indexes_put_uv(const char *urls, struct buf *out)
     for (const char *at = urls; *(at += strspn(at, SPACES)) != '\0';) {
         size_t len = strcspn(at, SPACES);
         bool is_flat =
-            len > strlen(FLAT) && memcmp(at + len - strlen(FLAT), FLAT, strlen(FLAT)) == 0;
+            len > strlen(FLAT_INDEX_EXT) &&
+            memcmp(at + len - strlen(FLAT_INDEX_EXT), FLAT_INDEX_EXT, strlen(FLAT_INDEX_EXT)) == 0;
         buf_puts(out, "[[index]]\nurl = \"");
         for (; len > 0; at++, len--)
             buf_printf(out, "%s%c", *at == '"' || *at == '\\' ? "\\" : "", *at);

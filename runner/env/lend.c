@@ -16,8 +16,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define LOCK ".lock"
-#define NEW  ".new"
+#define LOCK_EXT ".lock"
+#define TEMP_EXT ".new"
 
 /* A file that every environment has, and that is linked as all are: one link, and no node has it.
  */
@@ -37,17 +37,17 @@ int lend_open(const char *shared, struct err *err)
     return 0;
 }
 
-static char *path_of(const struct lend_place *place, const char *ext)
+static char *make_path(const struct lend_place *place, const char *ext)
 {
     return mem_printf("%s/%s%s", place->shared, place->content, ext);
 }
 
 /* Returns -1 where it is held, and `how` says not to wait. */
-static int lock(const struct lend_place *place, int how)
+static int lock_tree(const struct lend_place *place, int operation)
 {
-    owned_mem char *path = path_of(place, LOCK);
+    owned_mem char *path = make_path(place, LOCK_EXT);
     int fd = open(path, O_RDONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
-    while (fd >= 0 && flock(fd, how) != 0) {
+    while (fd >= 0 && flock(fd, operation) != 0) {
         if (errno == EINTR)
             continue;
         close(fd);
@@ -58,15 +58,15 @@ static int lock(const struct lend_place *place, int how)
 
 int lend_begin(const struct lend_place *place)
 {
-    owned_mem char *tree = path_of(place, "");
-    int fd = file_exists(tree) ? -1 : lock(place, LOCK_EX | LOCK_NB);
+    owned_mem char *tree = make_path(place, "");
+    int fd = file_exists(tree) ? -1 : lock_tree(place, LOCK_EX | LOCK_NB);
     if (fd >= 0 && file_exists(tree)) /* since a moment ago */
         close(steal_fd(&fd));
     return fd;
 }
 
 /* The marker is each node's own: it has words about the list. */
-static int link_one(const char *from, const char *to, const FTSENT *entry, struct err *err)
+static int link_entry(const char *from, const char *to, const FTSENT *entry, struct err *err)
 {
     owned_mem char *target = mem_printf("%s%s", to, entry->fts_path + strlen(from));
     if (entry->fts_info == FTS_DP ||
@@ -84,52 +84,52 @@ static int link_tree(const char *from, const char *to, struct err *err)
         return err_set(err, ERR_IO, "open %s: %m", from);
     int rc = 0;
     for (FTSENT *entry; rc == 0 && (entry = fts_read(walk)) != NULL;)
-        rc = link_one(from, to, entry, err);
+        rc = link_entry(from, to, entry, err);
     fts_close(walk);
     return rc;
 }
 
-static char *temporary_of(const struct lend_place *place)
+static char *make_temp_path(const struct lend_place *place)
 {
-    return mem_printf("%s/%s" NEW "%d", place->shared, place->content, getpid());
+    return mem_printf("%s/%s" TEMP_EXT "%d", place->shared, place->content, getpid());
 }
 
 /* The nodes that have taken the tree keep their own links. lend_trim() removes any remains. */
-static void discard(const struct lend_place *place, const char *tree)
+static void discard_tree(const struct lend_place *place, const char *tree)
 {
-    owned_mem char *gone = temporary_of(place);
+    owned_mem char *trash = make_temp_path(place);
     owned_mem char *manifest = cache_manifest_path(tree);
     (void)unlink(manifest);
-    if (rename(tree, gone) == 0)
-        (void)!file_remove_tree(gone, NULL);
+    if (rename(tree, trash) == 0)
+        (void)!file_remove_tree(trash, NULL);
 }
 
 int lend_take(const struct lend_place *place, const char *dir, struct err *err)
 {
-    owned_mem char *tree = path_of(place, "");
-    owned_fd int fd = lock(place, LOCK_SH);
+    owned_mem char *tree = make_path(place, "");
+    owned_fd int fd = lock_tree(place, LOCK_SH);
     if (fd < 0 || !file_exists(tree))
         return err_set(err, ERR_NOT_FOUND, "%s is absent", tree);
     int rc = cache_manifest_check(tree, &(uint64_t){0}, err);
     if (rc == ERR_CORRUPT || rc == ERR_NOT_FOUND)
-        discard(place, tree);
+        discard_tree(place, tree);
     return rc == 0 ? link_tree(tree, dir, err) : rc;
 }
 
-int lend_give(const struct lend_place *place, const char *dir, struct err *err)
+int lend_publish(const struct lend_place *place, const char *dir, struct err *err)
 {
-    owned_mem char *tree = path_of(place, "");
-    owned_mem char *fresh = temporary_of(place);
+    owned_mem char *tree = make_path(place, "");
+    owned_mem char *temp_path = make_temp_path(place);
     if (file_exists(tree))
         return 0;
-    int rc = link_tree(dir, fresh, err);
-    if (rc == 0 && rename(fresh, tree) == 0)
+    int rc = link_tree(dir, temp_path, err);
+    if (rc == 0 && rename(temp_path, tree) == 0)
         return cache_manifest_write(tree, UINT64_MAX, err);
     if (rc == 0 && errno != EEXIST && errno != ENOTEMPTY) /* another one was faster */
-        rc = err_set(err, ERR_IO, "rename %s: %m", fresh);
-    struct err left = ERR_INIT;
-    int removed = file_remove_tree(fresh, &left);
-    return rc != 0 || removed == 0 ? rc : err_set(err, ERR_IO, "%s", left.text);
+        rc = err_set(err, ERR_IO, "rename %s: %m", temp_path);
+    struct err remove_err = ERR_INIT;
+    int removed = file_remove_tree(temp_path, &remove_err);
+    return rc != 0 || removed == 0 ? rc : err_set(err, ERR_IO, "%s", remove_err.text);
 }
 
 static bool is_used(const char *tree)
@@ -140,7 +140,7 @@ static bool is_used(const char *tree)
 }
 
 /* `name` is a tree's, or begins with one's. With the lock, nobody reads it or works on it. */
-static int trim_one(const char *shared, const char *name, struct err *err)
+static int trim_entry(const char *shared, const char *name, struct err *err)
 {
     struct hash ignored;
     owned_mem char *content = mem_strndup(name, HASH_HEX - 1);
@@ -149,10 +149,10 @@ static int trim_one(const char *shared, const char *name, struct err *err)
     if (strlen(content) != HASH_HEX - 1 || hash_from_hex(&ignored, content) != 0)
         return 0;
     const char *ext = name + HASH_HEX - 1;
-    owned_mem char *tree = path_of(&place, "");
-    bool is_of_tree = strcmp(ext, LOCK) == 0 || strcmp(ext, CACHE_MANIFEST_EXT) == 0;
-    bool is_needed = *ext == '\0' ? is_used(path) : is_of_tree && file_exists(tree);
-    owned_fd int fd = is_needed ? -1 : lock(&place, LOCK_EX | LOCK_NB);
+    owned_mem char *tree = make_path(&place, "");
+    bool is_lock_or_manifest = strcmp(ext, LOCK_EXT) == 0 || strcmp(ext, CACHE_MANIFEST_EXT) == 0;
+    bool is_needed = *ext == '\0' ? is_used(path) : is_lock_or_manifest && file_exists(tree);
+    owned_fd int fd = is_needed ? -1 : lock_tree(&place, LOCK_EX | LOCK_NB);
     return fd >= 0 ? file_remove_tree(path, err) : 0;
 }
 
@@ -163,6 +163,6 @@ int lend_trim(const char *shared, struct err *err)
         return errno == ENOENT ? 0 : err_set(err, ERR_IO, "open %s: %m", shared);
     int rc = 0;
     for (const char *name; rc == 0 && (name = dir_next_name(dir));)
-        rc = trim_one(shared, name, err);
+        rc = trim_entry(shared, name, err);
     return rc;
 }

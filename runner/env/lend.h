@@ -11,7 +11,7 @@
  *
  * Only what was installed without running a stranger's code gets there, the folder belongs to the
  * user of the nodes, and no jail ever sees it. It is a cache: who finds nothing there installs.
- * lend_take(), lend_give() and lend_trim() block: for helpers. */
+ * lend_take(), lend_publish() and lend_trim() block: for helpers. */
 #ifndef ENV_LEND_H
 #define ENV_LEND_H
 
@@ -32,12 +32,12 @@ int lend_begin(const struct lend_place *place);
 
 /* Waits for the one who installs it, and links the tree to `dir`, which must be absent. After an
  * error a part may be there. A tree that is damaged or has no manifest is removed, so that
- * lend_give() can replace it. Errors: ERR_NOT_FOUND, ERR_CORRUPT, ERR_UNAVAILABLE, ERR_IO. */
+ * lend_publish() can replace it. Errors: ERR_NOT_FOUND, ERR_CORRUPT, ERR_UNAVAILABLE, ERR_IO. */
 int lend_take(const struct lend_place *place, const char *dir, struct err *err) ERR_CHECKED;
 
 /* Links a finished tree into the shared folder. One that is there stays. Errors: ERR_IO, also where
  * both are on different file systems. */
-int lend_give(const struct lend_place *place, const char *dir, struct err *err) ERR_CHECKED;
+int lend_publish(const struct lend_place *place, const char *dir, struct err *err) ERR_CHECKED;
 
 /* Removes the trees that no node has any more, and what was left half done. Errors: ERR_IO. */
 int lend_trim(const char *shared, struct err *err) ERR_CHECKED;

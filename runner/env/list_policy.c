@@ -6,10 +6,10 @@
 #include <string.h>
 #include <strings.h>
 
-#define PUBLIC "https://pypi.org/simple"
+#define PUBLIC_INDEX "https://pypi.org/simple"
 
 /* Host and path of a URL, without its user part and the last slash. */
-static const char *place_of(const char *url, size_t *len)
+static const char *find_host_and_path(const char *url, size_t *len)
 {
     const char *scheme = strstr(url, "://");
     const char *start = scheme != NULL ? scheme + 3 : url;
@@ -25,20 +25,20 @@ static const char *place_of(const char *url, size_t *len)
     return start;
 }
 
-static bool is_same_place(const char *a, const char *b)
+static bool is_same_index(const char *a, const char *b)
 {
     size_t a_len;
     size_t b_len;
-    const char *left = place_of(a, &a_len);
-    const char *right = place_of(b, &b_len);
+    const char *left = find_host_and_path(a, &a_len);
+    const char *right = find_host_and_path(b, &b_len);
     return a_len == b_len && strncasecmp(left, right, a_len) == 0;
 }
 
 /* The public index, under its names and as others mirror it: the same packages, from elsewhere. */
 static bool is_public(const char *url)
 {
-    static const char *const places[] = {
-        PUBLIC,
+    static const char *const urls[] = {
+        PUBLIC_INDEX,
         "https://pypi.python.org/simple",
         "https://pypi.python.org/pypi",
         "https://pypi.tuna.tsinghua.edu.cn/simple",
@@ -52,14 +52,14 @@ static bool is_public(const char *url)
         "https://mirrors.huaweicloud.com/repository/pypi/simple",
         "https://pypi.douban.com/simple",
     };
-    for (size_t i = 0; i < countof(places); i++)
-        if (is_same_place(url, places[i]))
+    for (size_t i = 0; i < countof(urls); i++)
+        if (is_same_index(url, urls[i]))
             return true;
     return false;
 }
 
 /* settings->index has "PIP_INDEX_URL=…" and its like, a line each. */
-static bool is_in_force(const struct env_settings *settings, const char *url)
+static bool is_configured(const struct env_settings *settings, const char *url)
 {
     bool has_index = false;
     for (const char *at = settings->index; *at != '\0'; at += strcspn(at, "\n") + 1) {
@@ -67,21 +67,21 @@ static bool is_in_force(const struct env_settings *settings, const char *url)
         if (str_starts_with(at, "PIP_FIND_LINKS") || str_starts_with(at, "PIP_NO_INDEX"))
             continue;
         has_index = has_index || str_starts_with(at, "PIP_INDEX_URL");
-        if (is_same_place(value, url))
+        if (is_same_index(value, url))
             return true;
     }
     return !has_index && !settings->no_index && is_public(url);
 }
 
-static int refuse(const struct describe_row *row, struct err *err)
+static int refuse_row(const struct describe_row *row, struct err *err)
 {
     return err_refuse(err, ERR_UNPROCESSABLE, row->reason, "%s: %s", row->place, row->words);
 }
 
 /* Whether this index or its equal can be used; if so, appends the line that it needs. */
-static bool take_index(const struct list_policy *self, const char *url, struct buf *text)
+static bool use_index(const struct list_policy *self, const char *url, struct buf *text)
 {
-    if (is_in_force(self->settings, url) || is_public(url))
+    if (is_configured(self->settings, url) || is_public(url))
         return true;
     if (!indexes_allow(self->allowed_indexes, url))
         return false;
@@ -90,17 +90,17 @@ static bool take_index(const struct list_policy *self, const char *url, struct b
 }
 
 /* Returns false if the row's requirement cannot be had. */
-static bool take_offer(const struct list_policy *self, const struct describe_row *row,
-                       struct buf *text, struct buf *notes)
+static bool apply_offer(const struct list_policy *self, const struct describe_row *row,
+                        struct buf *text, struct buf *notes)
 {
     const char *space = strchr(row->value, ' ');
     owned_mem char *url = mem_strndup(row->value, strcspn(row->value, " "));
-    bool is_taken = take_index(self, url, text);
-    if (is_taken && space != NULL)
+    bool is_usable = use_index(self, url, text);
+    if (is_usable && space != NULL)
         buf_printf(text, "%s\n", space + 1);
-    if (!is_taken && space == NULL)
+    if (!is_usable && space == NULL)
         buf_printf(notes, "%s: %s\n", row->place, row->words);
-    return is_taken || space == NULL;
+    return is_usable || space == NULL;
 }
 
 static int apply_row(const struct list_policy *self, const struct describe_row *row,
@@ -108,18 +108,18 @@ static int apply_row(const struct list_policy *self, const struct describe_row *
 {
     switch (row->kind) {
     case DESCRIBE_ROW_INDEX:
-        if (!take_index(self, row->value, text))
-            return refuse(row, err);
-        if (is_public(row->value) && !is_in_force(self->settings, row->value))
+        if (!use_index(self, row->value, text))
+            return refuse_row(row, err);
+        if (is_public(row->value) && !is_configured(self->settings, row->value))
             buf_printf(notes, "%s: the public index is left out: this node has its own\n",
                        row->place);
         return 0;
     case DESCRIBE_ROW_OFFER:
-        if (take_offer(self, row, text, notes))
+        if (apply_offer(self, row, text, notes))
             return 0;
         break;
     case DESCRIBE_ROW_SPARE:
-        if (indexes_allow(self->allowed_indexes, row->value) && take_index(self, row->value, text))
+        if (indexes_allow(self->allowed_indexes, row->value) && use_index(self, row->value, text))
             return 0;
         break;
     case DESCRIBE_ROW_URL:
@@ -127,10 +127,10 @@ static int apply_row(const struct list_policy *self, const struct describe_row *
     case DESCRIBE_ROW_SYNTAX:
         break;
     case DESCRIBE_ROW_WRONG:
-        return refuse(row, err);
+        return refuse_row(row, err);
     }
     if (self->is_strict)
-        return refuse(row, err);
+        return refuse_row(row, err);
     buf_printf(notes, "%s: left out: %s\n", row->place, row->words);
     return 0;
 }

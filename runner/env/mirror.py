@@ -30,7 +30,7 @@ NO_WHEEL = re.compile("No solution found|No matching distribution|ResolutionImpo
 UV_LOG = re.compile(r"(?m)^DEBUG .*\n(  Caused by: .*\n)*")
 
 
-def name_of(line: str) -> str:
+def package_name(line: str) -> str:
     return normalise(re.split(r"[^\w.-]", line)[0])
 
 
@@ -46,10 +46,10 @@ def find_missing(lines: list[str], can_install: Callable[[list[str]], bool]) -> 
     return find_missing(lines[:half], can_install) + find_missing(lines[half:], can_install) if half else lines
 
 
-def read_chosen(words: str) -> list[str]:
+def read_chosen(output: str) -> list[str]:
     """The pins in the output of a dry run."""
-    of_pip = " ".join(re.findall(r"(?m)^Would install (?!\d+ package)(.*)", words)).split()
-    return re.findall(r"(?m)^ \+ (\S+==\S+)", words) + ["==".join(word.rsplit("-", 1)) for word in of_pip]
+    pip_packages = " ".join(re.findall(r"(?m)^Would install (?!\d+ package)(.*)", output)).split()
+    return re.findall(r"(?m)^ \+ (\S+==\S+)", output) + ["==".join(word.rsplit("-", 1)) for word in pip_packages]
 
 
 class Installer:
@@ -63,8 +63,8 @@ class Installer:
         (self.temp / "requirements.txt").write_text("\n".join(lines), "utf-8")
         done = subprocess.run([*self.command, *flags], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                               stderr=subprocess.STDOUT, encoding="utf-8", errors="replace", check=False)
-        is_answer = done.returncode == 0 or may_lack and NO_WHEEL.search(done.stdout)
-        if not is_answer or any(phrase in done.stdout for phrase in read_lines("index-errors.txt")):
+        is_conclusive = done.returncode == 0 or may_lack and NO_WHEEL.search(done.stdout)
+        if not is_conclusive or any(phrase in done.stdout for phrase in read_lines("index-errors.txt")):
             sys.exit(done.stdout)
         if done.returncode != 0 and len(lines) == 1:
             sys.stderr.write(UV_LOG.sub("", done.stdout))
@@ -78,17 +78,17 @@ def main(temp: Path, root: Path, command: list[str]) -> int:
     callers = json.loads((INPUTS / "mirror.json").read_bytes())
     wheels = {name: Wheel(*wheel) for name, wheel in callers["wheels"].items()}
     lines = read_lines("requirements.txt")
-    pins = [line for line in lines if name_of(line) in wheels]
-    added = [line for line in lines if name_of(line) not in wheels]
+    pins = [line for line in lines if package_name(line) in wheels]
+    added = [line for line in lines if package_name(line) not in wheels]
     installer = Installer(temp, command, (pins + read_lines("constraints.txt")) if added else [])
     missing = installer.find_missing(pins, "--no-deps") + installer.find_missing(added)
     chosen = [line for line in pins if line not in missing]
     if added and not missing:
         chosen += [pin for pin in read_chosen(installer.run(added, "--dry-run") or "")
-                   if name_of(pin) not in {*wheels, *callers["sent"]}]
+                   if package_name(pin) not in {*wheels, *callers["sent"]}]
     if chosen:
         installer.run(chosen, "--no-deps")
-    found = compare(wheels, set(map(name_of, missing)), root)
+    found = compare(wheels, set(map(package_name, missing)), root)
     if "reason" in found:
         json.dump(found, sys.stdout)
         return DIFFERS

@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define VERSION    " # version"
-#define CONSTRAINT " # constraint"
-#define WHY        "it could not be installed when the project was first prepared"
+#define VERSION     " # version"
+#define CONSTRAINT  " # constraint"
+#define NOTE_REASON "it could not be installed when the project was first prepared"
 
 /* The sorted lines of a text. */
 struct set {
@@ -18,7 +18,7 @@ struct set {
     size_t count;
 };
 
-static struct set set_of(const char *text)
+static struct set set_parse(const char *text)
 {
     struct set self = {.text = mem_strdup(text)};
     size_t capacity = 0;
@@ -43,7 +43,7 @@ static void set_fini(struct set *self)
 }
 
 /* Returns the next line of a text, owned; NULL at the end. */
-static char *take_line(const char **at)
+static char *next_line(const char **at)
 {
     const char *line = *at;
     size_t len = strcspn(line, "\n");
@@ -52,7 +52,7 @@ static char *take_line(const char **at)
 }
 
 /* Returns the line without its hashes and with `suffix`, owned. */
-static char *label(const char *line, const char *suffix)
+static char *format_line(const char *line, const char *suffix)
 {
     const char *hashes = strstr(line, " --hash=");
     size_t len = hashes != NULL ? (size_t)(hashes - line) : strlen(line);
@@ -60,66 +60,66 @@ static char *label(const char *line, const char *suffix)
 }
 
 /* Returns name, extras and marker, owned: as in_any_version() of sift.py. */
-static char *in_any_version(const char *line)
+static char *strip_version(const char *line)
 {
     const char *marker = strstr(line, " ; ");
     return mem_printf("%.*s%s", (int)strcspn(line, "<>=!~ "), line, marker != NULL ? marker : "");
 }
 
-static void find_in(const char *wanted, const char *kept, bool is_constraint, struct buf *out)
+static void find_dropped(const char *wanted, const char *kept, bool is_constraint, struct buf *out)
 {
-    struct set left = set_of(kept);
-    for (char *line; (line = take_line(&wanted)) != NULL; free(line)) {
-        if (set_has(&left, line))
+    struct set kept_lines = set_parse(kept);
+    for (char *line; (line = next_line(&wanted)) != NULL; free(line)) {
+        if (set_has(&kept_lines, line))
             continue;
-        owned_mem char *other = in_any_version(line);
-        const char *suffix = set_has(&left, other) ? VERSION : "";
-        owned_mem char *name = label(line, is_constraint ? CONSTRAINT : suffix);
+        owned_mem char *unversioned = strip_version(line);
+        const char *suffix = set_has(&kept_lines, unversioned) ? VERSION : "";
+        owned_mem char *name = format_line(line, is_constraint ? CONSTRAINT : suffix);
         buf_printf(out, "%s\n", name);
     }
-    set_fini(&left);
+    set_fini(&kept_lines);
 }
 
 void omitted_find(struct omitted_lists wanted, struct omitted_lists kept, struct buf *lines)
 {
     owned_buf found = BUF_INIT;
-    find_in(wanted.requirements, kept.requirements, false, &found);
-    find_in(wanted.constraints, kept.constraints, true, &found);
-    struct set sorted = set_of(buf_str(&found));
+    find_dropped(wanted.requirements, kept.requirements, false, &found);
+    find_dropped(wanted.constraints, kept.constraints, true, &found);
+    struct set sorted = set_parse(buf_str(&found));
     for (size_t i = 0; i < sorted.count; i++)
         buf_printf(lines, "%s\n", sorted.lines[i]);
     set_fini(&sorted);
 }
 
-static bool names(const struct set *omitted, const char *line, const char *suffix)
+static bool is_omitted(const struct set *omitted, const char *line, const char *suffix)
 {
-    owned_mem char *name = label(line, suffix);
+    owned_mem char *name = format_line(line, suffix);
     return set_has(omitted, name);
 }
 
-static void add_note(const char *line, const char *fate, struct buf *notes)
+static void add_note(const char *line, const char *action, struct buf *notes)
 {
-    owned_mem char *name = label(line, "");
-    buf_printf(notes, "%s is %s: " WHY "\n", name, fate);
+    owned_mem char *name = format_line(line, "");
+    buf_printf(notes, "%s is %s: " NOTE_REASON "\n", name, action);
 }
 
 void omitted_apply(struct omitted_lists wanted, const char *lines, struct buf *requirements,
                    struct buf *constraints, struct buf *notes)
 {
-    struct set omitted = set_of(lines);
-    for (char *line; (line = take_line(&wanted.requirements)) != NULL; free(line)) {
-        if (names(&omitted, line, "")) {
+    struct set omitted = set_parse(lines);
+    for (char *line; (line = next_line(&wanted.requirements)) != NULL; free(line)) {
+        if (is_omitted(&omitted, line, "")) {
             add_note(line, "left out", notes);
-        } else if (names(&omitted, line, VERSION)) {
-            owned_mem char *other = in_any_version(line);
-            buf_printf(requirements, "%s\n", other);
+        } else if (is_omitted(&omitted, line, VERSION)) {
+            owned_mem char *unversioned = strip_version(line);
+            buf_printf(requirements, "%s\n", unversioned);
             add_note(line, "taken in another version", notes);
         } else {
             buf_printf(requirements, "%s\n", line);
         }
     }
-    for (char *line; (line = take_line(&wanted.constraints)) != NULL; free(line)) {
-        if (names(&omitted, line, CONSTRAINT))
+    for (char *line; (line = next_line(&wanted.constraints)) != NULL; free(line)) {
+        if (is_omitted(&omitted, line, CONSTRAINT))
             add_note(line, "taken in another version", notes);
         else
             buf_printf(constraints, "%s\n", line);

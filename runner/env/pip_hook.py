@@ -12,18 +12,18 @@ import sys
 FAILED = re.compile(r"Could not fetch URL (https?://\S+?)(?: \(from \S+\))?: (.*) - skipping", re.DOTALL)
 
 
-def plain(url: str) -> str:
+def strip_url(url: str) -> str:
     """The URL without credentials and without a final slash."""
     return re.sub(r"://[^/]*@", "://", url).rstrip("/")
 
 
 def means_absent(url: str, reason: str) -> bool:
     """Indexes on object stores answer 403 for a package that they do not have."""
-    additional = map(plain, os.environ.get("PIP_EXTRA_INDEX_URL", "").split())
-    return reason.startswith("404 ") or (reason.startswith("403 ") and plain(url).rpartition("/")[0] in additional)
+    additional = map(strip_url, os.environ.get("PIP_EXTRA_INDEX_URL", "").split())
+    return reason.startswith("404 ") or (reason.startswith("403 ") and strip_url(url).rpartition("/")[0] in additional)
 
 
-def check(record: logging.LogRecord) -> bool:
+def exit_on_index_error(record: logging.LogRecord) -> bool:
     found = FAILED.match(record.getMessage())
     if found and not means_absent(*found.groups()):
         print("ERROR: The index failed for %s: %s" % found.groups(), file=sys.stderr, flush=True)
@@ -33,4 +33,4 @@ def check(record: logging.LogRecord) -> bool:
 
 collector = logging.getLogger("pip._internal.index.collector")
 collector.setLevel(logging.DEBUG)
-collector.addFilter(check)
+collector.addFilter(exit_on_index_error)

@@ -17,7 +17,7 @@ import warnings
 SOURCES_MAX = 4 << 20  # bytes that are rewritten, some seconds of work; the rest is left to pytest
 
 
-def files_of_plugins(folders: list[str]) -> list[pathlib.Path]:
+def list_plugin_files(folders: list[str]) -> list[pathlib.Path]:
     """Without the packages' own tests; those near the top first, as they are the most likely to be imported."""
     files = [pathlib.Path(file.locate()) for package in importlib.metadata.distributions(path=folders)
              if any(point.group == "pytest11" for point in package.entry_points)
@@ -39,14 +39,14 @@ def main(root: str) -> None:
     folders = glob.glob(root + "/lib/python*/site-packages")
     sys.path += folders
     codes: dict[str, bytes | None] = {}
-    left = SOURCES_MAX
-    for path in files_of_plugins(folders):
+    bytes_left = SOURCES_MAX
+    for path in list_plugin_files(folders):
         try:
             source = path.read_bytes()
             if b"assert" not in source:
                 codes[str(path)] = None
-            elif len(source) <= left:
-                left -= len(source)
+            elif len(source) <= bytes_left:
+                bytes_left -= len(source)
                 codes[str(path)] = rewrite(source, str(path))
         except (OSError, SyntaxError, ValueError, Warning, RecursionError):
             pass  # pytest says so where the file is imported

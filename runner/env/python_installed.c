@@ -15,7 +15,7 @@
 #define MINOR_END   64
 
 /* The search for one minor version. */
-struct minor {
+struct minor_search {
     struct buf programs; /* candidates, best first, each with its NUL */
     const struct python_private *paths;
     struct python found; /* zeros: none */
@@ -78,14 +78,15 @@ bool python_is_covered(const struct python *self, struct buf *why)
     return false;
 }
 
-static bool is_unfit(const struct python *self, const struct python_private *paths, struct buf *why)
+static bool is_unusable(const struct python *self, const struct python_private *paths,
+                        struct buf *why)
 {
     return python_exposes(self, paths, why) || python_is_covered(self, why);
 }
 
 /* ---- candidates ------------------------------------------------------------------------------ */
 
-static size_t minor_of(const char *name)
+static size_t parse_minor(const char *name)
 {
     const char *version = strstr(name, "3.");
     return version != NULL ? strtoul(version + 2, NULL, 10) : 0;
@@ -93,18 +94,19 @@ static size_t minor_of(const char *name)
 
 /* Adds `folder`/NAME`rest` for each NAME that matches, the newest first. Scripts are the shims of a
  * version manager: they are slow, and fail for versions that are not selected. */
-static void scan(struct minor *minors, const char *folder, const char *pattern, const char *rest)
+static void scan_folder(struct minor_search *minors, const char *folder, const char *pattern,
+                        const char *suffix)
 {
     struct dirent **entries = NULL;
     int count =
         folder != NULL && folder[0] == '/' ? scandir(folder, &entries, NULL, versionsort) : 0;
     while (count-- > 0) {
         owned_mem struct dirent *entry = entries[count];
-        size_t minor = minor_of(entry->d_name);
+        size_t minor = parse_minor(entry->d_name);
         if (minor < MINOR_FIRST || minor >= MINOR_END ||
             fnmatch(pattern, entry->d_name, FNM_EXTMATCH) != 0)
             continue;
-        owned_mem char *program = mem_printf("%s/%s%s", folder, entry->d_name, rest);
+        owned_mem char *program = mem_printf("%s/%s%s", folder, entry->d_name, suffix);
         if (python_is_binary(program))
             buf_append(&minors[minor].programs, program, strlen(program) + 1);
     }
@@ -112,34 +114,34 @@ static void scan(struct minor *minors, const char *folder, const char *pattern, 
 }
 
 /* Returns $`variable` followed by `rest`, owned; NULL if the variable is not set. */
-static char *below(const char *variable, const char *rest)
+static char *path_from_env(const char *variable, const char *suffix)
 {
     const char *value = getenv(variable);
-    return value != NULL && value[0] != '\0' ? mem_printf("%s%s", value, rest) : NULL;
+    return value != NULL && value[0] != '\0' ? mem_printf("%s%s", value, suffix) : NULL;
 }
 
-static void find_candidates(struct minor *minors)
+static void find_candidates(struct minor_search *minors)
 {
-    owned_mem char *path = below("PATH", "");
+    owned_mem char *path = path_from_env("PATH", "");
     for (char *left = path; left != NULL;)
-        scan(minors, strsep(&left, ":"), "python3.+([0-9])", "");
+        scan_folder(minors, strsep(&left, ":"), "python3.+([0-9])", "");
 
-    owned_mem char *uv = below("UV_PYTHON_INSTALL_DIR", "");
+    owned_mem char *uv = path_from_env("UV_PYTHON_INSTALL_DIR", "");
     if (uv == NULL)
-        uv = below("XDG_DATA_HOME", "/uv/python");
+        uv = path_from_env("XDG_DATA_HOME", "/uv/python");
     if (uv == NULL)
-        uv = below("HOME", "/.local/share/uv/python");
-    scan(minors, uv, "cpython-3.+([0-9]).+([0-9])-*", "/bin/python3");
+        uv = path_from_env("HOME", "/.local/share/uv/python");
+    scan_folder(minors, uv, "cpython-3.+([0-9]).+([0-9])-*", "/bin/python3");
 
-    owned_mem char *pyenv = below("PYENV_ROOT", "/versions");
+    owned_mem char *pyenv = path_from_env("PYENV_ROOT", "/versions");
     if (pyenv == NULL)
-        pyenv = below("HOME", "/.pyenv/versions");
-    scan(minors, pyenv, "3.+([0-9]).+([0-9])", "/bin/python3");
+        pyenv = path_from_env("HOME", "/.pyenv/versions");
+    scan_folder(minors, pyenv, "3.+([0-9]).+([0-9])", "/bin/python3");
 }
 
 /* ---- probing --------------------------------------------------------------------------------- */
 
-static bool try_program(struct minor *self, const char *program)
+static bool try_program(struct minor_search *self, const char *program)
 {
     /* The sandbox is entered through ctypes, and the harness reads zip archives. */
     const struct python_query query = {.name = program,
@@ -149,7 +151,7 @@ static bool try_program(struct minor *self, const char *program)
     struct err err = ERR_INIT;
     if (python_probe(&self->found, &query, &err) != 0)
         buf_puts(&self->skipped, err.text);
-    else if (is_unfit(&self->found, self->paths, &self->skipped))
+    else if (is_unusable(&self->found, self->paths, &self->skipped))
         python_fini(&self->found);
     else
         return true;
@@ -159,24 +161,24 @@ static bool try_program(struct minor *self, const char *program)
 
 static void *try_candidates(void *arg)
 {
-    struct minor *self = arg;
+    struct minor_search *self = arg;
     size_t at = 0;
     while (at < self->programs.len && !try_program(self, self->programs.data + at))
         at += strlen(self->programs.data + at) + 1;
     return NULL;
 }
 
-static void try_all(struct minor *minors)
+static void run_searches(struct minor_search *minors)
 {
-    for (struct minor *one = minors; one < minors + MINOR_END; one++) {
-        one->has_thread =
-            one->programs.len > 0 && pthread_create(&one->thread, NULL, try_candidates, one) == 0;
-        if (!one->has_thread)
-            try_candidates(one);
+    for (struct minor_search *search = minors; search < minors + MINOR_END; search++) {
+        search->has_thread = search->programs.len > 0 &&
+                             pthread_create(&search->thread, NULL, try_candidates, search) == 0;
+        if (!search->has_thread)
+            try_candidates(search);
     }
-    for (struct minor *one = minors; one < minors + MINOR_END; one++) {
-        if (one->has_thread)
-            pthread_join(one->thread, NULL);
+    for (struct minor_search *search = minors; search < minors + MINOR_END; search++) {
+        if (search->has_thread)
+            pthread_join(search->thread, NULL);
     }
 }
 
@@ -185,16 +187,17 @@ static void try_all(struct minor *minors)
 static bool has_minor(const struct python *all, size_t count, size_t minor)
 {
     for (size_t i = 0; i < count; i++) {
-        if (minor_of(all[i].version) == minor)
+        if (parse_minor(all[i].version) == minor)
             return true;
     }
     return false;
 }
 
 /* Moves what a search found to the end of `all`, which has room for it. */
-static void take(struct minor *from, struct python *all, size_t *count, struct buf *skipped)
+static void collect_result(struct minor_search *from, struct python *all, size_t *count,
+                           struct buf *skipped)
 {
-    if (from->found.version != NULL && !has_minor(all, *count, minor_of(from->found.version)))
+    if (from->found.version != NULL && !has_minor(all, *count, parse_minor(from->found.version)))
         all[(*count)++] = from->found;
     else
         python_fini(&from->found);
@@ -207,17 +210,17 @@ void python_add_installed(struct python **all, size_t *count, const struct pytho
                           bool needs_pip, struct buf *skipped)
 {
     assert(*count == 1);
-    const struct minor blank = {.paths = paths, .needs_pip = needs_pip};
+    const struct minor_search blank = {.paths = paths, .needs_pip = needs_pip};
     *all = mem_resize(*all, MINOR_END + 1, sizeof **all);
-    if (is_unfit(*all, paths, skipped)) {
-        struct minor system = blank;
+    if (is_unusable(*all, paths, skipped)) {
+        struct minor_search system = blank;
         buf_putc(skipped, '\n');
         python_fini(*all);
         *count = 0;
         (void)try_program(&system, PYTHON_SYSTEM);
-        take(&system, *all, count, skipped);
+        collect_result(&system, *all, count, skipped);
     }
-    struct minor minors[MINOR_END];
+    struct minor_search minors[MINOR_END];
     for (size_t i = 0; i < MINOR_END; i++)
         minors[i] = blank;
     find_candidates(minors);
@@ -225,9 +228,9 @@ void python_add_installed(struct python **all, size_t *count, const struct pytho
         if (has_minor(*all, *count, i))
             buf_clear(&minors[i].programs);
     }
-    try_all(minors);
+    run_searches(minors);
     for (size_t i = MINOR_END; i-- > 0;)
-        take(&minors[i], *all, count, skipped);
+        collect_result(&minors[i], *all, count, skipped);
 }
 
 void python_list_installed(const char *data, const char *key_file, const char *token_file,

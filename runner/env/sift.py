@@ -23,18 +23,18 @@ import sys
 import textwrap
 from typing import Callable, Dict, List, NamedTuple, Optional, Tuple
 
-ASKS_MAX = 300
+RUNS_MAX = 300
 # What is said before anything is built for good: of the same lists an installer would say it again.
-RESOLVED = ("No solution found when resolving", "ERROR: No matching distribution found", "ERROR: ResolutionImpossible",
+UNSOLVED = ("No solution found when resolving", "ERROR: No matching distribution found", "ERROR: ResolutionImpossible",
             "Getting requirements to build wheel: finished with status 'error'",
             "Preparing metadata (pyproject.toml): finished with status 'error'",
             "Preparing metadata (setup.py): finished with status 'error'")
 PIP_BUILD_FAILED = "finished with status 'error'"
-NOT_THERE = "was not found in the package registry"
+NOT_IN_INDEX = "was not found in the package registry"
 # The index has no fitting file, in the words of uv and of pip.
 NO_FILE = re.compile(r"was not found in the|there (is|are) no versions? of|only \S+ is available"
                      r"|only the following versions|has no wheels with|No matching distribution found")
-SHOWN = 300
+REASON_MAX = 300
 # The output of a failed build script, as uv and pip quote it (transcript.h). failed.txt may have a gap.
 BLOCK = r"(?P<block>(?:(?P=indent)%s.*\n| *\n|\[\.\.\. \d+ bytes left out \.\.\.\]\n.*\n)*)"
 QUOTES = (r"(?m)^(?P<title>)(?P<indent> +)\[std...\]\n" + BLOCK % "",
@@ -51,73 +51,73 @@ class Line(NamedTuple):
         return re.match(r"[a-z0-9-]*", self.text).group()  # type: ignore[union-attr]
 
 
-Ask = Callable[[List[Line]], str]
+Resolver = Callable[[List[Line]], str]
 
 
 class Sift:
     """`ask` says "" for lines that go together, else why they do not."""
 
-    def __init__(self, ask: Ask) -> None:
-        self.ask = ask
+    def __init__(self, resolve: Resolver) -> None:
+        self.resolve = resolve
         self.why: Dict[Line, str] = {}  # of lines that are not kept
 
     def fit(self, lines: List[Line]) -> List[Line]:
         """Those of `lines` that go together, or others in their place. The first ones have the most weight."""
-        kept, against = lines, {}
-        words = self.ask(kept)
-        while words:
-            named = blamed(words, kept)
+        kept, conflicts = lines, {}
+        error = self.resolve(kept)
+        while error:
+            named = find_blamed(error, kept)
             if not named:
                 return self.fit_by_halves(lines)
-            line = min(named, key=lambda line: (not line.is_constraint, not in_any_version(line), -kept.index(line)))
-            other = None if NOT_THERE in words else in_any_version(line)
-            self.why.setdefault(line, words)
-            against[line] = set(named) - {line}
+            line = min(named, key=lambda line: (not line.is_constraint, not strip_version(line), -kept.index(line)))
+            other = None if NOT_IN_INDEX in error else strip_version(line)
+            self.why.setdefault(line, error)
+            conflicts[line] = set(named) - {line}
             instead = [other] if other else []
             kept = [one for found in kept for one in (instead if found == line else [found])]
-            words = self.ask(kept)
-        others = [other for other in map(in_any_version, lines) if other]
+            error = self.resolve(kept)
+        others = [other for other in map(strip_version, lines) if other]
         for line in lines + others:  # what one was left out for may have gone after it
-            if line in map(in_any_version, kept):
+            if line in map(strip_version, kept):
                 continue
-            rest = [found for found in kept if found != in_any_version(line)]
-            if not against.get(line, set()) <= set(kept) and not self.ask(rest + [line]):
+            rest = [found for found in kept if found != strip_version(line)]
+            if not conflicts.get(line, set()) <= set(kept) and not self.resolve(rest + [line]):
                 kept = rest + [line]
         return kept
 
     def fit_by_halves(self, lines: List[Line]) -> List[Line]:
         """The same with an installer whose words name no line."""
-        words = self.ask([])
-        if words:
-            raise ValueError(words)
+        error = self.resolve([])
+        if error:
+            raise ValueError(error)
         kept = self.put_back([], lines)
-        others = [in_any_version(line) for line in lines if line not in kept]
+        others = [strip_version(line) for line in lines if line not in kept]
         return self.put_back(kept, [other for other in others if other])
 
     def put_back(self, kept: List[Line], suspects: List[Line]) -> List[Line]:
         """`kept` and what goes with it."""
         more = kept + suspects
-        words = self.ask(more) if suspects else ""
-        if not words:
+        error = self.resolve(more) if suspects else ""
+        if not error:
             return more
         if len(suspects) == 1:
-            self.why.setdefault(suspects[0], words)
+            self.why.setdefault(suspects[0], error)
             return kept
         half = len(suspects) // 2
         return self.put_back(self.put_back(kept, suspects[:half]), suspects[half:])
 
 
-def with_rows(words: str, rows: List[str]) -> str:
+def expand_rows(error: str, rows: List[str]) -> str:
     """pip names what it was asked for by its row."""
     def row(found: "re.Match[str]") -> str:
         number = int(found.group(1))
         return rows[number - 1] if 0 < number <= len(rows) else found.group()
-    return re.sub(r"-r \S+ \(line (\d+)\)", row, words)
+    return re.sub(r"-r \S+ \(line (\d+)\)", row, error)
 
 
-def without_log(words: str) -> str:
+def without_log(error: str) -> str:
     """uv's log names packages that have nothing to do with the failure."""
-    return re.sub(r"(?m)^(?:DEBUG|WARN) .*\n(?:  Caused by: .*\n)*", "", words)
+    return re.sub(r"(?m)^(?:DEBUG|WARN) .*\n(?:  Caused by: .*\n)*", "", error)
 
 
 def script_reason(block: str) -> str:
@@ -125,24 +125,24 @@ def script_reason(block: str) -> str:
     lines = [line for line in map(str.strip, block.split("\n"))
              if line not in ("", "[stdout]", "[stderr]", "[end of output]")]
     errors = [line for line in lines if re.match(r"(?i)(?!error: command ).*(error|exception): ", line)]
-    return textwrap.shorten((errors or lines or [""])[-1], SHOWN)
+    return textwrap.shorten((errors or lines or [""])[-1], REASON_MAX)
 
 
-def without_scripts(words: str) -> Tuple[str, Dict[str, str]]:
+def without_scripts(error: str) -> Tuple[str, Dict[str, str]]:
     """The installer's own words, and the reason of each failed build script by its package. pip does not name a package
     whose metadata fails; its key is ""."""
     reasons = {}
 
-    def take(found: "re.Match[str]") -> str:
+    def cut_quote(found: "re.Match[str]") -> str:
         wheel = re.match(r"Building wheel for (\S+)", found["title"])
         reasons[normalised(wheel[1]) if wheel else ""] = script_reason(found["block"])
         return ""
 
     for quote in QUOTES:
-        words = re.sub(quote, take, words)
+        error = re.sub(quote, cut_quote, error)
     if reasons:
-        reasons = {**dict.fromkeys(failed_builds(words), list(reasons.values())[-1]), **reasons}
-    return words, reasons
+        reasons = {**dict.fromkeys(failed_builds(error), list(reasons.values())[-1]), **reasons}
+    return error, reasons
 
 
 def normalised(text: str) -> str:
@@ -153,37 +153,37 @@ def names_in(text: str) -> List[str]:
     return re.findall(r"[a-z0-9]+(?:-[a-z0-9]+)*", normalised(text))
 
 
-def blamed(words: str, lines: List[Line]) -> List[Line]:
+def find_blamed(error: str, lines: List[Line]) -> List[Line]:
     """The lines that a resolver's reason is about."""
-    until, _, fault = words.partition(PIP_BUILD_FAILED)
+    until, _, fault = error.partition(PIP_BUILD_FAILED)
     origins = re.findall(r"(?m)^(?:Collecting|Processing) .* \(from (?:.*->)?(.*)\)$", until) if fault else []
     if origins:
         return [line for line in lines if line.text == origins[-1]]
-    flat = " ".join(words.split())
+    flat = " ".join(error.split())
     reasons = re.findall(r"(?<!conclude that )you require (.*?)(?:, we can|, |\. |$)", flat) or \
-        re.findall(r"ERROR: Could not find a version .* \(from (?!versions)(.*?)\)", words) or \
-        re.findall(r"(?m)^ERROR: (.*)", words) or [flat]
-    said = set(names_in(" ".join(reasons)))
-    return [line for line in lines if line.name in said]
+        re.findall(r"ERROR: Could not find a version .* \(from (?!versions)(.*?)\)", error) or \
+        re.findall(r"(?m)^ERROR: (.*)", error) or [flat]
+    names = set(names_in(" ".join(reasons)))
+    return [line for line in lines if line.name in names]
 
 
-def in_any_version(line: Line) -> Optional[Line]:
+def strip_version(line: Line) -> Optional[Line]:
     """None where a line has no version; one with hashes is that file or none."""
     found = re.match(r"([a-z0-9-]+(?:\[[^\]]*\])?)[<>=!~][^ ]*( ; (?:(?! --hash=).)*)?$", line.text)
     return Line(found.group(1) + (found.group(2) or ""), False) if found and not line.is_constraint else None
 
 
-def reason(words: str) -> str:
+def reason(error: str) -> str:
     """An installer's first reason in one line."""
-    flat = " ".join(words.split())
+    flat = " ".join(error.split())
     found = re.search(r"Because (.+?)(?:,? and you require|, we can conclude)", flat) or \
-        re.search(r"(?m)^(?:error|ERROR): (.*)", words)
-    return (found.group(1) if found else flat)[:SHOWN].replace("`", "")
+        re.search(r"(?m)^(?:error|ERROR): (.*)", error)
+    return (found.group(1) if found else flat)[:REASON_MAX].replace("`", "")
 
 
-def failed_builds(words: str) -> List[str]:
+def failed_builds(error: str) -> List[str]:
     found = re.findall(r"(?:Failed to (?:download and )?build|Failed building wheel for|Could not build wheels for)"
-                       r"[ `(]+([A-Za-z0-9][\w.-]*)", words)
+                       r"[ `(]+([A-Za-z0-9][\w.-]*)", error)
     return sorted(set(map(normalised, found)))
 
 
@@ -198,7 +198,7 @@ def read(folder: str, name: str) -> str:
 Lists = Tuple[str, str]  # requirements and constraints
 
 
-def in_lists(lines: List[Line]) -> Lists:
+def to_lists(lines: List[Line]) -> Lists:
     wanted, bounds = ("".join(sorted(line.text + "\n" for line in lines if line.is_constraint == kind))
                       for kind in (False, True))
     return wanted, bounds
@@ -212,7 +212,7 @@ class Installer:
         self.command = command
         self.index_errors = index_errors
         self.head = "".join("--only-binary %s\n" % name for name in no_build)
-        self.asked: Dict[Lists, str] = {}
+        self.errors: Dict[Lists, str] = {}
         self.chosen: Dict[Lists, str] = {}
         self.scripts: Dict[str, Dict[str, str]] = {}  # the reasons of build scripts, by the words that ask() returned
 
@@ -220,44 +220,44 @@ class Installer:
         with open(os.path.join(self.folder, name), "w", encoding="utf-8") as file:
             file.write(text)
 
-    def ask(self, lines: List[Line]) -> str:
-        lists = in_lists(lines)
-        if lists not in self.asked:
-            if len(self.asked) > ASKS_MAX:
+    def resolve(self, lines: List[Line]) -> str:
+        lists = to_lists(lines)
+        if lists not in self.errors:
+            if len(self.errors) > RUNS_MAX:
                 return "too much of the list cannot be installed"
             self.write("requirements.txt", self.head + lists[0])
             self.write("constraints.txt", lists[1])
             found = subprocess.run(self.command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                                    stderr=subprocess.PIPE, check=False)
             self.chosen[lists] = found.stdout.decode("utf-8", "replace")
-            output = with_rows(found.stderr.decode("utf-8", "replace") + self.chosen[lists],
+            output = expand_rows(found.stderr.decode("utf-8", "replace") + self.chosen[lists],
                                (self.head + lists[0]).splitlines())
-            words, scripts = without_scripts(output)
-            if any(phrase in words for phrase in self.index_errors):
+            error, scripts = without_scripts(output)
+            if any(phrase in error for phrase in self.index_errors):
                 sys.stderr.write(output)
-                raise ValueError(words)
-            words = without_log(words)
-            self.scripts[words] = scripts
+                raise ValueError(error)
+            error = without_log(error)
+            self.scripts[error] = scripts
             sys.stderr.write(without_log(output) if found.returncode else "")
-            self.asked[lists] = (words or "the installer ended with %d" % found.returncode) if found.returncode else ""
-        return self.asked[lists]
+            self.errors[lists] = (error or "the installer ended with %d" % found.returncode) if found.returncode else ""
+        return self.errors[lists]
 
 
 def sift(inputs: str, folder: str, command: List[str]) -> Dict[str, object]:
     rows = read(inputs, "requirements.txt").splitlines()
-    words, scripts = without_scripts(without_log(with_rows(read(inputs, "failed.txt"), rows)))
-    no_build = sorted({row.split()[1] for row in rows if row.startswith("--only-binary ")} | set(failed_builds(words)))
+    error, scripts = without_scripts(without_log(expand_rows(read(inputs, "failed.txt"), rows)))
+    no_build = sorted({row.split()[1] for row in rows if row.startswith("--only-binary ")} | set(failed_builds(error)))
     lines = [Line(row, False) for row in rows if row and not row.startswith("--")]
     lines += [Line(row, True) for row in read(inputs, "constraints.txt").splitlines() if row]
     installer = Installer(folder, command, no_build, read(inputs, "index-errors.txt").splitlines())
     is_same_head = installer.head == "".join(row + "\n" for row in rows if row.startswith("--"))
-    if is_same_head and any(said in words for said in RESOLVED):
-        installer.asked[in_lists(lines)] = words  # by a resolver, of the same lists
-        installer.scripts[words] = scripts
-    search = Sift(installer.ask)
+    if is_same_head and any(phrase in error for phrase in UNSOLVED):
+        installer.errors[to_lists(lines)] = error  # by a resolver, of the same lists
+        installer.scripts[error] = scripts
+    search = Sift(installer.resolve)
     # A resolver would evade such a constraint with ancient versions of the packages that need its package.
-    search.why.update((line, words) for line in lines
-                      if line.is_constraint and "==" in line.text and line.name in failed_builds(words))
+    search.why.update((line, error) for line in lines
+                      if line.is_constraint and "==" in line.text and line.name in failed_builds(error))
     kept = search.fit([line for line in lines if line not in search.why])
     dropped = [line for line in lines if line in search.why and line not in kept]
     from_index = any(NO_FILE.search(" ".join(search.why[line].split()))
@@ -272,9 +272,9 @@ def sift(inputs: str, folder: str, command: List[str]) -> Dict[str, object]:
         return reason(why) + (" and cannot be built here" if line.name in no_build else "")
 
     notes = ["%s is %s: %s" % (line.text.split(" --hash")[0], "taken in another version"
-                               if line.is_constraint or in_any_version(line) in kept else "left out", explain(line))
+                               if line.is_constraint or strip_version(line) in kept else "left out", explain(line))
              for line in dropped]
-    requirements, constraints = in_lists(kept)
+    requirements, constraints = to_lists(kept)
     pins = "" if " --hash=" in requirements else installer.chosen.get((requirements, constraints), "")
     return {"requirements": requirements, "constraints": constraints, "pins": pins, "no_build": no_build,
             "from_index": from_index, "left_out": sorted(notes)}

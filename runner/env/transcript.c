@@ -8,10 +8,10 @@
 #define PIP_INDENT 4 /* of a block, relative to its heading */
 
 struct reader {
-    size_t block;      /* the indentation of the open block; 0: none is open */
-    bool is_after_gap; /* the next line has lost its beginning */
-    bool quotes_pip;   /* pip's next block is the output of another pip */
-    bool has_error;    /* the reason so far names an error */
+    size_t block_indent; /* the indentation of the open block; 0: none is open */
+    bool is_after_gap;   /* the next line has lost its beginning */
+    bool quotes_pip;     /* pip's next block is the output of another pip */
+    bool has_error;      /* the reason so far names an error */
 };
 
 static bool matches(const char *text, const char *pattern)
@@ -21,21 +21,21 @@ static bool matches(const char *text, const char *pattern)
 
 static bool is_uv_heading(const char *text) { return matches(text, "\\[std???]"); }
 
-static void take_installer_line(struct transcript *self, struct reader *reader, const char *line)
+static void add_installer_line(struct transcript *self, struct reader *reader, const char *line)
 {
     size_t indent = strspn(line, " ");
     const char *text = line + indent;
-    reader->block = 0;
+    reader->block_indent = 0;
     if (is_uv_heading(text))
-        reader->block = indent;
+        reader->block_indent = indent;
     else if (matches(text, "× *"))
         reader->quotes_pip = matches(text, "*install* dependencies*");
     else if (matches(text, "*> \\[* lines of output]") && !reader->quotes_pip)
-        reader->block = indent + PIP_INDENT;
+        reader->block_indent = indent + PIP_INDENT;
     buf_printf(&self->installer, "%s\n", line);
 }
 
-static void take_script_line(struct transcript *self, struct reader *reader, const char *text)
+static void add_script_line(struct transcript *self, struct reader *reader, const char *text)
 {
     if (*text == '\0' || is_uv_heading(text) || matches(text, "\\[end of output]"))
         return;
@@ -60,10 +60,10 @@ void transcript_init(struct transcript *self, const char *output)
         size_t indent = strspn(line, " ");
         bool is_gap = matches(line, "\\[... * bytes left out ...]");
         bool has_indent = line[indent] != '\0' && !is_gap && !reader.is_after_gap;
-        if (reader.block == 0 || (has_indent && indent < reader.block))
-            take_installer_line(self, &reader, line);
+        if (reader.block_indent == 0 || (has_indent && indent < reader.block_indent))
+            add_installer_line(self, &reader, line);
         else
-            take_script_line(self, &reader, line + indent);
+            add_script_line(self, &reader, line + indent);
         reader.is_after_gap = is_gap;
     }
 }

@@ -7,7 +7,7 @@
 #define SPACES " \t\r"
 
 /* Cuts `attribute` at its "=". */
-static const char *conversion_of(char *attribute)
+static const char *read_conversion(char *attribute)
 {
     const char *name = strsep(&attribute, "="), *value = attribute;
     if (!value)
@@ -28,7 +28,7 @@ const char *attributes_find_conversion(const char *bytes, size_t len)
         line += strspn(line, SPACES);
         const char *pattern = strsep(&line, SPACES);
         while (pattern[0] != '#' && line && !found)
-            found = conversion_of(strsep(&line, SPACES));
+            found = read_conversion(strsep(&line, SPACES));
     }
     return found;
 }

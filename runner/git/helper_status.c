@@ -54,7 +54,7 @@ static curl_socket_t on_socket(void *arg, curlsocktype purpose, struct curl_sock
 static size_t on_bytes(char *bytes, size_t size, size_t count, void *arg)
 {
     struct task *self = arg;
-    refusal_take_body(&self->refusal, bytes, size * count);
+    refusal_add_body(&self->refusal, bytes, size * count);
     self->received += size * count;
     return self->received > ANSWER_MAX ? 0 : size * count;
 }
@@ -62,7 +62,7 @@ static size_t on_bytes(char *bytes, size_t size, size_t count, void *arg)
 static size_t on_header(char *bytes, size_t size, size_t count, void *arg)
 {
     struct task *self = arg;
-    refusal_take_header(&self->refusal, clock_wall_ms() / 1000, bytes, size * count);
+    refusal_add_header(&self->refusal, clock_wall_ms() / 1000, bytes, size * count);
     return size * count;
 }
 

@@ -41,21 +41,21 @@ int git_host_check(const char *item, struct err *err)
                : err_set(err, ERR_INVALID, "%.100s: must be a host's name, or NAME:PORT", item);
 }
 
-static bool is_item(const char *item, const char *host, uint16_t *port)
+static bool matches_item(const char *item, const char *host, uint16_t *port)
 {
     char name[GIT_HOST_MAX + 1];
-    uint16_t its_port;
-    if (!git_host_read(item, strlen(item), name, &its_port) || strcmp(name, host) != 0 ||
-        (*port != GIT_ANY_PORT && *port != its_port))
+    uint16_t item_port;
+    if (!git_host_read(item, strlen(item), name, &item_port) || strcmp(name, host) != 0 ||
+        (*port != GIT_ANY_PORT && *port != item_port))
         return false;
-    *port = its_port;
+    *port = item_port;
     return true;
 }
 
-static bool is_one(const char *host, uint16_t *port, const char *const *items, size_t count)
+static bool matches_any(const char *host, uint16_t *port, const char *const *items, size_t count)
 {
     for (size_t i = 0; i < count; i++)
-        if (is_item(items[i], host, port))
+        if (matches_item(items[i], host, port))
             return true;
     return false;
 }
@@ -65,8 +65,8 @@ bool git_host_is_allowed(char host[GIT_HOST_MAX + 1], uint16_t *port, const stru
     static const char www[] = "www.";
     const size_t skip = sizeof www - 1;
     for (;;) {
-        if (is_one(host, port, default_hosts, countof(default_hosts)) ||
-            (hosts && is_one(host, port, hosts->items, hosts->count)))
+        if (matches_any(host, port, default_hosts, countof(default_hosts)) ||
+            (hosts && matches_any(host, port, hosts->items, hosts->count)))
             return true;
         if (strncmp(host, www, skip) != 0)
             return false;
@@ -76,7 +76,7 @@ bool git_host_is_allowed(char host[GIT_HOST_MAX + 1], uint16_t *port, const stru
     }
 }
 
-bool git_host_has_pairs(const char *host)
+bool git_host_has_flat_paths(const char *host)
 {
     static const char *const names[] = {"github.com", "bitbucket.org", "codeberg.org", "gitea.com"};
     for (size_t i = 0; i < countof(names); i++)

@@ -32,6 +32,6 @@ bool git_host_is_allowed(char host[GIT_HOST_MAX + 1], uint16_t *port,
                          const struct git_hosts *hosts);
 
 /* Whether each repository there is "owner/name", and never in a group of groups. */
-bool git_host_has_pairs(const char *host);
+bool git_host_has_flat_paths(const char *host);
 
 #endif

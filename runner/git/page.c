@@ -5,53 +5,53 @@
 #include <string.h>
 
 /* Which bytes of the URL are the version's name. */
-enum take {
-    TAKE_REST,
-    TAKE_PART,    /* up to the next slash */
-    TAKE_COMMIT,  /* the same */
-    TAKE_NUMBER,  /* the same, where it is one; a word behind it says which of its pages is seen */
-    TAKE_ARCHIVE, /* all but what makes it the name of an archive */
+enum extent {
+    NAME_REST,
+    NAME_SEGMENT, /* up to the next slash */
+    NAME_COMMIT,  /* the same */
+    NAME_NUMBER,  /* the same, where it is one; a word behind it says which of its pages is seen */
+    NAME_ARCHIVE, /* all but what makes it the name of an archive */
 };
 
 /* Where paths may have many parts, as on GitLab, a word may be one of them. GitLab lets no project
  * be called tree, blob, raw, blame, edit or commits, and has "-/" before its pages; and nobody has
  * a group "src/branch". So these are pages ANYWHERE; others are where it is certain. */
-enum where { ANYWHERE, AFTER_DASH, WHERE_CERTAIN };
+enum context { ANYWHERE, AFTER_DASH, WHERE_CERTAIN };
 
 static const struct row {
-    const char *words;
-    enum where where;
-    enum take take;
+    const char *prefix;
+    enum context context;
+    enum extent extent;
     const char *before;
     const char *after;
 } rows[] = {
     /* Gitea and Forgejo say what kind of version it is. */
-    {"src/branch/", ANYWHERE, TAKE_REST, "", ""},
-    {"src/tag/", ANYWHERE, TAKE_REST, "refs/tags/", ""},
-    {"src/commit/", ANYWHERE, TAKE_REST, "", ""},
-    {"raw/branch/", ANYWHERE, TAKE_REST, "", ""},
-    {"raw/tag/", ANYWHERE, TAKE_REST, "refs/tags/", ""},
-    {"raw/commit/", ANYWHERE, TAKE_REST, "", ""},
-    {"commits/branch/", ANYWHERE, TAKE_REST, "", ""},
-    {"commits/tag/", ANYWHERE, TAKE_REST, "refs/tags/", ""},
-    {"tree/", ANYWHERE, TAKE_REST, "", ""},
-    {"blob/", ANYWHERE, TAKE_REST, "", ""},
-    {"raw/", ANYWHERE, TAKE_REST, "", ""},
-    {"blame/", ANYWHERE, TAKE_REST, "", ""},
-    {"edit/", ANYWHERE, TAKE_REST, "", ""},
-    {"commits/", ANYWHERE, TAKE_REST, "", ""},
-    {"commit/", ANYWHERE, TAKE_COMMIT, "", ""},
-    {"releases/tag/", ANYWHERE, TAKE_REST, "refs/tags/", ""},
-    {"releases/download/", ANYWHERE, TAKE_PART, "refs/tags/", ""},
-    {"archive/", WHERE_CERTAIN, TAKE_ARCHIVE, "", ""},
-    {"pull/", ANYWHERE, TAKE_NUMBER, "refs/pull/", "/head"},
-    {"pulls/", ANYWHERE, TAKE_NUMBER, "refs/pull/", "/head"},
-    {"merge_requests/", AFTER_DASH, TAKE_NUMBER, "refs/merge-requests/", "/head"},
-    {"releases/", AFTER_DASH, TAKE_REST, "refs/tags/", ""},
-    {"tags/", AFTER_DASH, TAKE_REST, "refs/tags/", ""},
+    {"src/branch/", ANYWHERE, NAME_REST, "", ""},
+    {"src/tag/", ANYWHERE, NAME_REST, "refs/tags/", ""},
+    {"src/commit/", ANYWHERE, NAME_REST, "", ""},
+    {"raw/branch/", ANYWHERE, NAME_REST, "", ""},
+    {"raw/tag/", ANYWHERE, NAME_REST, "refs/tags/", ""},
+    {"raw/commit/", ANYWHERE, NAME_REST, "", ""},
+    {"commits/branch/", ANYWHERE, NAME_REST, "", ""},
+    {"commits/tag/", ANYWHERE, NAME_REST, "refs/tags/", ""},
+    {"tree/", ANYWHERE, NAME_REST, "", ""},
+    {"blob/", ANYWHERE, NAME_REST, "", ""},
+    {"raw/", ANYWHERE, NAME_REST, "", ""},
+    {"blame/", ANYWHERE, NAME_REST, "", ""},
+    {"edit/", ANYWHERE, NAME_REST, "", ""},
+    {"commits/", ANYWHERE, NAME_REST, "", ""},
+    {"commit/", ANYWHERE, NAME_COMMIT, "", ""},
+    {"releases/tag/", ANYWHERE, NAME_REST, "refs/tags/", ""},
+    {"releases/download/", ANYWHERE, NAME_SEGMENT, "refs/tags/", ""},
+    {"archive/", WHERE_CERTAIN, NAME_ARCHIVE, "", ""},
+    {"pull/", ANYWHERE, NAME_NUMBER, "refs/pull/", "/head"},
+    {"pulls/", ANYWHERE, NAME_NUMBER, "refs/pull/", "/head"},
+    {"merge_requests/", AFTER_DASH, NAME_NUMBER, "refs/merge-requests/", "/head"},
+    {"releases/", AFTER_DASH, NAME_REST, "refs/tags/", ""},
+    {"tags/", AFTER_DASH, NAME_REST, "refs/tags/", ""},
     /* Bitbucket */
-    {"src/", WHERE_CERTAIN, TAKE_REST, "", ""},
-    {"branch/", WHERE_CERTAIN, TAKE_REST, "", ""},
+    {"src/", WHERE_CERTAIN, NAME_REST, "", ""},
+    {"branch/", WHERE_CERTAIN, NAME_REST, "", ""},
 };
 
 /* "main.zip" is "main", and of GitLab's "main/name-main.zip" the last part is the file's name. 0
@@ -78,17 +78,17 @@ static size_t number_len(const char *text)
     return text[len] == '\0' || (text[len] == '/' && !strchr(more, '/')) ? len : 0;
 }
 
-static size_t name_len(enum take take, const char *text, bool has_dash)
+static size_t name_len(enum extent extent, const char *text, bool has_dash)
 {
-    switch (take) {
-    case TAKE_REST:
+    switch (extent) {
+    case NAME_REST:
         break;
-    case TAKE_PART:
-    case TAKE_COMMIT:
+    case NAME_SEGMENT:
+    case NAME_COMMIT:
         return strcspn(text, "/");
-    case TAKE_NUMBER:
+    case NAME_NUMBER:
         return number_len(text);
-    case TAKE_ARCHIVE:
+    case NAME_ARCHIVE:
         return archive_len(text, has_dash);
     }
     return strlen(text);
@@ -101,15 +101,15 @@ void git_page_read(struct git_page *self, const char *text, bool is_pair)
     text += has_dash ? 2 : 0;
     for (size_t i = 0; i < countof(rows); i++) {
         const struct row *row = &rows[i];
-        size_t skip = strlen(row->words);
-        if (strncmp(text, row->words, skip) != 0 || (row->where == AFTER_DASH && !has_dash) ||
-            (row->where == WHERE_CERTAIN && !is_pair && !has_dash))
+        size_t skip = strlen(row->prefix);
+        if (strncmp(text, row->prefix, skip) != 0 || (row->context == AFTER_DASH && !has_dash) ||
+            (row->context == WHERE_CERTAIN && !is_pair && !has_dash))
             continue;
         self->name = text + skip;
-        self->len = name_len(row->take, self->name, has_dash);
+        self->len = name_len(row->extent, self->name, has_dash);
         if (self->len == 0)
             continue;
-        self->kind = row->take == TAKE_COMMIT ? GIT_PAGE_COMMIT : GIT_PAGE_VERSION;
+        self->kind = row->extent == NAME_COMMIT ? GIT_PAGE_COMMIT : GIT_PAGE_VERSION;
         self->before = row->before;
         self->after = row->after;
         return;

@@ -10,7 +10,7 @@
 
 #define PIECE_BYTES 8 /* of a secret; shorter matches may be chance */
 
-static const char *value_of(const char *line, const char *name)
+static const char *find_header_value(const char *line, const char *name)
 {
     size_t len = strlen(name);
     if (strncasecmp(line, name, len) != 0 || line[len] != ':')
@@ -35,22 +35,22 @@ static uint32_t read_retry_after(const char *value, uint64_t now_s)
     return then >= 0 ? seconds_until((uint64_t)then, now_s) : 0;
 }
 
-void refusal_take_header(struct refusal *self, uint64_t now_s, const char *bytes, size_t len)
+void refusal_add_header(struct refusal *self, uint64_t now_s, const char *bytes, size_t len)
 {
     owned_mem char *line = mem_strndup(bytes, len);
-    const char *after = value_of(line, "Retry-After");
-    const char *reset = value_of(line, "X-RateLimit-Reset");
-    const char *left = value_of(line, "X-RateLimit-Remaining");
-    left = left ? left : value_of(line, "RateLimit-Remaining");
+    const char *after = find_header_value(line, "Retry-After");
+    const char *reset = find_header_value(line, "X-RateLimit-Reset");
+    const char *remaining = find_header_value(line, "X-RateLimit-Remaining");
+    remaining = remaining ? remaining : find_header_value(line, "RateLimit-Remaining");
     if (after)
         self->retry_after_s = read_retry_after(after, now_s);
     if (reset && strtoull(reset, NULL, 10) > now_s)
         self->reset_s = seconds_until(strtoull(reset, NULL, 10), now_s);
-    if (left)
-        self->is_exhausted = left[0] == '0';
+    if (remaining)
+        self->is_exhausted = remaining[0] == '0';
 }
 
-void refusal_take_body(struct refusal *self, const char *bytes, size_t len)
+void refusal_add_body(struct refusal *self, const char *bytes, size_t len)
 {
     for (size_t i = 0; i < len && self->body_len < sizeof self->body - 1; i++) {
         bool is_space = (unsigned char)bytes[i] <= ' ' || bytes[i] == 0x7f;
@@ -77,7 +77,7 @@ bool refusal_is_limit(const struct refusal *self)
 }
 
 /* Sets `is_secret` for each byte of the body that belongs to a piece of `secret`. */
-static void find_secret(const struct refusal *self, const char *secret, bool *is_secret)
+static void mark_secret(const struct refusal *self, const char *secret, bool *is_secret)
 {
     size_t len = strlen(secret), piece = len < PIECE_BYTES ? len : PIECE_BYTES;
     for (size_t at = 0; at + piece <= self->body_len; at++)
@@ -85,7 +85,7 @@ static void find_secret(const struct refusal *self, const char *secret, bool *is
             memset(is_secret + at, true, piece);
 }
 
-static void find_token(const struct refusal *self, const char *token, bool *is_secret)
+static void mark_token(const struct refusal *self, const char *token, bool *is_secret)
 {
     owned_mem char *user = token_user(token);
     owned_mem char *pair = mem_printf("%s:%s", user, token_secret(token));
@@ -93,8 +93,8 @@ static void find_token(const struct refusal *self, const char *token, bool *is_s
     owned_mem char *encoded = mem_new(size);
     sodium_bin2base64(encoded, size, (const unsigned char *)pair, strlen(pair),
                       sodium_base64_VARIANT_ORIGINAL);
-    find_secret(self, token_secret(token), is_secret);
-    find_secret(self, encoded, is_secret);
+    mark_secret(self, token_secret(token), is_secret);
+    mark_secret(self, encoded, is_secret);
 }
 
 void refusal_put_reason(const struct refusal *self, const char *token, struct buf *out)
@@ -102,7 +102,7 @@ void refusal_put_reason(const struct refusal *self, const char *token, struct bu
     bool is_secret[sizeof self->body] = {false};
     owned_buf masked = BUF_INIT;
     if (token)
-        find_token(self, token, is_secret);
+        mark_token(self, token, is_secret);
     size_t len = self->body_len - (self->body_len > 0 && self->body[self->body_len - 1] == ' ');
     for (size_t at = 0; at < len; at++) {
         if (!is_secret[at])

@@ -20,10 +20,10 @@ struct refusal {
 };
 
 /* Takes one header line. `now_s` is the time since 1970. */
-void refusal_take_header(struct refusal *self, uint64_t now_s, const char *bytes, size_t len);
+void refusal_add_header(struct refusal *self, uint64_t now_s, const char *bytes, size_t len);
 
 /* Takes the next bytes of the body. */
-void refusal_take_body(struct refusal *self, const char *bytes, size_t len);
+void refusal_add_body(struct refusal *self, const char *bytes, size_t len);
 
 /* The wait that the host asks for, at most REFUSAL_WAIT_MAX_S; 0 if it names none. */
 uint32_t refusal_wait_s(const struct refusal *self);

@@ -78,7 +78,7 @@ static size_t on_bytes(char *bytes, size_t size, size_t count, void *arg)
                                      "the server sent more than %llu MiB",
                                      (unsigned long long)self->spec.bytes_max >> 20));
     if (status != 200 && has_type(self, "text/plain")) /* git shows no other type either */
-        refusal_take_body(&self->refusal, bytes, len);
+        refusal_add_body(&self->refusal, bytes, len);
     if (status != 200)
         return len;
     if (!has_type(self, self->request->type))
@@ -93,7 +93,7 @@ static size_t on_header(char *bytes, size_t size, size_t count, void *arg)
     struct transport *self = arg;
     size_t len = size * count;
     self->received += len;
-    refusal_take_header(&self->refusal, clock_wall_ms() / 1000, bytes, len);
+    refusal_add_header(&self->refusal, clock_wall_ms() / 1000, bytes, len);
     return len;
 }
 

@@ -99,7 +99,7 @@ static bool ends_like_page(const struct git_url *self)
 static int read_path(struct git_url *self, const char *at, struct err *err)
 {
     struct git_page page = {.kind = GIT_PAGE_NONE};
-    bool is_pair = git_host_has_pairs(self->host);
+    bool is_pair = git_host_has_flat_paths(self->host);
     size_t parts = 0, len = 0;
     while (*at) {
         if (parts >= 2)

@@ -196,7 +196,7 @@ static int walk(struct walk *self, struct err *err)
         return REFUSED("archive-count-lie", "the archive has more entries than it states");
     if ((rc = check_extents(self, err)))
         return rc;
-    archive_settle(self->archive);
+    archive_sort_unique(self->archive);
     return archive_check_readable(self->archive, err);
 }
 

@@ -8,15 +8,15 @@
 
 #define BLOCK_BYTES (64u << 10)
 
-static const struct archive_fault is_top = {"archive-bad-name", "has no name", true};
-static const struct archive_fault is_full = {"archive-bad-name",
-                                             "has the name of a folder but contains data", false};
-static const struct archive_fault is_no_folder = {"archive-bad-name",
-                                                  "has the name of a folder but is not one", false};
-static const struct archive_fault is_twice = {"archive-duplicate", "is in the archive twice",
-                                              false};
-static const struct archive_fault is_both = {"archive-conflict",
-                                             "is in the archive as a folder and as a file", false};
+static const struct archive_fault fault_no_name = {"archive-bad-name", "has no name", true};
+static const struct archive_fault fault_folder_with_data = {
+    "archive-bad-name", "has the name of a folder but contains data", false};
+static const struct archive_fault fault_not_a_folder = {
+    "archive-bad-name", "has the name of a folder but is not one", false};
+static const struct archive_fault fault_duplicate = {"archive-duplicate", "is in the archive twice",
+                                                     false};
+static const struct archive_fault fault_file_and_folder = {
+    "archive-conflict", "is in the archive as a folder and as a file", false};
 
 static const char *keep_text(struct archive *self, const char *text, size_t len)
 {
@@ -65,21 +65,21 @@ void archive_note(struct archive *self, const char *path, const char *why, bool 
 }
 
 /* The kind that the name gives, and whether the two can be. */
-static void judge_kind(struct archive_entry *entry, bool is_named_folder)
+static void reconcile_kind(struct archive_entry *entry, bool is_named_folder)
 {
     const struct archive_fault *fault = NULL;
     if (is_named_folder && (entry->kind == ARCHIVE_LINK || entry->kind == ARCHIVE_SPECIAL))
-        fault = &is_no_folder;
+        fault = &fault_not_a_folder;
     else if (is_named_folder)
         entry->kind = ARCHIVE_FOLDER;
     if (entry->kind == ARCHIVE_FOLDER && entry->size_bytes > 0)
-        fault = &is_full;
+        fault = &fault_folder_with_data;
     entry->fault = entry->fault ? entry->fault : fault;
 }
 
 /* Returns the name where it is not the path; NULL where nothing differs. */
-static const char *spell(struct archive *self, const struct archive_entry *entry,
-                         const uint8_t *raw, size_t len, struct name_reading how)
+static const char *keep_original_name(struct archive *self, const struct archive_entry *entry,
+                                      const uint8_t *raw, size_t len, struct name_reading how)
 {
     char kept[ARCHIVE_PATH_MAX + 1];
     char shown[NAME_SHOW_MAX];
@@ -104,7 +104,7 @@ int archive_add(struct archive *self, struct archive_entry entry, const uint8_t 
     if (!fault && entry.path_len == 0 && (is_named_folder || entry.kind == ARCHIVE_FOLDER))
         return 0;
     if (!fault && entry.path_len == 0)
-        fault = &is_top;
+        fault = &fault_no_name;
     if (self->name_bytes + 2 * ((uint64_t)entry.path_len + 1) > how->names_max)
         return err_refuse(err, ERR_UNPROCESSABLE, "archive-too-large",
                           "the names in the archive need more than %llu MiB",
@@ -115,9 +115,9 @@ int archive_add(struct archive *self, struct archive_entry entry, const uint8_t 
         return 0;
     }
     entry.fault = fault ? fault : entry.fault;
-    judge_kind(&entry, is_named_folder);
+    reconcile_kind(&entry, is_named_folder);
     entry.path = keep_text(self, path, entry.path_len);
-    entry.spelled = spell(self, &entry, raw, len, *how);
+    entry.spelled = keep_original_name(self, &entry, raw, len, *how);
     self->entries[self->count++] = entry;
     return 0;
 }
@@ -129,25 +129,25 @@ static int by_path(const void *a, const void *b)
     return archive_path_compare(left->path, right->path);
 }
 
-static void sort(struct archive *self)
+static void sort_entries(struct archive *self)
 {
     if (self->count > 0)
         qsort(self->entries, self->count, sizeof *self->entries, by_path);
 }
 
-static bool is_one_path(const struct archive_entry *a, const struct archive_entry *b)
+static bool has_same_path(const struct archive_entry *a, const struct archive_entry *b)
 {
     return a->path_len == b->path_len && memcmp(a->path, b->path, a->path_len) == 0;
 }
 
 /* Gives entries that are one only since their accents were composed their own names back. */
-static bool part_twins(struct archive *self)
+static bool restore_colliding_names(struct archive *self)
 {
     bool is_changed = false;
     for (size_t i = 0, end; i < self->count; i = end) {
         bool has_file = self->entries[i].kind != ARCHIVE_FOLDER;
         for (end = i + 1; end < self->count; end++) {
-            if (!is_one_path(&self->entries[i], &self->entries[end]))
+            if (!has_same_path(&self->entries[i], &self->entries[end]))
                 break;
             has_file |= self->entries[end].kind != ARCHIVE_FOLDER;
         }
@@ -170,41 +170,42 @@ static bool is_below(const struct archive_entry *entry, const struct archive_ent
            memcmp(entry->path, folder->path, folder->path_len) == 0;
 }
 
-static void blame(struct archive_entry *entry, const struct archive_fault *fault)
+static void set_fault(struct archive_entry *entry, const struct archive_fault *fault)
 {
     if (fault && !entry->fault)
         entry->fault = fault;
 }
 
 /* Whether `entry` goes into the one before it. What is below a file comes directly behind it. */
-static bool join(struct archive_entry *before, const struct archive_entry *entry)
+static bool merge_duplicate(struct archive_entry *before, const struct archive_entry *entry)
 {
     bool is_folder = before->kind == ARCHIVE_FOLDER;
-    if (is_one_path(before, entry)) {
-        bool is_other = entry->kind == ARCHIVE_FOLDER;
-        blame(before, entry->fault);
-        if (!is_folder || !is_other)
-            blame(before, is_folder || is_other ? &is_both : &is_twice);
-        if (is_other)
+    if (has_same_path(before, entry)) {
+        bool is_entry_folder = entry->kind == ARCHIVE_FOLDER;
+        set_fault(before, entry->fault);
+        if (!is_folder || !is_entry_folder)
+            set_fault(before,
+                      is_folder || is_entry_folder ? &fault_file_and_folder : &fault_duplicate);
+        if (is_entry_folder)
             before->kind = ARCHIVE_FOLDER;
         return true;
     }
     if (!is_folder && is_below(entry, before)) {
-        blame(before, &is_both);
+        set_fault(before, &fault_file_and_folder);
         before->kind = ARCHIVE_FOLDER;
     }
     return false;
 }
 
-void archive_settle(struct archive *self)
+void archive_sort_unique(struct archive *self)
 {
-    sort(self);
-    if (part_twins(self))
-        sort(self);
+    sort_entries(self);
+    if (restore_colliding_names(self))
+        sort_entries(self);
     size_t kept = 0;
     for (size_t i = 0; i < self->count; i++)
         if (self->entries[i].path_len > 0 &&
-            (kept == 0 || !join(&self->entries[kept - 1], &self->entries[i])))
+            (kept == 0 || !merge_duplicate(&self->entries[kept - 1], &self->entries[i])))
             self->entries[kept++] = self->entries[i];
     self->count = kept;
     for (size_t i = 0; i < kept; i++)

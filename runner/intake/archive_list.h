@@ -23,7 +23,7 @@ const struct archive_fault *archive_keep_fault(struct archive *self, const char 
 
 /* Puts the entries in tree order, each path once, without those whose path is empty. Two that
  * differ in the spelling of their accents keep it; of other twins one stays, as a fault. */
-void archive_settle(struct archive *self);
+void archive_sort_unique(struct archive *self);
 
 /* Refuses an archive of which nothing can be read: all of it has a password or an odd method, or no
  * name lies in it. */

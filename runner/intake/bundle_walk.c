@@ -7,20 +7,20 @@ static int read_tar(void *arg, void *out, size_t len, struct err *err)
     return bundle_reader_read(arg, out, len, err);
 }
 
-static int visit(struct bundle_reader *reader, const struct tar_item *item,
-                 const struct bundle_visitor *visitor, void *arg, struct err *err)
+static int visit_item(struct bundle_reader *reader, const struct tar_item *item,
+                      const struct bundle_visitor *visitor, void *arg, struct err *err)
 {
-    char room[16 << 10];
+    char buffer[16 << 10];
     int rc = visitor->begin(arg, item, err);
     for (uint64_t left = item->size_bytes; !rc && left > 0;) {
-        size_t len = left < sizeof room ? (size_t)left : sizeof room;
-        rc = bundle_reader_read(reader, room, len, err);
+        size_t len = left < sizeof buffer ? (size_t)left : sizeof buffer;
+        rc = bundle_reader_read(reader, buffer, len, err);
         if (!rc && visitor->content)
-            rc = visitor->content(arg, room, len, err);
+            rc = visitor->content(arg, buffer, len, err);
         left -= len;
     }
     if (!rc && tar_padding(item->size_bytes) > 0)
-        rc = bundle_reader_read(reader, room, tar_padding(item->size_bytes), err);
+        rc = bundle_reader_read(reader, buffer, tar_padding(item->size_bytes), err);
     return rc || !visitor->end ? rc : visitor->end(arg, item, err);
 }
 
@@ -31,7 +31,7 @@ int bundle_walk_one(struct bundle_reader *reader, const struct bundle_visitor *v
     int rc = tar_get_head(&item, &(struct tar_source){read_tar, reader}, err);
     if (rc <= 0)
         return rc;
-    rc = visit(reader, &item, visitor, arg, err);
+    rc = visit_item(reader, &item, visitor, arg, err);
     return rc ? rc : 1;
 }
 

@@ -30,12 +30,12 @@ static bool is_replaced(const struct archive *sent, const struct archive_entry *
 static void add_removed(struct opt_list *out, const struct archive *base, const char *path)
 {
     const struct name_reading how = {.depth_max = UINT32_MAX, .is_flagged = true};
-    char placed[ARCHIVE_PATH_MAX + 1];
+    char normalised[ARCHIVE_PATH_MAX + 1];
     size_t len = strlen(path), at = archive_folder_begin(base, path, len);
     opt_list_add(out, path);
     if ((at == base->count || base->entries[at].kind == ARCHIVE_LINK) &&
-        !name_place((const uint8_t *)path, len, &how, placed, &(bool){false}))
-        opt_list_add(out, placed);
+        !name_place((const uint8_t *)path, len, &how, normalised, &(bool){false}))
+        opt_list_add(out, normalised);
 }
 
 static bool is_removed(const char *path, const struct opt_list *removed)
@@ -57,20 +57,20 @@ void changes_apply(struct archive *self, const struct archive *base, const char 
 {
     struct archive_entry *entries =
         mem_new_array(self->count + base->count + 1, sizeof(struct archive_entry));
-    struct opt_list gone = {0};
+    struct opt_list removed_paths = {0};
     for (size_t i = 0; i < removed_count; i++)
-        add_removed(&gone, base, removed[i]);
+        add_removed(&removed_paths, base, removed[i]);
     size_t count = 0;
     const char *next = ""; /* the entry behind this one that is kept: a folder's first, if any */
     for (size_t i = base->count; i > 0; i--) {
         const struct archive_entry *entry = &base->entries[i - 1];
-        if (is_replaced(self, entry) || is_removed(entry->path, &gone) ||
+        if (is_replaced(self, entry) || is_removed(entry->path, &removed_paths) ||
             (entry->kind == ARCHIVE_FOLDER && !path_is_in(next, entry->path)))
             continue;
         next = entry->path;
         entries[count++] = *entry;
     }
-    opt_list_fini(&gone);
+    opt_list_fini(&removed_paths);
     if (self->count > 0)
         memcpy(entries + count, self->entries, self->count * sizeof *entries);
     free(self->entries);

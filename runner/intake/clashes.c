@@ -19,7 +19,7 @@ struct file {
     struct hash content;
 };
 
-struct listing {
+struct file_list {
     struct hash_state hashing;
     struct file *files; /* in the order of by_ending() */
     size_t count, capacity;
@@ -37,7 +37,7 @@ static bool cut_ending(char *text, const char *ending)
 
 static int begin_file(void *arg, const struct tar_item *item, struct err *err)
 {
-    struct listing *self = arg;
+    struct file_list *self = arg;
     (void)item;
     (void)err;
     hash_init(&self->hashing);
@@ -46,7 +46,7 @@ static int begin_file(void *arg, const struct tar_item *item, struct err *err)
 
 static int hash_content(void *arg, const char *bytes, size_t len, struct err *err)
 {
-    struct listing *self = arg;
+    struct file_list *self = arg;
     (void)err;
     for (const char *end = bytes + len; bytes < end;) {
         const char *cr = memchr(bytes, '\r', (size_t)(end - bytes));
@@ -58,7 +58,7 @@ static int hash_content(void *arg, const char *bytes, size_t len, struct err *er
 
 static int end_file(void *arg, const struct tar_item *item, struct err *err)
 {
-    struct listing *self = arg;
+    struct file_list *self = arg;
     (void)err;
     if (item->kind == ARCHIVE_FOLDER)
         return 0;
@@ -90,7 +90,7 @@ static int by_ending(const void *a, const void *b)
     return order ? order : strlen(left) > strlen(right);
 }
 
-static int listing_read(struct listing *self, int fd, struct err *err)
+static int file_list_read(struct file_list *self, int fd, struct err *err)
 {
     static const struct bundle_visitor visitor = {begin_file, hash_content, end_file};
     int rc = bundle_walk(fd, &visitor, self, err);
@@ -99,7 +99,7 @@ static int listing_read(struct listing *self, int fd, struct err *err)
     return rc;
 }
 
-static void listing_fini(struct listing *self)
+static void file_list_fini(struct file_list *self)
 {
     for (size_t i = 0; i < self->count; i++) {
         free(self->files[i].path);
@@ -114,15 +114,15 @@ static int compare_with_key(const void *ending, const void *file)
 }
 
 /* The index of the first file whose key ends with `ending`, if there is one. */
-static size_t first_with(const struct listing *self, const char *ending)
+static size_t find_first_ending(const struct file_list *self, const char *ending)
 {
     return array_lower_bound(ending, self->files, self->count, sizeof *self->files,
                              compare_with_key);
 }
 
-static const struct file *find_at(const struct listing *self, const struct file *like)
+static const struct file *find_same_path(const struct file_list *self, const struct file *like)
 {
-    for (size_t i = first_with(self, like->key);
+    for (size_t i = find_first_ending(self, like->key);
          i < self->count && strcmp(self->files[i].key, like->key) == 0; i++)
         if (strcmp(self->files[i].path, like->path) == 0)
             return &self->files[i];
@@ -136,9 +136,10 @@ static bool differs(const struct file *a, const struct file *b)
 
 /* ---- clashes --------------------------------------------------------------------------------- */
 
-static bool shadows(const struct listing *project, const struct file *file, const char *name)
+static bool shadows_module(const struct file_list *project, const struct file *file,
+                           const char *name)
 {
-    for (size_t i = first_with(project, name);
+    for (size_t i = find_first_ending(project, name);
          i < project->count && compare_ending(project->files[i].key, name) == 0; i++) {
         const struct file *other = &project->files[i];
         size_t front = strlen(other->key) - strlen(name);
@@ -156,15 +157,15 @@ static size_t tests_folder_len(const char *path)
 }
 
 /* `roots` has a line for each folder with a test module, with a newline in front. */
-static bool is_root(const char *roots, const char *key, size_t len)
+static bool is_import_root(const char *roots, const char *key, size_t len)
 {
     owned_mem char *line = mem_printf("\n%.*s\n", (int)len, key);
     return len == tests_folder_len(key) || strstr(roots, line);
 }
 
-static bool clashes(const struct listing *project, const char *roots, const struct file *file)
+static bool is_clash(const struct file_list *project, const char *roots, const struct file *file)
 {
-    const struct file *same = find_at(project, file);
+    const struct file *same = find_same_path(project, file);
     if (given_is_module(file->path, NULL) || given_is_settings(file->path) ||
         placement_is_starter(project->placement, file->path))
         return false;
@@ -172,35 +173,35 @@ static bool clashes(const struct listing *project, const char *roots, const stru
         return true;
     if (!file->is_python || strlen(file->key) == tests_folder_len(file->path))
         return false;
-    bool found = shadows(project, file, file->key);
+    bool found = shadows_module(project, file, file->key);
     for (const char *slash = file->key; !found && (slash = strchr(slash, '/')) != NULL; slash++)
-        found = is_root(roots, file->key, (size_t)(slash - file->key)) &&
-                shadows(project, file, slash + 1);
+        found = is_import_root(roots, file->key, (size_t)(slash - file->key)) &&
+                shadows_module(project, file, slash + 1);
     return found;
 }
 
-static void list_roots(const struct listing *tests, struct buf *roots)
+static void list_import_roots(const struct file_list *tests, struct buf *roots)
 {
     buf_putc(roots, '\n');
     for (size_t i = 0; i < tests->count; i++) {
         const char *path = tests->files[i].path, *slash = strrchr(path, '/');
         if (slash && given_is_module(path, NULL) &&
-            !is_root(buf_str(roots), path, (size_t)(slash - path)))
+            !is_import_root(buf_str(roots), path, (size_t)(slash - path)))
             buf_printf(roots, "%.*s\n", (int)(slash - path), path);
     }
 }
 
-static const struct file *find_module(const struct listing *self, const char *key)
+static const struct file *find_module(const struct file_list *self, const char *key)
 {
-    for (size_t i = first_with(self, key); i < self->count && strcmp(self->files[i].key, key) == 0;
-         i++)
+    for (size_t i = find_first_ending(self, key);
+         i < self->count && strcmp(self->files[i].key, key) == 0; i++)
         if (self->files[i].is_python)
             return &self->files[i];
     return NULL;
 }
 
 /* The module that `import name` finds in a project without the instructor's files; or NULL. */
-static const struct file *find_import(const struct listing *project, const char *name)
+static const struct file *find_import(const struct file_list *project, const char *name)
 {
     owned_mem char *in_src = mem_printf("src/%s", name);
     const struct file *found = find_module(project, name);
@@ -209,32 +210,33 @@ static const struct file *find_import(const struct listing *project, const char 
 
 /* Returns the project's module in place of which the tests import `file`; or NULL. A folder of
  * tests that is a package is not on Python's path. */
-static const struct file *find_displaced(const struct listing *project, const struct listing *tests,
-                                         const char *roots, const struct file *file)
+static const struct file *find_displaced(const struct file_list *project,
+                                         const struct file_list *tests, const char *roots,
+                                         const struct file *file)
 {
     if (!file->is_python || strlen(file->key) == tests_folder_len(file->path))
         return NULL;
     const struct file *found = find_import(project, file->key);
     for (const char *slash = file->key; (slash = strchr(slash, '/')) != NULL; slash++) {
         owned_mem char *folder = mem_strndup(file->key, (size_t)(slash - file->key));
-        if ((!found || !differs(file, found)) && is_root(roots, file->key, strlen(folder)) &&
+        if ((!found || !differs(file, found)) && is_import_root(roots, file->key, strlen(folder)) &&
             !find_module(tests, folder))
             found = find_import(project, slash + 1);
     }
     return found && differs(file, found) ? found : NULL;
 }
 
-static void put_replacing(struct json_out *json, const struct listing *project,
-                          const struct listing *tests)
+static void put_replacing(struct json_out *json, const struct file_list *project,
+                          const struct file_list *tests)
 {
     owned_buf roots = BUF_INIT;
     const struct file *found[CLASHES_MAX];
     size_t count = 0;
-    list_roots(tests, &roots);
+    list_import_roots(tests, &roots);
     for (int is_python = 1; is_python >= 0; is_python--)
         for (size_t i = 0; i < tests->count && count < CLASHES_MAX; i++)
             if (tests->files[i].is_python == is_python &&
-                clashes(project, buf_str(&roots), &tests->files[i]))
+                is_clash(project, buf_str(&roots), &tests->files[i]))
                 found[count++] = &tests->files[i];
     if (count == 0)
         return;
@@ -254,7 +256,7 @@ static void put_replacing(struct json_out *json, const struct listing *project,
     json_out_close_object(json);
 }
 
-static bool has_folder(const struct listing *self, const char *path, size_t len)
+static bool has_folder(const struct file_list *self, const char *path, size_t len)
 {
     for (size_t i = 0; i < self->count; i++)
         if (strncasecmp(self->files[i].path, path, len + 1) == 0)
@@ -262,16 +264,17 @@ static bool has_folder(const struct listing *self, const char *path, size_t len)
     return false;
 }
 
-static void put_lost_tests(struct json_out *json, const struct listing *project,
-                           const struct listing *tests)
+static void put_lost_tests(struct json_out *json, const struct file_list *project,
+                           const struct file_list *tests)
 {
-    const char *kept = ""; /* the folder that was looked for last */
+    const char *last_folder = ""; /* the folder that was looked for last */
     for (size_t i = 0; i < project->count; i++) {
-        const struct file *file = &project->files[i], *same = find_at(tests, file);
+        const struct file *file = &project->files[i], *same = find_same_path(tests, file);
         size_t len = tests_folder_len(file->path);
-        if (len == 0 || (same && !differs(file, same)) || strncmp(kept, file->path, len + 1) == 0)
+        if (len == 0 || (same && !differs(file, same)) ||
+            strncmp(last_folder, file->path, len + 1) == 0)
             continue;
-        kept = file->path;
+        last_folder = file->path;
         if (has_folder(tests, file->path, len)) {
             json_out_key(json, "lost_tests");
             json_out_strn(json, file->path, len);
@@ -283,9 +286,9 @@ static void put_lost_tests(struct json_out *json, const struct listing *project,
 int clashes_write(struct json_out *json, int project_fd, int tests_fd,
                   const struct placement *placement, struct err *err)
 {
-    __attribute__((cleanup(listing_fini))) struct listing project = {.placement = placement};
-    __attribute__((cleanup(listing_fini))) struct listing tests = {0};
-    if (listing_read(&project, project_fd, err) || listing_read(&tests, tests_fd, err))
+    __attribute__((cleanup(file_list_fini))) struct file_list project = {.placement = placement};
+    __attribute__((cleanup(file_list_fini))) struct file_list tests = {0};
+    if (file_list_read(&project, project_fd, err) || file_list_read(&tests, tests_fd, err))
         return err->code;
     put_replacing(json, &project, &tests);
     if (!placement_is_in_tests(placement))

@@ -90,7 +90,7 @@ static struct letter letter_at(enum codepage page, const uint8_t *name, size_t l
 static bool is_vowel(uint8_t c) { return c && strchr("aeiouAEIOU", c); }
 
 /* How well the byte at `at` goes with its neighbours. */
-static int judge(enum codepage page, const uint8_t *name, size_t len, size_t at)
+static int score_byte(enum codepage page, const uint8_t *name, size_t len, size_t at)
 {
     struct letter here = letter_at(page, name, len, at);
     struct letter before = letter_at(page, name, len, at - 1); /* wraps: there is none */
@@ -103,16 +103,16 @@ static int judge(enum codepage page, const uint8_t *name, size_t len, size_t at)
     bool is_sharp_s = codepage_character(page, name[at]) == 0xdf;
     if (is_sharp_s) /* where another page has an a with an accent */
         return at > 0 && is_vowel(name[at - 1]) ? 3 : 0;
-    bool is_in_row = here.script == LATIN && before.script && name[at - 1] >= 0x80;
-    bool is_hump = here.is_upper && before.script && !before.is_upper;
-    return 2 - 2 * is_in_row - 2 * is_hump;
+    bool follows_accent = here.script == LATIN && before.script && name[at - 1] >= 0x80;
+    bool is_upper_after_lower = here.is_upper && before.script && !before.is_upper;
+    return 2 - 2 * follows_accent - 2 * is_upper_after_lower;
 }
 
 void codepage_vote(struct codepage_votes *self, const uint8_t *name, size_t len)
 {
     for (size_t at = 0; at < len; at++)
         for (int page = 0; name[at] >= 0x80 && page < CODEPAGE_COUNT; page++)
-            self->scores[page] += judge((enum codepage)page, name, len, at);
+            self->scores[page] += score_byte((enum codepage)page, name, len, at);
 }
 
 enum codepage codepage_choose(const struct codepage_votes *self, bool is_dos)

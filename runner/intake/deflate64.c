@@ -23,9 +23,9 @@ struct code {
 struct deflate64 {
     deflate64_input_fn *input;
     void *arg;
-    uint8_t packed[4096];
-    size_t packed_at;
-    size_t packed_len;
+    uint8_t in[4096];
+    size_t in_at;
+    size_t in_len;
     uint32_t bits; /* read and not yet used, the next one lowest */
     unsigned bit_count;
     bool is_bad; /* checked between symbols: until then, missing input reads as zeros */
@@ -47,36 +47,36 @@ struct deflate64 *deflate64_new(deflate64_input_fn *input, void *arg)
     return self;
 }
 
-static uint8_t take_byte(struct deflate64 *self)
+static uint8_t read_byte(struct deflate64 *self)
 {
-    if (self->packed_at == self->packed_len) {
-        ssize_t got = self->is_bad ? 0 : self->input(self->arg, self->packed, sizeof self->packed);
+    if (self->in_at == self->in_len) {
+        ssize_t got = self->is_bad ? 0 : self->input(self->arg, self->in, sizeof self->in);
         self->is_bad = got <= 0;
         if (self->is_bad)
             return 0;
-        self->packed_at = 0;
-        self->packed_len = (size_t)got;
+        self->in_at = 0;
+        self->in_len = (size_t)got;
     }
-    return self->packed[self->packed_at++];
+    return self->in[self->in_at++];
 }
 
 /* At most 16. Fewer than 8 bits stay in `bits`. */
-static inline uint32_t take_bits(struct deflate64 *self, unsigned count)
+static inline uint32_t read_bits(struct deflate64 *self, unsigned count)
 {
     for (; self->bit_count < count; self->bit_count += 8)
-        self->bits |= (uint32_t)take_byte(self) << self->bit_count;
+        self->bits |= (uint32_t)read_byte(self) << self->bit_count;
     uint32_t value = self->bits & ((1u << count) - 1);
     self->bits >>= count;
     self->bit_count -= count;
     return value;
 }
 
-static uint32_t take_symbol(struct deflate64 *self, const struct code *code)
+static uint32_t read_symbol(struct deflate64 *self, const struct code *code)
 {
     uint32_t rank = 0; /* among the codes of this length and the prefixes of longer ones */
     const uint16_t *symbols = code->symbols;
     for (unsigned len = 1; len <= BITS_MAX; len++) {
-        rank = rank << 1 | take_bits(self, 1);
+        rank = rank << 1 | read_bits(self, 1);
         if (rank < code->counts[len])
             return symbols[rank];
         rank -= code->counts[len];
@@ -116,24 +116,24 @@ static void use_fixed_codes(struct deflate64 *self)
 }
 
 /* RFC 1951, 3.2.7. */
-static void take_codes(struct deflate64 *self)
+static void read_dynamic_codes(struct deflate64 *self)
 {
     static const uint8_t order[] = {16, 17, 18, 0, 8,  7, 9,  6, 10, 5,
                                     11, 4,  12, 3, 13, 2, 14, 1, 15};
     uint8_t lengths[LITERALS + DISTANCES] = {0};
-    struct code of_lengths;
-    uint32_t literals = 257 + take_bits(self, 5);
-    uint32_t total = literals + 1 + take_bits(self, 5);
-    uint32_t listed = 4 + take_bits(self, 4);
+    struct code length_code;
+    uint32_t literals = 257 + read_bits(self, 5);
+    uint32_t total = literals + 1 + read_bits(self, 5);
+    uint32_t listed = 4 + read_bits(self, 4);
     for (uint32_t i = 0; i < listed; i++)
-        lengths[order[i]] = (uint8_t)take_bits(self, 3);
-    make_code(self, &of_lengths, lengths, countof(order));
+        lengths[order[i]] = (uint8_t)read_bits(self, 3);
+    make_code(self, &length_code, lengths, countof(order));
     for (uint32_t at = 0, repeat; at < total; at += repeat) {
-        uint32_t symbol = take_symbol(self, &of_lengths);
+        uint32_t symbol = read_symbol(self, &length_code);
         repeat = symbol < 16    ? 1
-                 : symbol == 16 ? 3 + take_bits(self, 2)
-                 : symbol == 17 ? 3 + take_bits(self, 3)
-                                : 11 + take_bits(self, 7);
+                 : symbol == 16 ? 3 + read_bits(self, 2)
+                 : symbol == 17 ? 3 + read_bits(self, 3)
+                                : 11 + read_bits(self, 7);
         self->is_bad |= repeat > total - at || (symbol == 16 && at == 0);
         if (self->is_bad)
             return;
@@ -149,19 +149,19 @@ static void take_codes(struct deflate64 *self)
 
 static void begin_block(struct deflate64 *self)
 {
-    self->is_last_block = take_bits(self, 1);
-    uint32_t type = take_bits(self, 2);
+    self->is_last_block = read_bits(self, 1);
+    uint32_t type = read_bits(self, 2);
     self->is_in_codes = type != 0;
     if (type == 0) {
-        (void)take_bits(self, self->bit_count);
-        self->run_bytes = take_bits(self, 16);
+        (void)read_bits(self, self->bit_count);
+        self->run_bytes = read_bits(self, 16);
         self->run_distance = 0;
-        uint32_t inverse = take_bits(self, 16);
+        uint32_t inverse = read_bits(self, 16);
         self->is_bad |= (self->run_bytes ^ inverse) != 0xffff;
     } else if (type == 1) {
         use_fixed_codes(self);
     } else if (type == 2) {
-        take_codes(self);
+        read_dynamic_codes(self);
     } else {
         self->is_bad = true;
     }
@@ -169,28 +169,28 @@ static void begin_block(struct deflate64 *self)
 
 /* A length or a distance, less its minimum. The first 2 * `group` codes stand for themselves; each
  * further `group` codes have one more extra bit. */
-static uint32_t take_value(struct deflate64 *self, uint32_t code, uint32_t group)
+static uint32_t read_value(struct deflate64 *self, uint32_t code, uint32_t group)
 {
     if (code < 2 * group)
         return code;
     unsigned extra = code / group - 1;
-    return ((group + code % group) << extra) + take_bits(self, extra);
+    return ((group + code % group) << extra) + read_bits(self, extra);
 }
 
 static void begin_match(struct deflate64 *self, uint32_t symbol)
 {
-    self->run_bytes = 3 + (symbol == LONG_LENGTH ? take_bits(self, 16)
-                                                 : take_value(self, symbol - END_OF_BLOCK - 1, 4));
-    self->run_distance = 1 + take_value(self, take_symbol(self, &self->distances), 2);
+    self->run_bytes = 3 + (symbol == LONG_LENGTH ? read_bits(self, 16)
+                                                 : read_value(self, symbol - END_OF_BLOCK - 1, 4));
+    self->run_distance = 1 + read_value(self, read_symbol(self, &self->distances), 2);
     self->is_bad |= symbol > LONG_LENGTH || self->run_distance > self->written;
 }
 
-static uint8_t take_of_run(struct deflate64 *self)
+static uint8_t read_run_byte(struct deflate64 *self)
 {
     self->run_bytes--;
     return self->run_distance > 0
                ? self->window[(self->written - self->run_distance) % WINDOW_BYTES]
-               : take_byte(self);
+               : read_byte(self);
 }
 
 ssize_t deflate64_read(struct deflate64 *self, void *out, size_t size)
@@ -206,7 +206,7 @@ ssize_t deflate64_read(struct deflate64 *self, void *out, size_t size)
             continue;
         }
         uint32_t symbol =
-            self->run_bytes > 0 ? take_of_run(self) : take_symbol(self, &self->literals);
+            self->run_bytes > 0 ? read_run_byte(self) : read_symbol(self, &self->literals);
         if (symbol < END_OF_BLOCK)
             to[len++] = self->window[self->written++ % WINDOW_BYTES] = (uint8_t)symbol;
         else if (symbol == END_OF_BLOCK)

@@ -8,18 +8,18 @@
 #include <locale.h>
 #include <string.h>
 
-#define ROOM_BYTES ((size_t)64 << 10)
-#define TAR_MAGIC  257u
+#define BUFFER_BYTES     ((size_t)64 << 10)
+#define TAR_MAGIC_OFFSET 257u
 
 struct foreign {
     const struct archive_source *source;
     uint64_t at;
-    struct err broken; /* what the source said */
+    struct err source_err; /* what the source said */
     struct archive *reader;
     bool is_open;
-    bool is_known;  /* as an archive */
-    bool is_astray; /* its position in the content is unknown */
-    char room[ROOM_BYTES];
+    bool has_format;        /* as an archive */
+    bool has_lost_position; /* its position in the content is unknown */
+    char buffer[BUFFER_BYTES];
 };
 
 int foreign_guess(const struct archive_source *source, enum foreign_guess *out, struct err *err)
@@ -41,9 +41,9 @@ int foreign_guess(const struct archive_source *source, enum foreign_guess *out, 
         {0, 4, "\x28\xb5\x2f\xfd", FOREIGN_OTHER},
         {0, 6, "7z\xbc\xaf\x27\x1c", FOREIGN_OTHER},
         {0, 6, "Rar!\x1a\7", FOREIGN_OTHER},
-        {TAR_MAGIC, 5, "ustar", FOREIGN_OTHER},
+        {TAR_MAGIC_OFFSET, 5, "ustar", FOREIGN_OTHER},
     };
-    char head[TAR_MAGIC + 5] = {0};
+    char head[TAR_MAGIC_OFFSET + 5] = {0};
     size_t len = source->size < sizeof head ? (size_t)source->size : sizeof head;
     int rc = source->read_at(source->arg, 0, head, len, err);
     *out = FOREIGN_UNKNOWN;
@@ -60,13 +60,13 @@ static la_ssize_t on_read(struct archive *reader, void *arg, const void **out)
 {
     struct foreign *self = arg;
     uint64_t left = self->source->size - self->at;
-    size_t len = left < ROOM_BYTES ? (size_t)left : ROOM_BYTES;
-    if (self->source->read_at(self->source->arg, self->at, self->room, len, &self->broken)) {
+    size_t len = left < BUFFER_BYTES ? (size_t)left : BUFFER_BYTES;
+    if (self->source->read_at(self->source->arg, self->at, self->buffer, len, &self->source_err)) {
         archive_set_error(reader, EIO, "it cannot be read");
         return -1;
     }
     self->at += len;
-    *out = self->room;
+    *out = self->buffer;
     return (la_ssize_t)len;
 }
 
@@ -124,21 +124,21 @@ void foreign_close(struct foreign *self)
     free(self);
 }
 
-static int failed(struct foreign *self, struct err *err)
+static int explain_failure(struct foreign *self, struct err *err)
 {
-    if (self->broken.code) {
-        *err = self->broken;
+    if (self->source_err.code) {
+        *err = self->source_err;
         return err->code;
     }
     /* Of archives whose names are encrypted, too, only the words say it. The library does not bear
      * to be asked before it has chosen a format. */
-    const char *words = archive_error_string(self->reader);
-    if ((self->is_known && archive_read_has_encrypted_entries(self->reader) > 0) ||
-        (words && strstr(words, "ncrypt")))
+    const char *message = archive_error_string(self->reader);
+    if ((self->has_format && archive_read_has_encrypted_entries(self->reader) > 0) ||
+        (message && strstr(message, "ncrypt")))
         return err_refuse(err, ERR_UNPROCESSABLE, "archive-encrypted",
                           "the archive is encrypted; send it without a password");
     enum foreign_guess guess = FOREIGN_OTHER;
-    if (!self->is_known && foreign_guess(self->source, &guess, err))
+    if (!self->has_format && foreign_guess(self->source, &guess, err))
         return err->code;
     if (guess != FOREIGN_OTHER)
         return err_refuse(err, ERR_UNPROCESSABLE, "archive-not-zip",
@@ -163,7 +163,7 @@ static enum foreign_kind kind_of(struct archive_entry *entry)
 }
 
 /* 7z and rar have Unicode, a tar whatever its writer had. */
-static const char *or_raw(const char *text, const char *raw)
+static const char *utf8_or_raw(const char *text, const char *raw)
 {
     return text ? text : raw ? raw : "";
 }
@@ -177,17 +177,18 @@ int foreign_next(struct foreign *self, struct foreign_item *out, struct err *err
         do
             rc = archive_read_next_header(self->reader, &entry);
         while (rc == ARCHIVE_RETRY);
-    self->is_known |= archive_format(self->reader) != 0;
-    if (rc == ARCHIVE_EOF && self->is_known)
+    self->has_format |= archive_format(self->reader) != 0;
+    if (rc == ARCHIVE_EOF && self->has_format)
         return 0;
     if (rc < ARCHIVE_WARN || rc == ARCHIVE_EOF)
-        return failed(self, err);
-    const char *twin = or_raw(archive_entry_hardlink_utf8(entry), archive_entry_hardlink(entry));
-    const char *link = or_raw(archive_entry_symlink_utf8(entry), archive_entry_symlink(entry));
+        return explain_failure(self, err);
+    const char *hard_link =
+        utf8_or_raw(archive_entry_hardlink_utf8(entry), archive_entry_hardlink(entry));
+    const char *link = utf8_or_raw(archive_entry_symlink_utf8(entry), archive_entry_symlink(entry));
     *out = (struct foreign_item){
-        .name = or_raw(archive_entry_pathname_utf8(entry), archive_entry_pathname(entry)),
-        .target = *twin ? twin : link,
-        .kind = *twin ? FOREIGN_TWIN : kind_of(entry),
+        .name = utf8_or_raw(archive_entry_pathname_utf8(entry), archive_entry_pathname(entry)),
+        .target = *hard_link ? hard_link : link,
+        .kind = *hard_link ? FOREIGN_HARD_LINK : kind_of(entry),
         .executable = (archive_entry_perm(entry) & 0111) != 0,
         .is_encrypted = archive_entry_is_encrypted(entry)};
     if (archive_entry_size_is_set(entry) && archive_entry_size(entry) > 0)
@@ -198,16 +199,16 @@ int foreign_next(struct foreign *self, struct foreign_item *out, struct err *err
 ssize_t foreign_read(struct foreign *self, void *out, size_t size, struct err *err)
 {
     la_ssize_t got;
-    if (self->is_astray)
-        return failed(self, err);
+    if (self->has_lost_position)
+        return explain_failure(self, err);
     do
         got = archive_read_data(self->reader, out, size);
     while (got == ARCHIVE_RETRY);
-    return got < 0 ? failed(self, err) : got;
+    return got < 0 ? explain_failure(self, err) : got;
 }
 
 void foreign_skip(struct foreign *self)
 {
     if (archive_format(self->reader) == ARCHIVE_FORMAT_7ZIP)
-        self->is_astray |= archive_read_data_skip(self->reader) < ARCHIVE_WARN;
+        self->has_lost_position |= archive_read_data_skip(self->reader) < ARCHIVE_WARN;
 }

@@ -19,9 +19,9 @@ int foreign_guess(const struct archive_source *source, enum foreign_guess *out,
 enum foreign_kind {
     FOREIGN_FILE,
     FOREIGN_FOLDER,
-    FOREIGN_LINK,  /* `target` is what it says */
-    FOREIGN_TWIN,  /* has the content of `target`, an earlier file */
-    FOREIGN_DEVICE /* or a pipe or a socket */
+    FOREIGN_LINK,      /* `target` is what it says */
+    FOREIGN_HARD_LINK, /* has the content of `target`, an earlier file */
+    FOREIGN_DEVICE     /* or a pipe or a socket */
 };
 
 struct foreign_item {

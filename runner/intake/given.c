@@ -15,19 +15,19 @@
 
 /* ---- names ----------------------------------------------------------------------------------- */
 
-static bool ends_with(const char *text, const char *end)
+static bool ends_with_any_case(const char *text, const char *end)
 {
     size_t len = strlen(text), end_len = strlen(end);
     return len >= end_len && strcasecmp(text + len - end_len, end) == 0;
 }
 
-static bool is_usual(const char *base)
+static bool has_default_test_name(const char *base)
 {
     /* TestCalc.py and testCalc.py, but neither testing.py nor testimonials.py. */
     bool is_camel = strncasecmp(base, "test", 4) == 0 && base[4] >= 'A' && base[4] <= 'Z' &&
                     !(base[3] == 'T' && base[0] == 'T');
-    return is_camel || strncasecmp(base, "test_", 5) == 0 || ends_with(base, "_test.py") ||
-           ends_with(base, "_tests.py") || strcasecmp(base, "tests.py") == 0 ||
+    return is_camel || strncasecmp(base, "test_", 5) == 0 || ends_with_any_case(base, "_test.py") ||
+           ends_with_any_case(base, "_tests.py") || strcasecmp(base, "tests.py") == 0 ||
            strcasecmp(base, "test.py") == 0;
 }
 
@@ -44,10 +44,10 @@ static bool is_in_skipped_folder(const char *path)
 bool given_is_module(const char *path, const char *patterns)
 {
     const char *base = path_base_name(path);
-    if (!ends_with(base, ".py") || is_in_skipped_folder(path))
+    if (!ends_with_any_case(base, ".py") || is_in_skipped_folder(path))
         return false;
     if (!patterns || !*patterns)
-        return is_usual(base);
+        return has_default_test_name(base);
     for (const char *at = patterns; *at;) {
         size_t len = strcspn(at, " ");
         owned_mem char *pattern = mem_strndup(at, len);
@@ -60,15 +60,15 @@ bool given_is_module(const char *path, const char *patterns)
 
 /* ---- pytest's settings ----------------------------------------------------------------------- */
 
-#define BETWEEN " \t,\"'[]"
+#define SEPARATORS " \t,\"'[]"
 
 /* Appends the words of one line; returns whether a list of TOML ended in it. */
 static bool put_words(const char *line, size_t len, struct buf *out)
 {
-    bool is_over = memchr(line, ']', len) != NULL;
+    bool is_closed = memchr(line, ']', len) != NULL;
     for (size_t at = 0; at < len;) {
-        at += strspn(line + at, BETWEEN);
-        size_t word = strcspn(line + at, BETWEEN "\n");
+        at += strspn(line + at, SEPARATORS);
+        size_t word = strcspn(line + at, SEPARATORS "\n");
         if (at >= len || line[at] == '#' || line[at] == ';')
             break;
         if (out->len > 0)
@@ -76,7 +76,7 @@ static bool put_words(const char *line, size_t len, struct buf *out)
         buf_append(out, line + at, word);
         at += word;
     }
-    return is_over;
+    return is_closed;
 }
 
 void given_patterns(const char *text, struct buf *out)
@@ -93,13 +93,13 @@ void given_patterns(const char *text, struct buf *out)
         at += 1 + strspn(at + 1, " \t");
         bool is_list = *at == '[';
         size_t len = strcspn(at, "\n");
-        bool is_over = put_words(at, len, out) && is_list;
-        for (at += len; !is_over && *at == '\n'; at += len) { /* a list goes on further in */
+        bool is_closed = put_words(at, len, out) && is_list;
+        for (at += len; !is_closed && *at == '\n'; at += len) { /* a list goes on further in */
             at++;
             len = strcspn(at, "\n");
             if (!is_list && *at != ' ' && *at != '\t')
                 return;
-            is_over = put_words(at, len, out) && is_list;
+            is_closed = put_words(at, len, out) && is_list;
         }
         return;
     }
@@ -108,7 +108,7 @@ void given_patterns(const char *text, struct buf *out)
 /* What makes a file one with settings of pytest; "" for the name alone. */
 static const struct {
     const char *name;
-    const char *mark;
+    const char *section;
 } pytest_files[] = {{"pytest.toml", ""},
                     {".pytest.toml", ""},
                     {"pytest.ini", ""},
@@ -117,18 +117,18 @@ static const struct {
                     {"tox.ini", "[pytest]"},
                     {"setup.cfg", "[tool:pytest]"}};
 
-static const char *mark_of(const char *base)
+static const char *find_pytest_section(const char *base)
 {
     for (size_t i = 0; i < countof(pytest_files); i++)
         if (strcmp(pytest_files[i].name, base) == 0)
-            return pytest_files[i].mark;
+            return pytest_files[i].section;
     return NULL;
 }
 
 bool given_is_settings(const char *path)
 {
     const char *base = path_base_name(path);
-    return mark_of(base) || strcasecmp(base, "testmesh.ini") == 0 ||
+    return find_pytest_section(base) || strcasecmp(base, "testmesh.ini") == 0 ||
            strcmp(base, "conftest.py") == 0;
 }
 
@@ -147,13 +147,13 @@ struct reading {
 };
 
 /* Settings lie at the top, or directly in the folder of tests. */
-static bool is_near(const char *path)
+static bool is_near_top(const char *path)
 {
     const char *slash = strchr(path, '/');
     return !slash || !strchr(slash + 1, '/');
 }
 
-static void take_settings(struct given *self, struct reading *reading, const char *path,
+static void read_settings(struct given *self, struct reading *reading, const char *path,
                           const struct buf *bytes)
 {
     owned_buf text = BUF_INIT;
@@ -166,10 +166,10 @@ static void take_settings(struct given *self, struct reading *reading, const cha
         free(self->settings_path);
         self->settings = mem_strdup(buf_str(&text));
         self->settings_path = mem_strdup(path);
-    } else if (ends_with(base, "pytest.toml")) {
+    } else if (ends_with_any_case(base, "pytest.toml")) {
         reading->has_toml = true;
         given_patterns(buf_str(&text), &reading->toml_patterns);
-    } else if (strstr(buf_str(&text), mark_of(base))) {
+    } else if (strstr(buf_str(&text), find_pytest_section(base))) {
         self->has_pytest = true;
         given_patterns(buf_str(&text), &reading->patterns);
     }
@@ -180,13 +180,13 @@ static int begin_item(void *arg, const struct tar_item *item, struct err *err)
     struct reading *reading = arg;
     const char *base = path_base_name(item->path);
     (void)err;
-    if (item->kind == ARCHIVE_FILE && ends_with(base, ".py")) {
+    if (item->kind == ARCHIVE_FILE && ends_with_any_case(base, ".py")) {
         array_append(reading->files, reading->file_count, reading->file_capacity,
                      mem_strdup(item->path));
     }
-    reading->is_settings = item->kind == ARCHIVE_FILE && is_near(item->path) &&
+    reading->is_settings = item->kind == ARCHIVE_FILE && is_near_top(item->path) &&
                            item->size_bytes <= GIVEN_SETTINGS_MAX &&
-                           (strcasecmp(base, "testmesh.ini") == 0 || mark_of(base));
+                           (strcasecmp(base, "testmesh.ini") == 0 || find_pytest_section(base));
     buf_clear(&reading->bytes);
     return 0;
 }
@@ -205,7 +205,7 @@ static int end_item(void *arg, const struct tar_item *item, struct err *err)
     struct reading *reading = arg;
     (void)err;
     if (reading->is_settings)
-        take_settings(reading->given, reading, item->path, &reading->bytes);
+        read_settings(reading->given, reading, item->path, &reading->bytes);
     return 0;
 }
 
@@ -255,7 +255,7 @@ struct given *given_read(int fd, struct err *err)
     return NULL;
 }
 
-static void drop_paths(struct given *self)
+static void free_paths(struct given *self)
 {
     for (size_t i = 0; i < self->module_count; i++)
         free(self->modules[i]);
@@ -272,7 +272,7 @@ void given_ignore_toml(struct given *self)
     owned_mem struct given *other = steal_ptr(&self->without_toml);
     if (!other)
         return;
-    drop_paths(self);
+    free_paths(self);
     self->modules = other->modules;
     self->module_count = other->module_count;
     self->files = other->files;
@@ -284,9 +284,9 @@ void given_free(struct given *self)
 {
     if (!self)
         return;
-    drop_paths(self);
+    free_paths(self);
     if (self->without_toml)
-        drop_paths(self->without_toml);
+        free_paths(self->without_toml);
     free(self->without_toml);
     json_decref(self->survey);
     free(self->settings);
@@ -305,7 +305,7 @@ static void write_paths(struct json_out *json, const char *key, char *const *pat
     json_out_close_array(json);
 }
 
-static void write_choice(struct json_out *json, const struct given *self)
+static void write_selection(struct json_out *json, const struct given *self)
 {
     write_paths(json, "modules", self->modules, self->module_count);
     write_paths(json, "files", self->files, self->file_count);
@@ -328,7 +328,7 @@ static void write_solution(struct json_out *json, const struct given_solution *s
 void given_write(struct json_out *json, const struct given *self)
 {
     json_out_key_object(json, "given");
-    write_choice(json, self);
+    write_selection(json, self);
     if (self->settings) {
         json_out_key_str(json, "settings", self->settings);
         json_out_key_str(json, "settings_path", self->settings_path);
@@ -336,7 +336,7 @@ void given_write(struct json_out *json, const struct given *self)
     }
     if (self->without_toml) {
         json_out_key_object(json, "without_toml");
-        write_choice(json, self->without_toml);
+        write_selection(json, self->without_toml);
         json_out_close_object(json);
     }
     write_solution(json, &self->solution);
@@ -345,21 +345,21 @@ void given_write(struct json_out *json, const struct given *self)
 
 static bool is_path(const char *path)
 {
-    char again[ARCHIVE_PATH_MAX + 1];
+    char decoded[ARCHIVE_PATH_MAX + 1];
     bool folder = false;
     return path &&
-           name_decode((const uint8_t *)path, strlen(path), UINT32_MAX, again, &folder, NULL) ==
+           name_decode((const uint8_t *)path, strlen(path), UINT32_MAX, decoded, &folder, NULL) ==
                0 &&
-           strcmp(again, path) == 0;
+           strcmp(decoded, path) == 0;
 }
 
-static bool take_paths(const json_t *list, char ***paths, size_t *count)
+static bool read_paths(const json_t *list, char ***paths, size_t *count)
 {
-    size_t most = json_array_size(list);
-    if (!json_is_array(list) || most > GIVEN_MODULES_MAX)
+    size_t size = json_array_size(list);
+    if (!json_is_array(list) || size > GIVEN_MODULES_MAX)
         return false;
-    *paths = mem_new_array(most + 1, sizeof **paths);
-    for (size_t i = 0; i < most; i++) {
+    *paths = mem_new_array(size + 1, sizeof **paths);
+    for (size_t i = 0; i < size; i++) {
         const char *path = json_string_value(json_array_get(list, i));
         if (!is_path(path) || (i > 0 && strcmp((*paths)[i - 1], path) >= 0))
             return false;
@@ -368,14 +368,14 @@ static bool take_paths(const json_t *list, char ***paths, size_t *count)
     return true;
 }
 
-static bool take_choice(const json_t *from, struct given *to)
+static bool read_selection(const json_t *from, struct given *to)
 {
     to->has_pytest = json_in_bool(from, "pytest", false);
-    return take_paths(json_object_get(from, "modules"), &to->modules, &to->module_count) &&
-           take_paths(json_object_get(from, "files"), &to->files, &to->file_count);
+    return read_paths(json_object_get(from, "modules"), &to->modules, &to->module_count) &&
+           read_paths(json_object_get(from, "files"), &to->files, &to->file_count);
 }
 
-static bool take_solution(const json_t *from, struct given_solution *to)
+static bool read_solution(const json_t *from, struct given_solution *to)
 {
     const char *problem = json_in_str(from, "problem", NULL);
     to->problem = str_dup_or_null(problem);
@@ -403,9 +403,9 @@ int given_take_survey(struct given *self, const char *report, struct err *err)
         return err_refuse(err, ERR_UNPROCESSABLE, "tests-refused", "%s", refusal);
     if (json_array_size(json_object_get(self->survey, "formats")) == 0)
         return 0;
-    drop_paths(self);
-    if (take_paths(json_object_get(self->survey, "modules"), &self->modules, &self->module_count) &&
-        take_paths(json_object_get(self->survey, "files"), &self->files, &self->file_count))
+    free_paths(self);
+    if (read_paths(json_object_get(self->survey, "modules"), &self->modules, &self->module_count) &&
+        read_paths(json_object_get(self->survey, "files"), &self->files, &self->file_count))
         return 0;
     return err_refuse(err, ERR_UNPROCESSABLE, "tests-refused",
                       "the tests have more than %d modules, or one with an invalid path",
@@ -427,9 +427,9 @@ struct given *given_from_json(const json_t *project)
         self->settings_path = mem_strdup(path);
         self->inherited_line = (unsigned)json_in_int(from, "inherited_line", 0);
     }
-    if (take_choice(from, self) && (!other || take_choice(other, self->without_toml)) &&
+    if (read_selection(from, self) && (!other || read_selection(other, self->without_toml)) &&
         !settings == !self->settings &&
-        take_solution(json_object_get(from, "solution"), &self->solution))
+        read_solution(json_object_get(from, "solution"), &self->solution))
         return self;
     given_free(self);
     return NULL;

@@ -313,7 +313,7 @@ static int run(struct task *self, struct err *err)
         return rc;
     take_notes(self);
     if (!self->spec.overlay)
-        nested_remark(&self->archive, &self->layout);
+        nested_note_unopened(&self->archive, &self->layout);
     rc = write_bundles(self, err);
     return rc ? rc : publish(self, err);
 }

@@ -95,7 +95,7 @@ static int enter_parent(const struct task *self, struct err *err)
 static int see_item(void *arg, const struct tar_item *item, struct err *err)
 {
     (void)err;
-    placement_see(arg, item);
+    placement_scan_item(arg, item);
     return 0;
 }
 

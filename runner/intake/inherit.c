@@ -12,8 +12,8 @@
 #include <string.h>
 #include <strings.h>
 
-#define NEW_FILE      "inherited.zst.tmp"
-#define BETWEEN_NAMES " \t\n,;\"'/\\"
+#define NEW_FILE        "inherited.zst.tmp"
+#define NAME_SEPARATORS " \t\n,;\"'/\\"
 
 /* ---- the text -------------------------------------------------------------------------------- */
 
@@ -62,32 +62,32 @@ unsigned inherit_text(const char *own, const char *previous, struct buf *out)
 
 /* ---- the files that values name -------------------------------------------------------------- */
 
-struct heir {
-    json_t *lost; /* keys: the names of the files that only the previous tests have */
+struct inheritance {
+    json_t *missing_files; /* keys: the names of the files that only the previous tests have */
     const char *previous_path;
     bool has_folder; /* of `previous_path`, in the new tests */
     struct buf text;
     unsigned line; /* of inherit_text() */
     struct tar_item item;
     struct bundle_writer *writer;
-    bool has_own, is_written, is_copying;
+    bool has_own_settings, is_written, is_copying;
 };
 
 /* Folders are ignored, because formats move files. A name without a dot may be any word. */
 static int list_previous(void *arg, const struct tar_item *item, struct err *err)
 {
-    struct heir *self = arg;
+    struct inheritance *self = arg;
     (void)err;
     if (item->kind != ARCHIVE_FOLDER && strchr(path_base_name(item->path), '.'))
-        json_object_set_new(self->lost, path_base_name(item->path), json_true());
+        json_object_set_new(self->missing_files, path_base_name(item->path), json_true());
     return 0;
 }
 
 static int list_new(void *arg, const struct tar_item *item, struct err *err)
 {
-    struct heir *self = arg;
+    struct inheritance *self = arg;
     (void)err;
-    json_object_del(self->lost, path_base_name(item->path));
+    json_object_del(self->missing_files, path_base_name(item->path));
     self->has_folder |= item->kind == ARCHIVE_FOLDER && path_is_in(self->previous_path, item->path);
     return 0;
 }
@@ -96,13 +96,13 @@ static int list_new(void *arg, const struct tar_item *item, struct err *err)
  * The node checks the keys, which name modules, and the solution. */
 static int check_row(void *arg, const struct ini_row *row, struct err *err)
 {
-    const struct heir *self = arg;
+    const struct inheritance *self = arg;
     if (row->line < self->line || row->kind == INI_PLACEMENT || row->kind == INI_SOLUTION)
         return 0;
-    for (const char *at = row->value; *at; at += strspn(at, BETWEEN_NAMES)) {
-        owned_mem char *word = mem_strndup(at, strcspn(at, BETWEEN_NAMES));
+    for (const char *at = row->value; *at; at += strspn(at, NAME_SEPARATORS)) {
+        owned_mem char *word = mem_strndup(at, strcspn(at, NAME_SEPARATORS));
         at += strlen(word);
-        if (json_object_get(self->lost, word))
+        if (json_object_get(self->missing_files, word))
             return err_refuse(err, ERR_UNPROCESSABLE, "bad-settings",
                               GIVEN_INHERITED ": %.100s names %.100s, which the new tests lack",
                               row->key, word);
@@ -112,14 +112,14 @@ static int check_row(void *arg, const struct ini_row *row, struct err *err)
 
 /* ---- the bundle ------------------------------------------------------------------------------ */
 
-static int refuse(const char *why, struct err *err)
+static int refuse_inheritance(const char *why, struct err *err)
 {
     return err_refuse(err, ERR_UNPROCESSABLE, "bad-settings",
                       "the previous settings cannot be inherited, because %s; " GIVEN_SEND_HIDDEN,
                       why);
 }
 
-static int write_once(struct heir *self, struct err *err)
+static int write_settings_once(struct inheritance *self, struct err *err)
 {
     if (self->is_written)
         return 0;
@@ -132,24 +132,24 @@ static int write_once(struct heir *self, struct err *err)
 
 static int copy_item(void *arg, const struct tar_item *item, struct err *err)
 {
-    struct heir *self = arg;
+    struct inheritance *self = arg;
     int order = archive_path_compare(item->path, self->item.path);
     self->is_copying = order != 0;
-    if (order == 0 && !self->has_own)
-        return refuse("the new testmesh.ini is no regular file of at most 64 KiB", err);
-    if (order >= 0 && write_once(self, err))
+    if (order == 0 && !self->has_own_settings)
+        return refuse_inheritance("the new testmesh.ini is no regular file of at most 64 KiB", err);
+    if (order >= 0 && write_settings_once(self, err))
         return err->code;
     return self->is_copying ? bundle_writer_item(self->writer, item, err) : 0;
 }
 
 static int copy_content(void *arg, const char *bytes, size_t len, struct err *err)
 {
-    struct heir *self = arg;
+    struct inheritance *self = arg;
     return self->is_copying ? bundle_writer_bytes(self->writer, bytes, len, err) : 0;
 }
 
-static int rewrite(struct heir *self, int previous_fd, int dir_fd, const char *name,
-                   struct bundle_facts *facts, struct err *err)
+static int rewrite_bundle(struct inheritance *self, int previous_fd, int dir_fd, const char *name,
+                          struct bundle_facts *facts, struct err *err)
 {
     struct given *given = facts->given;
     struct bundle_facts written = {0};
@@ -158,7 +158,7 @@ static int rewrite(struct heir *self, int previous_fd, int dir_fd, const char *n
     if (from < 0)
         return err_set(err, ERR_IO, "open a bundle again: %m");
     if (self->text.len > GIVEN_SETTINGS_MAX)
-        return refuse("testmesh.ini would exceed 64 KiB", err);
+        return refuse_inheritance("testmesh.ini would exceed 64 KiB", err);
     if (bundle_walk(previous_fd, &(struct bundle_visitor){.begin = list_previous}, self, err) ||
         bundle_walk(from, &(struct bundle_visitor){.begin = list_new}, self, err))
         return err->code;
@@ -169,13 +169,13 @@ static int rewrite(struct heir *self, int previous_fd, int dir_fd, const char *n
     const char *path = self->has_folder ? self->previous_path : path_base_name(self->previous_path);
     self->item = (struct tar_item){.kind = ARCHIVE_FILE, .size_bytes = self->text.len};
     (void)snprintf(self->item.path, sizeof self->item.path, "%s",
-                   self->has_own ? given->settings_path : path);
+                   self->has_own_settings ? given->settings_path : path);
     int to = openat(dir_fd, NEW_FILE, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0644);
     if (to < 0)
         return err_set(err, ERR_IO, "create a bundle: %m");
     bundle_writer_begin(self->writer, to);
     if (bundle_walk(from, &(struct bundle_visitor){copy_item, copy_content, NULL}, self, err) ||
-        write_once(self, err) || bundle_writer_end(self->writer, &written, err))
+        write_settings_once(self, err) || bundle_writer_end(self->writer, &written, err))
         return err->code;
     if (renameat(dir_fd, NEW_FILE, dir_fd, name))
         return err_set(err, ERR_IO, "replace a bundle: %m");
@@ -196,18 +196,18 @@ int inherit_settings(int previous_fd, int dir_fd, const char *name, struct bundl
     struct given *previous = given_read(previous_fd, err);
     if (!previous)
         return err_wrap(err, "the previous tests");
-    struct heir self = {.lost = json_object(),
-                        .previous_path = previous->settings_path,
-                        .writer = writer,
-                        .has_own = facts->given->settings != NULL};
+    struct inheritance self = {.missing_files = json_object(),
+                               .previous_path = previous->settings_path,
+                               .writer = writer,
+                               .has_own_settings = facts->given->settings != NULL};
     int rc = 0;
     if (previous->settings)
         self.line = inherit_text(facts->given->settings, previous->settings, &self.text);
     else
-        rc = refuse("they were not stored with the tests", err);
+        rc = refuse_inheritance("they were not stored with the tests", err);
     if (self.line > 0)
-        rc = rewrite(&self, previous_fd, dir_fd, name, facts, err);
-    json_decref(self.lost);
+        rc = rewrite_bundle(&self, previous_fd, dir_fd, name, facts, err);
+    json_decref(self.missing_files);
     buf_fini(&self.text);
     given_free(previous);
     return rc;

@@ -17,7 +17,7 @@ struct writer {
 };
 
 /* Returns the note on a row, owned, or NULL. It never has the value, which may be a secret. */
-static char *explain(const struct ini_row *row)
+static char *explain_row(const struct ini_row *row)
 {
     if (row->kind == INI_MISTAKE)
         return mem_strdup(row->value);
@@ -44,7 +44,7 @@ static int put_row(void *arg, const struct ini_row *row, struct err *err)
     struct writer *self = arg;
     (void)err;
     ini_put_row(self->json, row);
-    owned_mem char *why = self->notes.count < INI_FILES_NOTES_MAX ? explain(row) : NULL;
+    owned_mem char *why = self->notes.count < INI_FILES_NOTES_MAX ? explain_row(row) : NULL;
     if (why) {
         unsigned line = row->kind == INI_UNKNOWN_SECTION ? row->section_line : row->line;
         owned_mem char *note = mem_printf("line %u: %s", line, why);

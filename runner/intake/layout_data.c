@@ -21,8 +21,8 @@ static void read_sources(struct layout_data *self)
         if (entry->skipped || entry->fault || entry->kind != ARCHIVE_FILE ||
             !layout_python(entry->path, entry->path_len))
             continue;
-        char *room = buf_reserve(&self->sources, BYTES_READ);
-        buf_added(&self->sources, archive->peek(archive->peek_arg, entry, room, BYTES_READ));
+        char *buffer = buf_reserve(&self->sources, BYTES_READ);
+        buf_added(&self->sources, archive->peek(archive->peek_arg, entry, buffer, BYTES_READ));
         buf_putc(&self->sources, '\n');
         left--;
     }
@@ -70,7 +70,7 @@ void layout_data_init(struct layout_data *self, const struct archive *archive,
 void layout_data_fini(struct layout_data *self) { buf_fini(&self->sources); }
 
 /* Files that describe.py reads above a project's folder. */
-static bool is_surrounding(const char *name)
+static bool is_outer_config(const char *name)
 {
     static const char *const patterns[] = {".env",    ".env.*",         "env.example",   "*.env",
                                            ".github", ".gitlab-ci.yml", "*compose*.y*ml"};
@@ -85,13 +85,13 @@ bool layout_data_has(struct layout_data *self, const struct layout_folder *neigh
     const char *base;
     size_t len = layout_base(neighbour, &base);
     owned_mem char *name = mem_strndup(base, len);
-    owned_mem char *own = mem_printf("%.*s/%s", (int)self->code.len, self->code.path, name);
+    owned_mem char *inner_path = mem_printf("%.*s/%s", (int)self->code.len, self->code.path, name);
     if (self->is_root ||
-        archive_folder_begin(self->archive, own, strlen(own)) < self->archive->count)
+        archive_folder_begin(self->archive, inner_path, strlen(inner_path)) < self->archive->count)
         return false;
-    if (self->is_home && is_surrounding(name))
+    if (self->is_home && is_outer_config(name))
         return true;
-    bool is_called_so = layout_is_folder(self->archive, neighbour) && layout_is_data(neighbour);
-    return (is_called_so && (self->is_bare || self->is_home)) ||
+    bool has_data_name = layout_is_folder(self->archive, neighbour) && layout_is_data(neighbour);
+    return (has_data_name && (self->is_bare || self->is_home)) ||
            (name[0] != '.' && is_in_sources(self, name));
 }

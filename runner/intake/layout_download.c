@@ -21,12 +21,12 @@ struct item {
     bool is_dropped;
 };
 
-struct names {
+struct scan {
     struct item *items;
     size_t count;
     size_t capacity;
-    size_t others; /* Python files, and folders with some, of other names */
-    size_t wanted; /* items that can be a project: Python, notebooks, archives, folders */
+    size_t other_code_count; /* Python files, and folders with some, of other names */
+    size_t work_count;       /* items that can be a project: Python, notebooks, archives, folders */
     struct layout_folder folder;
     struct layout_folder inner; /* the only other folder */
     size_t inner_count;
@@ -43,8 +43,8 @@ static bool is_work(const char *base)
     return false;
 }
 
-static void take_child(struct names *self, const struct archive *archive,
-                       const struct layout_folder *child)
+static void classify_child(struct scan *self, const struct archive *archive,
+                           const struct layout_folder *child)
 {
     char name[ARCHIVE_PART_MAX + 1];
     struct item item = {.begin = child->begin,
@@ -60,25 +60,25 @@ static void take_child(struct names *self, const struct archive *archive,
                     !(item.is_folder && item.name.platform == PLATFORM_CANVAS) &&
                     (self->count == 0 || self->items[0].name.platform == item.name.platform);
     if (is_named) {
-        self->wanted += item.is_folder || is_work(name);
+        self->work_count += item.is_folder || is_work(name);
         array_append(self->items, self->count, self->capacity, item);
     } else if (item.is_folder && !layout_is_tests(child)) {
-        self->others += layout_python_below(archive, child) != 0;
+        self->other_code_count += layout_python_below(archive, child) != 0;
         self->inner = *child;
         self->inner_count++;
     } else if (!item.is_folder) {
-        self->others += layout_python(name, len) != 0;
+        self->other_code_count += layout_python(name, len) != 0;
     }
 }
 
-static void read_names(struct names *self, const struct archive *archive,
-                       const struct layout_folder *folder)
+static void scan_folder(struct scan *self, const struct archive *archive,
+                        const struct layout_folder *folder)
 {
     struct layout_folder child;
     free(self->items);
-    *self = (struct names){.folder = *folder};
+    *self = (struct scan){.folder = *folder};
     for (size_t at = folder->begin; layout_next(archive, folder, &at, &child);)
-        take_child(self, archive, &child);
+        classify_child(self, archive, &child);
 }
 
 static int compare_parts(const struct item *a, struct platform_part left, const struct item *b,
@@ -91,7 +91,7 @@ static int compare_parts(const struct item *a, struct platform_part left, const 
 
 /* The length of a file's name up to its ending, without the suffix that Canvas puts there when the
  * same name is handed in again. */
-static size_t plain_stem(const struct item *item, size_t *end)
+static size_t plain_stem_len(const struct item *item, size_t *end)
 {
     const char *name = item->base + item->name.file.at;
     size_t len = item->name.file.len;
@@ -105,8 +105,8 @@ static size_t plain_stem(const struct item *item, size_t *end)
 static int compare_files(const struct item *a, const struct item *b)
 {
     size_t a_end, b_end;
-    size_t a_stem = plain_stem(a, &a_end);
-    size_t b_stem = plain_stem(b, &b_end);
+    size_t a_stem = plain_stem_len(a, &a_end);
+    size_t b_stem = plain_stem_len(b, &b_end);
     struct platform_part left = {a->name.file.at, (uint8_t)a_stem};
     struct platform_part right = {b->name.file.at, (uint8_t)b_stem};
     int order = compare_parts(a, left, b, right);
@@ -116,7 +116,7 @@ static int compare_files(const struct item *a, const struct item *b)
     return order ? order : compare_parts(a, left, b, right);
 }
 
-static bool is_one_student(const struct item *a, const struct item *b)
+static bool is_same_student(const struct item *a, const struct item *b)
 {
     return compare_parts(a, a->name.who, b, b->name.who) == 0 &&
            compare_parts(a, a->name.id, b, b->name.id) == 0;
@@ -134,7 +134,7 @@ static int by_student(const void *a, const void *b)
 
 /* Blackboard writes the assignment in front of the student, and both can have underscores: what all
  * have in common is the assignment. */
-static void cut_assignment(struct names *self)
+static void cut_assignment(struct scan *self)
 {
     const struct item *first = &self->items[0];
     size_t common = first->name.who.len;
@@ -174,27 +174,27 @@ static bool is_surely_canvas(const struct item *item)
 
 /* Whether the names are a platform's: nearly all that could be code has them. Canvas marks its
  * files with numbers alone, so there it takes two students, or names that are nothing else. */
-static bool is_download(const struct names *self, bool is_class)
+static bool is_download(const struct scan *self, bool is_class)
 {
-    if (self->wanted == 0)
+    if (self->work_count == 0)
         return false;
     if (is_class)
-        return self->count > self->others;
-    if (self->others * 10 > self->count)
+        return self->count > self->other_code_count;
+    if (self->other_code_count * 10 > self->count)
         return false;
     if (self->items[0].name.platform != PLATFORM_CANVAS)
         return true;
-    bool is_sure = self->others == 0;
+    bool is_sure = self->other_code_count == 0;
     for (size_t i = 0; i < self->count; i++) {
-        if (!is_one_student(&self->items[0], &self->items[i]))
+        if (!is_same_student(&self->items[0], &self->items[i]))
             return true;
         is_sure = is_sure && is_surely_canvas(&self->items[i]);
     }
     return is_sure;
 }
 
-static void drop(struct layout_download *self, const struct archive *archive, struct item *item,
-                 const char *why)
+static void drop_item(struct layout_download *self, const struct archive *archive,
+                      struct item *item, const char *why)
 {
     item->is_dropped = true;
     if (why)
@@ -202,8 +202,8 @@ static void drop(struct layout_download *self, const struct archive *archive, st
 }
 
 /* Of several attempts the last one counts; a receipt is of use only where nothing else came. */
-static void choose(struct layout_download *self, const struct archive *archive, struct item *items,
-                   size_t count)
+static void keep_last_attempt(struct layout_download *self, const struct archive *archive,
+                              struct item *items, size_t count)
 {
     uint64_t last = 0;
     size_t files = 0;
@@ -211,13 +211,13 @@ static void choose(struct layout_download *self, const struct archive *archive, 
         last = u64_max(items[i].name.when, last);
     for (size_t i = 0; i < count; i++) {
         if (items[i].name.when != last)
-            drop(self, archive, &items[i], "an earlier attempt");
+            drop_item(self, archive, &items[i], "an earlier attempt");
         else
             files += items[i].is_folder || items[i].name.file.len > 0;
     }
     for (size_t i = 0; i < count; i++)
         if (files > 0 && !items[i].is_dropped && !items[i].is_folder && items[i].name.file.len == 0)
-            drop(self, archive, &items[i], NULL);
+            drop_item(self, archive, &items[i], NULL);
 }
 
 struct writer {
@@ -225,48 +225,48 @@ struct writer {
     const struct layout_folder *folder;
 };
 
-static void put(struct writer *self, const char *text, size_t len)
+static void put_text(struct writer *self, const char *text, size_t len)
 {
     memcpy(self->at, text, len);
     self->at += len;
 }
 
-static void put_file_name(struct writer *self, const struct item *item, bool is_shared)
+static void put_file_name(struct writer *self, const struct item *item, bool keeps_suffix)
 {
     static const char note[] = "note.txt";
     const char *name = item->base + item->name.file.at;
     size_t end;
-    size_t stem = plain_stem(item, &end);
+    size_t stem = plain_stem_len(item, &end);
     if (item->name.file.len == 0) {
-        put(self, note, strlen(note));
+        put_text(self, note, strlen(note));
         return;
     }
-    put(self, name, is_shared ? end : stem);
-    put(self, name + end, item->name.file.len - end);
+    put_text(self, name, keeps_suffix ? end : stem);
+    put_text(self, name + end, item->name.file.len - end);
 }
 
 /* Gives what an item holds its new paths. */
 static void rename_item(struct writer *self, struct archive *archive, const struct item *item,
-                        bool has_twin, bool is_shared)
+                        bool has_namesake, bool keeps_suffix)
 {
     for (size_t i = item->begin; i < item->end; i++) {
         struct archive_entry *entry = &archive->entries[i];
         const char *path = self->at;
         if (self->folder->len > 0)
-            put(self, entry->path, self->folder->len + 1);
-        put(self, item->base + item->name.who.at, item->name.who.len);
-        if (has_twin && item->name.id.len > 0) {
-            put(self, "_", 1);
-            put(self, item->base + item->name.id.at, item->name.id.len);
+            put_text(self, entry->path, self->folder->len + 1);
+        put_text(self, item->base + item->name.who.at, item->name.who.len);
+        if (has_namesake && item->name.id.len > 0) {
+            put_text(self, "_", 1);
+            put_text(self, item->base + item->name.id.at, item->name.id.len);
         }
         if (item->is_folder) {
-            put(self, entry->path + item->path_len, entry->path_len - (size_t)item->path_len);
+            put_text(self, entry->path + item->path_len, entry->path_len - (size_t)item->path_len);
         } else {
-            put(self, "/", 1);
-            put_file_name(self, item, is_shared);
+            put_text(self, "/", 1);
+            put_file_name(self, item, keeps_suffix);
         }
         entry->path_len = (uint16_t)(self->at - path);
-        put(self, "", 1);
+        put_text(self, "", 1);
         entry->path = path;
     }
 }
@@ -286,22 +286,22 @@ void layout_download_add(struct layout_download *self, char *folder_owned, char 
 
 /* Keeps what the platform says of a student, whose first item is `item`. Blackboard knows students
  * by their user names, and Moodle gives no number to some groups. */
-static void keep_student(struct layout_download *self, const struct item *item, bool has_twin,
-                         bool is_late)
+static void add_student(struct layout_download *self, const struct item *item, bool has_namesake,
+                        bool is_late)
 {
     const struct platform_name *name = &item->name;
     struct platform_part user =
         name->platform == PLATFORM_BLACKBOARD ? name->who : platform_user(item->base, name);
-    owned_mem char *who = mem_strndup(item->base + name->who.at, name->who.len);
+    owned_mem char *student = mem_strndup(item->base + name->who.at, name->who.len);
     owned_mem char *id = user.len > 0 ? mem_strndup(item->base + user.at, user.len) : NULL;
     bool is_group = name->platform == PLATFORM_MOODLE && !id;
-    char *folder = has_twin && name->id.len > 0
-                       ? mem_printf("%s_%.*s", who, name->id.len, item->base + name->id.at)
-                       : mem_strdup(who);
+    char *folder = has_namesake && name->id.len > 0
+                       ? mem_printf("%s_%.*s", student, name->id.len, item->base + name->id.at)
+                       : mem_strdup(student);
     layout_download_add(
         self, folder, mem_strndup(item->base, strcspn(item->base, "/")),
         &(struct student_facts){
-            .id = id, .name = who, .group = is_group ? who : NULL, .is_late = is_late});
+            .id = id, .name = student, .group = is_group ? student : NULL, .is_late = is_late});
 }
 
 static bool has_late(const struct item *items, size_t count)
@@ -319,7 +319,7 @@ static int by_folder(const void *a, const void *b)
 }
 
 /* Memory that the archive frees. What is left of its last block is given up. */
-static char *take_block(struct archive *archive, size_t size)
+static char *allocate_block(struct archive *archive, size_t size)
 {
     archive->blocks = mem_grow(archive->blocks, &archive->block_capacity, archive->block_count + 1,
                                sizeof *archive->blocks);
@@ -327,36 +327,36 @@ static char *take_block(struct archive *archive, size_t size)
     return archive->blocks[archive->block_count++] = mem_new(size);
 }
 
-static bool is_namesake(const struct names *names, size_t a, size_t b)
+static bool is_namesake(const struct scan *scan, size_t a, size_t b)
 {
-    return b < names->count && compare_parts(&names->items[a], names->items[a].name.who,
-                                             &names->items[b], names->items[b].name.who) == 0;
+    return b < scan->count && compare_parts(&scan->items[a], scan->items[a].name.who,
+                                            &scan->items[b], scan->items[b].name.who) == 0;
 }
 
-static void rename_items(struct layout_download *self, struct names *names, struct archive *archive)
+static void rename_items(struct layout_download *self, struct scan *scan, struct archive *archive)
 {
-    size_t room = 0;
-    for (size_t i = 0; i < names->count; i++)
-        for (size_t at = names->items[i].begin; at < names->items[i].end; at++)
-            room += archive->entries[at].path_len + 1u;
-    struct writer writer = {.at = take_block(archive, room), .folder = &names->folder};
-    const char *end = writer.at + room;
-    for (size_t from = 0, to; from < names->count; from = to) {
-        struct item *items = &names->items[from];
-        for (to = from + 1; to < names->count && is_one_student(items, &names->items[to]);)
+    size_t capacity = 0;
+    for (size_t i = 0; i < scan->count; i++)
+        for (size_t at = scan->items[i].begin; at < scan->items[i].end; at++)
+            capacity += archive->entries[at].path_len + 1u;
+    struct writer writer = {.at = allocate_block(archive, capacity), .folder = &scan->folder};
+    const char *end = writer.at + capacity;
+    for (size_t from = 0, to; from < scan->count; from = to) {
+        struct item *items = &scan->items[from];
+        for (to = from + 1; to < scan->count && is_same_student(items, &scan->items[to]);)
             to++;
-        choose(self, archive, items, to - from);
-        bool has_twin =
-            is_namesake(names, from, to) || (from > 0 && is_namesake(names, from, from - 1));
+        keep_last_attempt(self, archive, items, to - from);
+        bool has_namesake =
+            is_namesake(scan, from, to) || (from > 0 && is_namesake(scan, from, from - 1));
         size_t first = 0;
         while (first + 1 < to - from && items[first].is_dropped)
             first++;
-        keep_student(self, &items[first], has_twin, has_late(items, to - from));
+        add_student(self, &items[first], has_namesake, has_late(items, to - from));
         for (size_t i = 0; i < to - from; i++) {
-            bool is_shared = (i > 0 && compare_files(&items[i - 1], &items[i]) == 0) ||
-                             (i + 1 < to - from && compare_files(&items[i], &items[i + 1]) == 0);
+            bool keeps_suffix = (i > 0 && compare_files(&items[i - 1], &items[i]) == 0) ||
+                                (i + 1 < to - from && compare_files(&items[i], &items[i + 1]) == 0);
             if (!items[i].is_dropped)
-                rename_item(&writer, archive, &items[i], has_twin, is_shared);
+                rename_item(&writer, archive, &items[i], has_namesake, keeps_suffix);
         }
     }
     assert(writer.at <= end);
@@ -371,7 +371,7 @@ static int by_path(const void *a, const void *b)
     return order ? order : u64_compare(right->header_offset, left->header_offset);
 }
 
-static bool is_one_path(const struct archive_entry *before, const struct archive_entry *entry)
+static bool has_same_path(const struct archive_entry *before, const struct archive_entry *entry)
 {
     return before->path_len == entry->path_len &&
            memcmp(before->path, entry->path, entry->path_len) == 0;
@@ -384,7 +384,7 @@ static bool is_below_file(const struct archive_entry *before, const struct archi
            memcmp(before->path, entry->path, before->path_len) == 0;
 }
 
-static void note_twin(struct layout_download *self, const struct archive_entry *entry)
+static void note_duplicate(struct layout_download *self, const struct archive_entry *entry)
 {
     if (entry->kind != ARCHIVE_FOLDER && !entry->skipped)
         layout_note_add(&self->left_out, entry->path, entry->path_len,
@@ -392,11 +392,12 @@ static void note_twin(struct layout_download *self, const struct archive_entry *
 }
 
 /* Puts the entries in tree order again, without those that were dropped. */
-static void settle(struct layout_download *self, struct archive *archive, const struct names *names)
+static void sort_entries(struct layout_download *self, struct archive *archive,
+                         const struct scan *scan)
 {
-    for (size_t i = 0; i < names->count; i++)
-        for (size_t at = names->items[i].begin;
-             names->items[i].is_dropped && at < names->items[i].end; at++)
+    for (size_t i = 0; i < scan->count; i++)
+        for (size_t at = scan->items[i].begin; scan->items[i].is_dropped && at < scan->items[i].end;
+             at++)
             archive->entries[at].path_len = 0;
     size_t count = 0;
     for (size_t i = 0; i < archive->count; i++)
@@ -406,12 +407,12 @@ static void settle(struct layout_download *self, struct archive *archive, const 
     size_t kept = 0;
     for (size_t i = 0; i < count; i++) {
         const struct archive_entry *entry = &archive->entries[i];
-        if (kept > 0 && is_one_path(&archive->entries[kept - 1], entry)) {
-            note_twin(self, entry);
+        if (kept > 0 && has_same_path(&archive->entries[kept - 1], entry)) {
+            note_duplicate(self, entry);
             continue;
         }
         if (kept > 0 && is_below_file(&archive->entries[kept - 1], entry))
-            note_twin(self, &archive->entries[--kept]);
+            note_duplicate(self, &archive->entries[--kept]);
         archive->entries[kept++] = *entry;
     }
     archive->count = kept;
@@ -419,30 +420,30 @@ static void settle(struct layout_download *self, struct archive *archive, const 
 
 bool layout_undo_download(struct layout_download *self, struct archive *archive, bool is_class)
 {
-    struct names names = {0};
+    struct scan scan = {0};
     *self = (struct layout_download){0};
     layout_skip(archive, &self->left_out);
     struct layout_folder folder = layout_top(archive);
-    read_names(&names, archive, &folder);
-    while (names.count == 0 && names.inner_count == 1 && !layout_is_gradescope(archive, &folder)) {
-        folder = names.inner;
-        read_names(&names, archive, &folder);
+    scan_folder(&scan, archive, &folder);
+    while (scan.count == 0 && scan.inner_count == 1 && !layout_is_gradescope(archive, &folder)) {
+        folder = scan.inner;
+        scan_folder(&scan, archive, &folder);
     }
     if (layout_is_gradescope(archive, &folder)) {
         self->platform = PLATFORM_GRADESCOPE;
         layout_read_gradescope(self, archive, &folder);
-    } else if (names.count > 0 && is_download(&names, is_class)) {
-        self->platform = names.items[0].name.platform;
+    } else if (scan.count > 0 && is_download(&scan, is_class)) {
+        self->platform = scan.items[0].name.platform;
         if (self->platform == PLATFORM_BLACKBOARD)
-            cut_assignment(&names);
-        qsort(names.items, names.count, sizeof *names.items, by_student);
-        rename_items(self, &names, archive);
-        settle(self, archive, &names);
+            cut_assignment(&scan);
+        qsort(scan.items, scan.count, sizeof *scan.items, by_student);
+        rename_items(self, &scan, archive);
+        sort_entries(self, archive, &scan);
     }
     if (self->student_count > 0)
         qsort(self->students, self->student_count, sizeof *self->students, by_folder);
     self->folder = mem_strndup(folder.path, folder.len);
-    free(names.items);
+    free(scan.items);
     return self->platform != PLATFORM_NONE;
 }
 
@@ -463,8 +464,8 @@ const struct layout_student *layout_download_student(const struct layout_downloa
                                                      const char *folder, size_t len)
 {
     owned_mem char *name = mem_strndup(folder, len);
-    const struct layout_student wanted = {.folder = name};
-    return self->student_count > 0 ? bsearch(&wanted, self->students, self->student_count,
+    const struct layout_student work_count = {.folder = name};
+    return self->student_count > 0 ? bsearch(&work_count, self->students, self->student_count,
                                              sizeof *self->students, by_folder)
                                    : NULL;
 }

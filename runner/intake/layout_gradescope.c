@@ -27,7 +27,7 @@ bool layout_is_gradescope(const struct archive *archive, const struct layout_fol
            has_submission(archive, folder);
 }
 
-static void take_student(void *arg, const char *folder, const struct student_facts *student)
+static void add_student(void *arg, const char *folder, const struct student_facts *student)
 {
     struct layout_download *self = arg;
     if (self->student_count < 2 * (size_t)LAYOUT_PROJECTS_MAX)
@@ -44,5 +44,5 @@ void layout_read_gradescope(struct layout_download *self, const struct archive *
     while (len > 0 && len < file->size_bytes && text[len - 1] != '\n') /* never half a name */
         len--;
     text[len] = '\0';
-    submitters_read(text, take_student, self);
+    submitters_read(text, add_student, self);
 }

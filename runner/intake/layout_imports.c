@@ -7,21 +7,21 @@
 
 #include "proto/base/path.h"
 
-#define FILES_READ 1000 /* of an upload; the program of several folders says so soon */
+#define FILES_MAX  1000 /* of an upload; the program of several folders says so soon */
 #define BYTES_READ 8192 /* imports stand at the top */
 
-static bool is_word(char c)
+static bool is_identifier_char(char c)
 {
     return c == '_' || (c >= '0' && c <= '9') || ((c | 32) >= 'a' && (c | 32) <= 'z') ||
            (unsigned char)c >= 0x80;
 }
 
 /* Returns what stands behind a keyword, NULL where the text does not begin with it. */
-static const char *behind(const char *text, const char *keyword)
+static const char *skip_keyword(const char *text, const char *keyword)
 {
     size_t len = strlen(keyword);
-    size_t blanks = strncmp(text, keyword, len) == 0 ? strspn(text + len, " \t") : 0;
-    return blanks > 0 ? text + len + blanks : NULL;
+    size_t spaces = strncmp(text, keyword, len) == 0 ? strspn(text + len, " \t") : 0;
+    return spaces > 0 ? text + len + spaces : NULL;
 }
 
 /* Returns the next name that a text imports, NULL at its end. Of "import a.b as c, d" it is a, and
@@ -30,13 +30,13 @@ static const char *next_import(const char **text, size_t *len)
 {
     while (**text) {
         const char *at = *text + strspn(*text, " \t,");
-        const char *name = **text == ',' ? at : behind(at, "import");
+        const char *name = **text == ',' ? at : skip_keyword(at, "import");
         const char *ends = name ? ",\n" : "\n";
         if (!name)
-            name = behind(at, "from");
+            name = skip_keyword(at, "from");
         at += strcspn(at, ends);
         *text = at + (*at == '\n');
-        for (*len = 0; name && is_word(name[*len]);)
+        for (*len = 0; name && is_identifier_char(name[*len]);)
             ++*len;
         if (*len > 0)
             return name;
@@ -63,8 +63,8 @@ static bool is_neighbour(const struct archive *archive, const struct layout_fold
                          const struct archive_entry *file, const char *name, size_t len)
 {
     size_t top = folder->len + (folder->len > 0);
-    size_t own = strcspn(file->path + top, "/"); /* the folder that the file lies in */
-    if (own == len && strncmp(file->path + top, name, len) == 0)
+    size_t own_folder_len = strcspn(file->path + top, "/"); /* the folder that the file lies in */
+    if (own_folder_len == len && strncmp(file->path + top, name, len) == 0)
         return false;
     for (size_t at = file->path_len; at > top; at--)
         if (file->path[at] == '/' && has_module(archive, file->path, at, name, len))
@@ -92,7 +92,7 @@ static bool imports_neighbour(const struct archive *archive, const struct layout
 
 bool layout_is_joined(const struct archive *archive, const struct layout_folder *folder)
 {
-    size_t left = archive->peek ? FILES_READ : 0;
+    size_t left = archive->peek ? FILES_MAX : 0;
     for (size_t i = folder->begin; i < folder->end && left > 0; i++) {
         const struct archive_entry *entry = &archive->entries[i];
         const char *base = path_base_name(entry->path);

@@ -9,31 +9,31 @@
 
 #define DIGITS "0123456789"
 
-static struct platform_part part(const char *name, const char *from, const char *to)
+static struct platform_part make_part(const char *name, const char *from, const char *to)
 {
     return (struct platform_part){(uint8_t)(from - name), (uint8_t)(to - from)};
 }
 
-static struct platform_part rest(const char *name, const char *from)
+static struct platform_part make_tail_part(const char *name, const char *from)
 {
-    return part(name, from, from + strlen(from));
+    return make_part(name, from, from + strlen(from));
 }
 
 static bool read_moodle(const char *name, struct platform_name *out)
 {
-    static const char mark[] = "_assignsubmission_";
-    const char *at = strstr(name, mark);
+    static const char infix[] = "_assignsubmission_";
+    const char *at = strstr(name, infix);
     if (!at || at == name)
         return false;
     const char *id = at;
     while (id > name && id[-1] >= '0' && id[-1] <= '9')
         id--;
     bool has_id = id < at && id - name > 1 && id[-1] == '_';
-    const char *kind = at + strlen(mark); /* file, onlinetext, … */
+    const char *kind = at + strlen(infix); /* file, onlinetext, … */
     const char *file = kind + strcspn(kind, "_");
-    out->who = part(name, name, has_id ? id - 1 : at);
-    out->id = has_id ? part(name, id, at) : out->id;
-    out->file = rest(name, file + (*file == '_'));
+    out->who = make_part(name, name, has_id ? id - 1 : at);
+    out->id = has_id ? make_part(name, id, at) : out->id;
+    out->file = make_tail_part(name, file + (*file == '_'));
     return true;
 }
 
@@ -49,7 +49,7 @@ static bool is_page(const char *file)
     return strcmp(file, "text.html") == 0 || strcmp(file, "link.html") == 0;
 }
 
-static const char *without_late(const char *name, const char *end)
+static const char *strip_late(const char *name, const char *end)
 {
     static const char late[] = "_LATE";
     size_t len = strlen(late);
@@ -69,9 +69,9 @@ static bool read_canvas(const char *name, struct platform_name *out)
             file = second;
         if (!file)
             continue;
-        out->who = part(name, start, is_anonymous ? at : without_late(name, at));
-        out->id = is_anonymous ? out->id : part(name, at + 1, second - 1);
-        out->file = rest(name, file);
+        out->who = make_part(name, start, is_anonymous ? at : strip_late(name, at));
+        out->id = is_anonymous ? out->id : make_part(name, at + 1, second - 1);
+        out->file = make_tail_part(name, file);
         out->is_late = start > name || start + out->who.len < at;
         return strspn(start, DIGITS) < out->who.len;
     }
@@ -103,12 +103,12 @@ size_t platform_canvas_stem(const char *stem, size_t len)
 
 static bool read_blackboard(const char *name, struct platform_name *out)
 {
-    static const char mark[] = "_attempt_";
+    static const char infix[] = "_attempt_";
     static const char form[] = "0000-00-00-00-00-00";
-    const char *at = strstr(name, mark);
+    const char *at = strstr(name, infix);
     if (!at || at == name)
         return false;
-    const char *when = at + strlen(mark);
+    const char *when = at + strlen(infix);
     for (size_t i = 0; form[i]; i++) {
         bool is_digit = when[i] >= '0' && when[i] <= '9';
         if (form[i] == '0' ? !is_digit : when[i] != form[i])
@@ -118,8 +118,8 @@ static bool read_blackboard(const char *name, struct platform_name *out)
     const char *end = when + strlen(form);
     if (*end != '_' && *end != '\0' && strcmp(end, ".txt") != 0)
         return false;
-    out->who = part(name, name, at);
-    out->file = rest(name, *end == '_' ? end + 1 : end + strlen(end));
+    out->who = make_part(name, name, at);
+    out->file = make_tail_part(name, *end == '_' ? end + 1 : end + strlen(end));
     return true;
 }
 
@@ -147,22 +147,22 @@ static bool read_date(const char *text, size_t len, uint64_t *when)
 
 static bool read_brightspace(const char *name, struct platform_name *out)
 {
-    static const char gap[] = " - ";
+    static const char separator[] = " - ";
     size_t first = strspn(name, DIGITS);
     size_t second = first > 0 && name[first] == '-' ? strspn(name + first + 1, DIGITS) : 0;
-    const char *who = name + first + 1 + second;
-    if (second == 0 || strncmp(who, gap, 3) != 0)
+    const char *student = name + first + 1 + second;
+    if (second == 0 || strncmp(student, separator, 3) != 0)
         return false;
-    out->id = part(name, name, who);
-    who += 3;
-    for (const char *at = strstr(who, gap); at; at = strstr(at + 3, gap)) {
+    out->id = make_part(name, name, student);
+    student += 3;
+    for (const char *at = strstr(student, separator); at; at = strstr(at + 3, separator)) {
         const char *date = at + 3;
-        const char *end = strstr(date, gap);
+        const char *end = strstr(date, separator);
         size_t len = end ? (size_t)(end - date) : strlen(date);
-        if (at == who || !read_date(date, len, &out->when))
+        if (at == student || !read_date(date, len, &out->when))
             continue;
-        out->who = part(name, who, at);
-        out->file = rest(name, end ? end + 3 : date + len);
+        out->who = make_part(name, student, at);
+        out->file = make_tail_part(name, end ? end + 3 : date + len);
         return true;
     }
     return false;
@@ -182,7 +182,7 @@ static const struct {
 };
 
 /* What becomes a part of a path must not be one that leads elsewhere, nor a hidden one. */
-static bool is_plain(const char *name, const struct platform_name *read)
+static bool is_safe_in_path(const char *name, const struct platform_name *read)
 {
     return read->who.len > 0 && name[read->who.at] != '.' &&
            strcmp(name + read->file.at, ".") != 0 && strcmp(name + read->file.at, "..") != 0;
@@ -195,7 +195,7 @@ bool platform_read(const char *name, struct platform_name *out)
                                     PLATFORM_CANVAS};
     for (size_t i = 0; strlen(name) <= UINT8_MAX && i < sizeof order; i++) {
         *out = (struct platform_name){.platform = order[i]};
-        if (platforms[order[i]].read(name, out) && is_plain(name, out))
+        if (platforms[order[i]].read(name, out) && is_safe_in_path(name, out))
             return true;
     }
     *out = (struct platform_name){0};
@@ -217,6 +217,6 @@ enum platform platform_of_key(const char *key)
 struct platform_part platform_user(const char *name, const struct platform_name *read)
 {
     const char *id = name + read->id.at;
-    return read->platform == PLATFORM_BRIGHTSPACE ? part(name, id, id + strspn(id, DIGITS))
+    return read->platform == PLATFORM_BRIGHTSPACE ? make_part(name, id, id + strspn(id, DIGITS))
                                                   : read->id;
 }

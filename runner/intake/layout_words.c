@@ -11,17 +11,17 @@ size_t layout_base(const struct layout_folder *child, const char **base)
     return child->len - (size_t)(*base - child->path);
 }
 
-static bool is_called(const char *base, size_t len, const char *name)
+static bool is_named(const char *base, size_t len, const char *name)
 {
     return strlen(name) == len && strncasecmp(base, name, len) == 0;
 }
 
-static bool begins(const char *base, size_t len, const char *with)
+static bool has_prefix(const char *base, size_t len, const char *with)
 {
     return len >= strlen(with) && strncasecmp(base, with, strlen(with)) == 0;
 }
 
-static bool ends(const char *base, size_t len, const char *with)
+static bool has_suffix(const char *base, size_t len, const char *with)
 {
     size_t with_len = strlen(with);
     return len >= with_len && strncasecmp(base + len - with_len, with, with_len) == 0;
@@ -34,28 +34,28 @@ bool layout_is_settings(const char *base, size_t len)
         ".pytest.ini",    "Pipfile",    "uv.lock",   "pylock.toml", "poetry.lock",
         "testmesh.ini",   "noxfile.py", "manage.py"};
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
-        if (is_called(base, len, names[i]))
+        if (is_named(base, len, names[i]))
             return true;
     return false;
 }
 
 bool layout_is_requirements(const char *base, size_t len)
 {
-    return begins(base, len, "requirements") && ends(base, len, ".txt");
+    return has_prefix(base, len, "requirements") && has_suffix(base, len, ".txt");
 }
 
 unsigned layout_python(const char *base, size_t len)
 {
-    if (ends(base, len, ".ipynb"))
+    if (has_suffix(base, len, ".ipynb"))
         return LAYOUT_NOTEBOOK;
-    if (!ends(base, len, ".py"))
+    if (!has_suffix(base, len, ".py"))
         return 0;
-    if (is_called(base, len, "__init__.py"))
+    if (is_named(base, len, "__init__.py"))
         return LAYOUT_PYTHON;
-    if (is_called(base, len, "conftest.py"))
+    if (is_named(base, len, "conftest.py"))
         return LAYOUT_PYTHON | LAYOUT_FIXTURES;
-    bool is_test = begins(base, len, "test_") || ends(base, len, "_test.py") ||
-                   is_called(base, len, "tests.py");
+    bool is_test = has_prefix(base, len, "test_") || has_suffix(base, len, "_test.py") ||
+                   is_named(base, len, "tests.py");
     return LAYOUT_PYTHON | (is_test ? LAYOUT_TESTS : LAYOUT_CODE);
 }
 
@@ -63,12 +63,12 @@ bool layout_is_part(const struct layout_folder *child)
 {
     const char *base;
     size_t len = layout_base(child, &base);
-    return is_called(base, len, "tests") || is_called(base, len, "test") ||
-           is_called(base, len, "src");
+    return is_named(base, len, "tests") || is_named(base, len, "test") ||
+           is_named(base, len, "src");
 }
 
 /* Words are kept as one text, a blank at both ends of each. */
-static bool is_word(const char *word, size_t len, const char *words)
+static bool is_listed(const char *word, size_t len, const char *words)
 {
     for (const char *at = words + 1; *at; at += strcspn(at, " ") + 1)
         if (strncasecmp(at, word, len) == 0 && at[len] == ' ')
@@ -88,9 +88,9 @@ static bool is_made_of(const struct layout_folder *child, const char *words, con
         size_t word = 0;
         while (at + word < len && !strchr(" _-.", base[at + word]))
             word++;
-        if (word > 0 && is_word(base + at, word, words))
+        if (word > 0 && is_listed(base + at, word, words))
             has_word = true;
-        else if (word > 0 && !is_word(base + at, word, with))
+        else if (word > 0 && !is_listed(base + at, word, with))
             return false;
         at += word + 1;
     }

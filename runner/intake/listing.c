@@ -7,10 +7,10 @@
 #include <endian.h>
 #include <string.h>
 
-#define AT_SIZE     1
-#define AT_PATH     (LISTING_AT_HASH + HASH_BYTES)
-#define FILE_MAX    (UINT64_C(8) << 30) /* as in tar.h */
-#define PATCH_SHARE 10
+#define AT_SIZE       1
+#define AT_PATH       (LISTING_AT_HASH + HASH_BYTES)
+#define FILE_MAX      (UINT64_C(8) << 30) /* as in tar.h */
+#define PATCH_DIVISOR 10
 
 void listing_fini(struct listing *self)
 {
@@ -20,7 +20,7 @@ void listing_fini(struct listing *self)
 
 void listing_add(struct listing *self, const struct listing_row *row)
 {
-    array_append(self->rows, self->count, self->room, *row);
+    array_append(self->rows, self->count, self->capacity, *row);
 }
 
 static int by_path(const void *path, const void *row)
@@ -153,7 +153,7 @@ void listing_diff(struct listing *out, const struct listing *base, const struct 
     }
 }
 
-static uint64_t cost(const struct listing_row *row)
+static uint64_t stored_bytes(const struct listing_row *row)
 {
     return row ? TAR_BLOCK + row->size_bytes : 0;
 }
@@ -162,11 +162,11 @@ bool listing_is_small(const struct listing *patch, const struct listing *base)
 {
     uint64_t whole = 0, added = 0, superseded = 0;
     for (struct pair at = {0}; next_pair(&at, base, patch);) {
-        whole += cost(at.old);
-        added += cost(at.new);
-        superseded += at.new ? cost(at.old) : 0;
+        whole += stored_bytes(at.old);
+        added += stored_bytes(at.new);
+        superseded += at.new ? stored_bytes(at.old) : 0;
     }
-    return added <= whole / PATCH_SHARE && superseded <= whole / PATCH_SHARE;
+    return added <= whole / PATCH_DIVISOR && superseded <= whole / PATCH_DIVISOR;
 }
 
 void listing_mark_used(const struct listing *base, const struct listing *patch, bool *is_used)

@@ -30,7 +30,7 @@ struct listing_row {
 /* Zero is empty. Each `out` below must be empty, and borrows the paths of the inputs. */
 struct listing {
     struct listing_row *rows;
-    size_t count, room;
+    size_t count, capacity;
 };
 
 void listing_fini(struct listing *self);

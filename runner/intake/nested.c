@@ -9,10 +9,10 @@
 #include <string.h>
 #include <strings.h>
 
-static bool ends(const char *name, size_t len, const char *with)
+static bool has_suffix(const char *name, size_t len, const char *suffix)
 {
-    size_t with_len = strlen(with);
-    return len >= with_len && strncasecmp(name + len - with_len, with, with_len) == 0;
+    size_t suffix_len = strlen(suffix);
+    return len >= suffix_len && strncasecmp(name + len - suffix_len, suffix, suffix_len) == 0;
 }
 
 size_t nested_stem(const char *name, size_t len)
@@ -21,7 +21,7 @@ size_t nested_stem(const char *name, size_t len)
                                           ".tar",    ".tgz",     ".tbz2",   ".tbz",     ".txz",
                                           ".tzst",   ".7z",      ".rar"};
     for (size_t i = 0; i < countof(endings); i++)
-        if (len > strlen(endings[i]) && ends(name, len, endings[i]))
+        if (len > strlen(endings[i]) && has_suffix(name, len, endings[i]))
             return len - strlen(endings[i]);
     return 0;
 }
@@ -41,31 +41,31 @@ bool nested_has_python(const struct archive *inner)
 }
 
 /* The name without an ending; the whole of one that has none. */
-static size_t stem_of(const char *base, size_t len)
+static size_t stem_len(const char *base, size_t len)
 {
     size_t stem = nested_stem(base, len);
     return stem ? stem : len;
 }
 
-static void mark_twins(const struct archive *archive, struct nested *items, size_t count)
+static void mark_same_stems(const struct archive *archive, struct nested *items, size_t count)
 {
-    owned_json *first_of = json_object(); /* by stem, in lower case */
+    owned_json *first_by_stem = json_object(); /* by stem, in lower case */
     for (size_t i = 0; i < count; i++) {
         const char *base = archive->entries[items[i].entry].path + items[i].folder_len;
-        owned_mem char *stem = mem_strndup(base, stem_of(base, strlen(base)));
+        owned_mem char *stem = mem_strndup(base, stem_len(base, strlen(base)));
         for (char *at = stem; *at; at++)
             *at = *at >= 'A' && *at <= 'Z' ? (char)(*at | 0x20) : *at;
-        const json_t *first = json_object_get(first_of, stem);
+        const json_t *first = json_object_get(first_by_stem, stem);
         if (first)
             items[i].has_twin = items[json_integer_value(first)].has_twin = true;
         else
-            json_object_set_new_nocheck(first_of, stem, json_integer((json_int_t)i));
+            json_object_set_new_nocheck(first_by_stem, stem, json_integer((json_int_t)i));
     }
 }
 
 /* Takes the archives that lie directly in a folder. Returns how many there are by name. */
-static size_t take_files(struct nested_list *self, const struct archive *archive,
-                         const struct layout_folder *folder)
+static size_t add_archives(struct nested_list *self, const struct archive *archive,
+                           const struct layout_folder *folder)
 {
     size_t first = self->count;
     size_t named = 0;
@@ -87,16 +87,16 @@ static size_t take_files(struct nested_list *self, const struct archive *archive
     for (size_t i = first; i < self->count; i++)
         self->items[i].is_alone = named + !self->items[i].is_named == 1;
     if (self->count > first)
-        mark_twins(archive, self->items + first, self->count - first);
+        mark_same_stems(archive, self->items + first, self->count - first);
     return named;
 }
 
 /* Takes the archives that are projects of their own. */
-static void take_projects(struct nested_list *self, const struct archive *archive,
-                          const struct layout_folder *folder)
+static void add_project_archives(struct nested_list *self, const struct archive *archive,
+                                 const struct layout_folder *folder)
 {
     size_t first = self->count;
-    take_files(self, archive, folder);
+    add_archives(self, archive, folder);
     for (size_t i = first; i < self->count; i++) {
         self->items[i].is_alone = false;
         self->items[i].is_project = true;
@@ -105,45 +105,47 @@ static void take_projects(struct nested_list *self, const struct archive *archiv
 
 /* Takes what lies directly in the folders of a folder, of those without Python. `spared` is looked
  * at later; NULL for none. */
-static void take_students(struct nested_list *self, const struct archive *archive,
-                          const struct layout_folder *shelf, const struct layout_folder *spared)
+static void add_student_archives(struct nested_list *self, const struct archive *archive,
+                                 const struct layout_folder *class_folder,
+                                 const struct layout_folder *excluded)
 {
     struct layout_folder child;
-    for (size_t at = shelf->begin; layout_next(archive, shelf, &at, &child);)
+    for (size_t at = class_folder->begin; layout_next(archive, class_folder, &at, &child);)
         if (layout_is_folder(archive, &child) && !layout_is_tests(&child) &&
-            !(spared && spared->begin == child.begin) && !has_python(archive, &child))
-            take_files(self, archive, &child);
+            !(excluded && excluded->begin == child.begin) && !has_python(archive, &child))
+            add_archives(self, archive, &child);
 }
 
 /* Several folders with nothing but archives are students beside one who sent the code itself,
  * though by the code alone it is one project. */
 static void guess_students(struct nested_list *self, const struct archive *archive,
-                           const struct layout_folder *folder, const struct layout_folder *spared)
+                           const struct layout_folder *folder, const struct layout_folder *excluded)
 {
     size_t first = self->count;
     if (!layout_has_python(archive, folder))
-        take_students(self, archive, folder, spared);
+        add_student_archives(self, archive, folder, excluded);
     for (size_t i = first; i < self->count; i++)
         self->items[i].is_guess = true;
 }
 
 /* Goes the way that layout_find() will go, and takes what lies beside it. */
-static void find_by_shape(struct nested_list *self, const struct archive *archive, bool is_one)
+static void find_by_shape(struct nested_list *self, const struct archive *archive,
+                          bool is_one_project)
 {
     struct layout_folder at = layout_top(archive);
     struct layout_folder inner;
     enum layout_shape shape;
     do {
         size_t first = self->count;
-        size_t named = has_python(archive, &at) ? 0 : take_files(self, archive, &at);
-        if (named == 1 || (named > 0 && is_one))
+        size_t named = has_python(archive, &at) ? 0 : add_archives(self, archive, &at);
+        if (named == 1 || (named > 0 && is_one_project))
             return; /* the project */
         for (size_t i = first; i < self->count; i++)
             self->items[i].is_project = true;
         shape = layout_judge(archive, &at, &inner);
-        if (!is_one && shape == LAYOUT_SHELF)
-            take_students(self, archive, &at, NULL);
-        else if (!is_one)
+        if (!is_one_project && shape == LAYOUT_SHELF)
+            add_student_archives(self, archive, &at, NULL);
+        else if (!is_one_project)
             guess_students(self, archive, &at, shape == LAYOUT_WRAPPER ? &inner : NULL);
         at = inner;
     } while (shape == LAYOUT_WRAPPER);
@@ -153,13 +155,13 @@ void nested_find(struct nested_list *self, const struct archive *archive,
                  const struct layout_spec *spec)
 {
     *self = (struct nested_list){0};
-    struct layout_folder shelf;
+    struct layout_folder class_folder;
     if (spec->download && spec->download->platform) {
-        shelf = layout_at(archive, spec->download->folder, strlen(spec->download->folder));
-        take_students(self, archive, &shelf, NULL);
-    } else if (spec->layout == INTAKE_LAYOUT_CLASS && layout_class(archive, &shelf)) {
-        take_projects(self, archive, &shelf);
-        take_students(self, archive, &shelf, NULL);
+        class_folder = layout_at(archive, spec->download->folder, strlen(spec->download->folder));
+        add_student_archives(self, archive, &class_folder, NULL);
+    } else if (spec->layout == INTAKE_LAYOUT_CLASS && layout_class(archive, &class_folder)) {
+        add_project_archives(self, archive, &class_folder);
+        add_student_archives(self, archive, &class_folder, NULL);
     } else {
         find_by_shape(self, archive, spec->layout == INTAKE_LAYOUT_ONE);
     }
@@ -185,18 +187,18 @@ static bool is_taken(const struct archive *archive, const struct nested *nested,
 
 /* Whether something at the top of `inner` has a name that is taken; `only` is told the length of
  * the one name that is there, 0 for several. */
-static bool is_in_the_way(const struct archive *archive, const struct nested *nested,
-                          const struct archive *inner, size_t *only)
+static bool has_collision(const struct archive *archive, const struct nested *nested,
+                          const struct archive *inner, size_t *single_len)
 {
     bool found = false;
     size_t count = 0;
     for (size_t i = 0; i < inner->count; count++) {
         const char *path = inner->entries[i].path;
-        *only = strcspn(path, "/");
-        found |= is_taken(archive, nested, path, *only);
-        i = archive_folder_end(inner, i, path, *only);
+        *single_len = strcspn(path, "/");
+        found |= is_taken(archive, nested, path, *single_len);
+        i = archive_folder_end(inner, i, path, *single_len);
     }
-    *only = count == 1 ? *only : 0;
+    *single_len = count == 1 ? *single_len : 0;
     return found;
 }
 
@@ -206,18 +208,19 @@ static void choose_folder(const struct archive *archive, const struct nested *ne
 {
     const char *path = archive->entries[nested->entry].path;
     const char *name = path + nested->folder_len;
-    size_t stem = stem_of(name, strlen(name));
-    size_t only = 0;
-    bool is_blocked = inner && is_in_the_way(archive, nested, inner, &only);
-    bool has_own = inner && only == stem && memcmp(inner->entries[0].path, name, stem) == 0;
-    if (inner && !is_blocked && (nested->is_alone || (has_own && !nested->has_twin))) {
+    size_t stem = stem_len(name, strlen(name));
+    size_t single_len = 0;
+    bool is_blocked = inner && has_collision(archive, nested, inner, &single_len);
+    bool has_own_folder =
+        inner && single_len == stem && memcmp(inner->entries[0].path, name, stem) == 0;
+    if (inner && !is_blocked && (nested->is_alone || (has_own_folder && !nested->has_twin))) {
         snprintf(out, (size_t)2 * ARCHIVE_PATH_MAX, "%.*s", (int)nested->folder_len, path);
         return;
     }
     bool is_dots = strspn(name, ".") >= stem; /* as in "...zip": no name for a folder */
-    bool is_other = is_dots || nested->has_twin || is_taken(archive, nested, name, stem);
+    bool keeps_extension = is_dots || nested->has_twin || is_taken(archive, nested, name, stem);
     snprintf(out, (size_t)2 * ARCHIVE_PATH_MAX, "%.*s%.*s/", (int)nested->folder_len, path,
-             (int)(is_other ? strlen(name) : stem), name);
+             (int)(keeps_extension ? strlen(name) : stem), name);
 }
 
 /* Drops the archive file itself when the archive is settled. */
@@ -280,8 +283,8 @@ int nested_fail(struct archive *archive, size_t count, const struct nested *nest
 }
 
 /* Why an archive stayed a file, NULL where nobody would ask. */
-static const char *why_closed(const struct layout_project *project,
-                              const struct archive_entry *entry, bool is_beside_python)
+static const char *explain_unopened(const struct layout_project *project,
+                                    const struct archive_entry *entry, bool is_beside_python)
 {
     if (entry->skipped || entry->kind != ARCHIVE_FILE || !nested_stem(entry->path, entry->path_len))
         return NULL;
@@ -293,7 +296,7 @@ static const char *why_closed(const struct layout_project *project,
                : "not unpacked: there are Python files beside it";
 }
 
-void nested_remark(const struct archive *archive, struct layout *layout)
+void nested_note_unopened(const struct archive *archive, struct layout *layout)
 {
     for (size_t p = 0; p < layout->project_count; p++) {
         const struct layout_project *project = &layout->projects[p];
@@ -303,7 +306,7 @@ void nested_remark(const struct archive *archive, struct layout *layout)
             continue;
         for (size_t i = project->first; i < project->end; i++) {
             const struct archive_entry *entry = &archive->entries[i];
-            const char *why = why_closed(project, entry, is_beside_python);
+            const char *why = explain_unopened(project, entry, is_beside_python);
             if (why)
                 layout_note_add(&layout->remarks, entry->path, entry->path_len, why);
         }

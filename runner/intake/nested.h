@@ -49,7 +49,7 @@ int nested_fail(struct archive *archive, size_t count, const struct nested *nest
 
 /* Remarks on archives that stayed files where somebody may have meant them to be opened: directly
  * in a project, and anywhere in one without Python. */
-void nested_remark(const struct archive *archive, struct layout *layout);
+void nested_note_unopened(const struct archive *archive, struct layout *layout);
 
 /* Returns the length of a file's name without an archive's ending, 0 where it has none. */
 size_t nested_stem(const char *name, size_t len);

@@ -8,42 +8,42 @@
 
 #include <string.h>
 
-#define ROOM_BYTES      ((size_t)64 << 10)
-#define MIB             20
-#define NAMES_SHARE     4
+#define BUFFER_BYTES    ((size_t)64 << 10)
+#define MIB_SHIFT       20
+#define NAMES_DIVISOR   4
 #define REFUSED(r, ...) err_refuse(err, ERR_UNPROCESSABLE, (r), __VA_ARGS__)
 
-struct work {
+struct opener {
     struct archive *archive;
     const struct nested_spec *spec;
     size_t count;        /* entries before anything was opened */
     struct spool packed; /* the archive at hand */
-    uint64_t left;       /* bytes that may still come out for its project */
-    char room[ROOM_BYTES];
+    uint64_t bytes_left; /* bytes that may still come out for its project */
+    char buffer[BUFFER_BYTES];
 };
 
 /* Copies an archive's own bytes to where they can be read in any order. */
-static int copy_out(struct work *self, size_t at, struct err *err)
+static int copy_archive(struct opener *self, size_t at, struct err *err)
 {
     const struct archive_entry *entry = &self->archive->entries[at];
-    uint64_t most = self->spec->layout->limits.project_bytes;
-    if (entry->size_bytes > most)
+    uint64_t max_bytes = self->spec->layout->limits.project_bytes;
+    if (entry->size_bytes > max_bytes)
         return REFUSED("archive-too-large", "it has %llu MiB; a project may have %llu",
-                       (unsigned long long)entry->size_bytes >> MIB,
-                       (unsigned long long)most >> MIB);
+                       (unsigned long long)entry->size_bytes >> MIB_SHIFT,
+                       (unsigned long long)max_bytes >> MIB_SHIFT);
     ssize_t rc = spool_cut(&self->packed, 0, err);
     if (rc)
         return (int)rc;
     struct inflate *inflate = inflate_new(self->archive, at, at + 1, self->spec->from, err);
     rc = inflate ? inflate_next(inflate, entry, err) : err->code;
-    while (!rc && (rc = inflate_read(inflate, self->room, ROOM_BYTES, err)) > 0)
-        rc = spool_write(&self->packed, self->room, (size_t)rc, err);
+    while (!rc && (rc = inflate_read(inflate, self->buffer, BUFFER_BYTES, err)) > 0)
+        rc = spool_write(&self->packed, self->buffer, (size_t)rc, err);
     inflate_free(inflate);
     return (int)rc;
 }
 
 /* Unpacks what was copied out. Nothing is left in the spool on failure. */
-static int unpack_copy(struct work *self, bool is_zip, struct archive *inner, struct err *err)
+static int unpack_copy(struct opener *self, bool is_zip, struct archive *inner, struct err *err)
 {
     const struct archive_limits *limits = &self->spec->layout->limits;
     struct spool *spool = self->spec->spool;
@@ -51,48 +51,50 @@ static int unpack_copy(struct work *self, bool is_zip, struct archive *inner, st
     uint64_t total = limits->total_bytes > begin ? limits->total_bytes - begin : 0;
     const struct unpack_spec spec = {.limits = limits,
                                      .spool = spool,
-                                     .bytes_max = self->left < total ? self->left : total,
+                                     .bytes_max =
+                                         self->bytes_left < total ? self->bytes_left : total,
                                      .bytes_named = limits->project_bytes,
                                      .count_max = limits->project_entry_count};
     int rc = is_zip ? 0 : unpack_try(&self->packed.source, &spec, err);
     if (!rc)
         rc = unpack(inner, &self->packed.source, &spec, err);
     if (!rc) {
-        self->left -= spool->source.size - begin;
+        self->bytes_left -= spool->source.size - begin;
         return 0;
     }
-    bool is_everybodys = rc == ERR_UNPROCESSABLE && total < self->left &&
-                         strcmp(err->reason, "archive-too-large") == 0;
+    bool is_upload_limit = rc == ERR_UNPROCESSABLE && total < self->bytes_left &&
+                           strcmp(err->reason, "archive-too-large") == 0;
     struct err cut = ERR_INIT;
     if (spool_cut(spool, begin, &cut)) {
         *err = cut;
         return err->code;
     }
     /* Not this archive's fault alone, so not its project's. */
-    return is_everybodys ? err_set(err, ERR_TOO_LARGE, "all archives together") : rc;
+    return is_upload_limit ? err_set(err, ERR_TOO_LARGE, "all archives together") : rc;
 }
 
 /* One student must not use up what the whole upload may have. */
 static int check_names(const struct archive *inner, const struct archive_limits *limits,
                        struct err *err)
 {
-    uint64_t most = limits->name_bytes / NAMES_SHARE;
-    return inner->name_bytes <= most
+    uint64_t max_bytes = limits->name_bytes / NAMES_DIVISOR;
+    return inner->name_bytes <= max_bytes
                ? 0
                : REFUSED("archive-too-large", "its names need more than %llu MiB",
-                         (unsigned long long)most >> MIB);
+                         (unsigned long long)max_bytes >> MIB_SHIFT);
 }
 
 /* Puts what came out, or the fault, in its place. */
-static int place(struct work *self, const struct nested *nested, const struct archive *inner,
-                 int rc, const struct err *cause, struct err *err)
+static int place_result(struct opener *self, const struct nested *nested,
+                        const struct archive *inner, int rc, const struct err *cause,
+                        struct err *err)
 {
     const struct archive_limits *limits = &self->spec->layout->limits;
     if (rc == ERR_UNPROCESSABLE)
         return nested_fail(self->archive, self->count, nested, cause, limits, err);
     if (rc == ERR_TOO_LARGE)
         return REFUSED("archive-too-large", "the archives in the upload contain more than %llu MiB",
-                       (unsigned long long)limits->total_bytes >> MIB);
+                       (unsigned long long)limits->total_bytes >> MIB_SHIFT);
     if (rc) {
         *err = *cause;
         return rc;
@@ -104,13 +106,13 @@ static int place(struct work *self, const struct nested *nested, const struct ar
     return nested_place(self->archive, self->count, nested, inner, limits, err);
 }
 
-static int open_one(struct work *self, const struct nested *nested, struct err *err)
+static int open_archive(struct opener *self, const struct nested *nested, struct err *err)
 {
     struct err cause = ERR_INIT;
     struct archive inner = {0};
     enum foreign_guess guess = FOREIGN_UNKNOWN;
     uint64_t begin = self->spec->spool->source.size;
-    int rc = copy_out(self, nested->entry, &cause);
+    int rc = copy_archive(self, nested->entry, &cause);
     if (!rc)
         rc = foreign_guess(&self->packed.source, &guess, &cause);
     if (!rc && guess == FOREIGN_UNKNOWN && !nested->is_named)
@@ -121,31 +123,31 @@ static int open_one(struct work *self, const struct nested *nested, struct err *
         rc = check_names(&inner, &self->spec->layout->limits, &cause);
     bool is_data = !rc && nested->is_guess && !nested_has_python(&inner);
     rc = is_data ? spool_cut(self->spec->spool, begin, err)
-                 : place(self, nested, &inner, rc, &cause, err);
+                 : place_result(self, nested, &inner, rc, &cause, err);
     archive_fini(&inner);
     return rc;
 }
 
 /* A student's archives are one project together. */
-static bool is_one_folder(const struct archive *archive, const struct nested *a,
-                          const struct nested *b)
+static bool is_same_folder(const struct archive *archive, const struct nested *a,
+                           const struct nested *b)
 {
     return a->folder_len == b->folder_len &&
            memcmp(archive->entries[a->entry].path, archive->entries[b->entry].path,
                   a->folder_len) == 0;
 }
 
-static int open_all(struct work *self, const struct nested_list *list, struct err *err)
+static int open_archives(struct opener *self, const struct nested_list *list, struct err *err)
 {
     int rc = spool_open(&self->packed, self->spec->dir_fd, err);
     for (size_t i = 0; !rc && i < list->count; i++) {
         if (i == 0 || list->items[i].is_project ||
-            !is_one_folder(self->archive, &list->items[i - 1], &list->items[i]))
-            self->left = self->spec->layout->limits.project_bytes;
-        rc = open_one(self, &list->items[i], err);
+            !is_same_folder(self->archive, &list->items[i - 1], &list->items[i]))
+            self->bytes_left = self->spec->layout->limits.project_bytes;
+        rc = open_archive(self, &list->items[i], err);
     }
     spool_close(&self->packed);
-    archive_settle(self->archive);
+    archive_sort_unique(self->archive);
     return rc;
 }
 
@@ -153,11 +155,11 @@ int nested_open(struct archive *archive, const struct nested_spec *spec, struct 
 {
     struct nested_list list;
     nested_find(&list, archive, spec->layout);
-    owned_mem struct work *work = mem_new(sizeof *work);
-    work->archive = archive;
-    work->spec = spec;
-    work->count = archive->count;
-    int rc = list.count > 0 ? open_all(work, &list, err) : 0;
+    owned_mem struct opener *opener = mem_new(sizeof *opener);
+    opener->archive = archive;
+    opener->spec = spec;
+    opener->count = archive->count;
+    int rc = list.count > 0 ? open_archives(opener, &list, err) : 0;
     nested_fini(&list);
     return rc;
 }

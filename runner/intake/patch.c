@@ -49,7 +49,7 @@ struct walk {
     bool is_found;
 };
 
-static int mismatch(struct err *err)
+static int fail_mismatch(struct err *err)
 {
     return err_set(err, ERR_CORRUPT, "the bundle is damaged: it does not match its listing");
 }
@@ -62,7 +62,7 @@ static int begin_item(void *arg, const struct tar_item *item, struct err *err)
     return self->is_found ? self->visitor->begin(self->arg, item, err) : 0;
 }
 
-static int take_content(void *arg, const char *bytes, size_t len, struct err *err)
+static int pass_content(void *arg, const char *bytes, size_t len, struct err *err)
 {
     struct walk *self = arg;
     if (!self->is_found)
@@ -80,7 +80,7 @@ static int end_item(void *arg, const struct tar_item *item, struct err *err)
     if (item->kind == ARCHIVE_FILE)
         hash_final(&self->content, &found.hash);
     if (!listing_row_equals(&found, self->row))
-        return mismatch(err);
+        return fail_mismatch(err);
     return self->visitor->end ? self->visitor->end(self->arg, item, err) : 0;
 }
 
@@ -94,7 +94,7 @@ static int visit_folder(struct walk *self, struct err *err)
 
 static int visit_stored(struct walk *self, struct err *err)
 {
-    static const struct bundle_visitor filter = {begin_item, take_content, end_item};
+    static const struct bundle_visitor filter = {begin_item, pass_content, end_item};
     struct bundle_reader *reader = &self->readers[self->row->layer];
     if (!reader->context) {
         bundle_reader_init(reader, self->tree->fds[self->row->layer]);
@@ -104,7 +104,7 @@ static int visit_stored(struct walk *self, struct err *err)
     for (self->is_found = false; !self->is_found;) {
         int rc = bundle_walk_one(reader, &filter, self, err);
         if (rc <= 0)
-            return rc ? rc : mismatch(err);
+            return rc ? rc : fail_mismatch(err);
     }
     return 0;
 }

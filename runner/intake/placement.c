@@ -17,7 +17,7 @@
 /* A name of `accept`, and the project's files that could be meant by it. */
 struct accepted {
     char *name;
-    char *plain; /* as fold_path() gives it */
+    char *folded; /* as fold_path() gives it */
     bool is_present;
     size_t candidate_count;
     char *candidates[2]; /* the paths of the first two */
@@ -85,7 +85,7 @@ const char *placement_add(struct buf *rules, const char *key, const char *value)
 
 /* ---- similar names --------------------------------------------------------------------------- */
 
-static bool cut(char *text, const char *ending)
+static bool cut_suffix(char *text, const char *ending)
 {
     size_t len = strlen(text), ending_len = strlen(ending);
     if (ending_len == 0 || len <= ending_len || strcmp(text + len - ending_len, ending) != 0)
@@ -121,18 +121,18 @@ static bool cut_canvas_suffix(char *text)
 static bool is_similar(const struct accepted *self, const char *base)
 {
     char name[ARCHIVE_PATH_MAX + 1];
-    const char *dot = strrchr(self->plain, '.'), *extension = dot ? dot : "";
-    size_t stem_len = strlen(self->plain) - strlen(extension);
+    const char *dot = strrchr(self->folded, '.'), *extension = dot ? dot : "";
+    size_t stem_len = strlen(self->folded) - strlen(extension);
     bool has_extension = !dot;
     fold_path(base, name, sizeof name);
     for (;;) {
-        if (has_extension && strlen(name) == stem_len && memcmp(name, self->plain, stem_len) == 0)
+        if (has_extension && strlen(name) == stem_len && memcmp(name, self->folded, stem_len) == 0)
             return true;
-        if (cut(name, extension))
+        if (cut_suffix(name, extension))
             has_extension = true;
-        else if (!cut(name, ".txt") && !cut(name, ".json") && !cut(name, " copy") &&
-                 !cut(name, " -") && !cut(name, " ") && !cut_canvas_suffix(name) &&
-                 !cut_number(name))
+        else if (!cut_suffix(name, ".txt") && !cut_suffix(name, ".json") &&
+                 !cut_suffix(name, " copy") && !cut_suffix(name, " -") && !cut_suffix(name, " ") &&
+                 !cut_canvas_suffix(name) && !cut_number(name))
             return false;
     }
 }
@@ -144,8 +144,8 @@ static bool begins_with_tests(const char *path)
     return layout_is_tests(&(struct layout_folder){.path = path, .len = strcspn(path, "/")});
 }
 
-static void take_rule(struct placement *self, const char *key, const char *value,
-                      struct buf *starters)
+static void apply_rule(struct placement *self, const char *key, const char *value,
+                       struct buf *starters)
 {
     if (strcmp(key, "submission") == 0) {
         free(self->folder);
@@ -153,10 +153,10 @@ static void take_rule(struct placement *self, const char *key, const char *value
     } else if (strcmp(key, "starter") == 0) {
         buf_printf(starters, "%s\n", value);
     } else {
-        char plain[ARCHIVE_PATH_MAX + 1];
-        fold_path(value, plain, sizeof plain);
+        char folded[ARCHIVE_PATH_MAX + 1];
+        fold_path(value, folded, sizeof folded);
         self->accepted[self->accepted_count++] =
-            (struct accepted){.name = mem_strdup(value), .plain = mem_strdup(plain)};
+            (struct accepted){.name = mem_strdup(value), .folded = mem_strdup(folded)};
     }
 }
 
@@ -164,19 +164,19 @@ struct placement *placement_new(const char *rules)
 {
     struct placement *self = mem_new(sizeof *self);
     owned_mem char *copy = mem_strdup(rules);
-    owned_buf again = BUF_INIT;
+    owned_buf rewritten = BUF_INIT;
     owned_buf starters = BUF_INIT;
     self->folder = mem_strdup("");
     buf_putc(&starters, '\n');
     for (char *rest = copy; rest && *rest;) {
         char *value = strsep(&rest, "\n");
         const char *key = strsep(&value, "=");
-        if (!value || placement_add(&again, key, value) ||
-            strncmp(rules, again.data, again.len) != 0) {
+        if (!value || placement_add(&rewritten, key, value) ||
+            strncmp(rules, rewritten.data, rewritten.len) != 0) {
             placement_free(self);
             return NULL;
         }
-        take_rule(self, key, value, &starters);
+        apply_rule(self, key, value, &starters);
     }
     self->lacking_len = strlen(self->folder);
     self->is_in_tests = begins_with_tests(self->folder);
@@ -190,7 +190,7 @@ void placement_free(struct placement *self)
         return;
     for (size_t i = 0; i < self->accepted_count; i++) {
         free(self->accepted[i].name);
-        free(self->accepted[i].plain);
+        free(self->accepted[i].folded);
         free(self->accepted[i].candidates[0]);
         free(self->accepted[i].candidates[1]);
     }
@@ -199,7 +199,7 @@ void placement_free(struct placement *self)
     free(self);
 }
 
-static void see_folder(struct placement *self, const char *path)
+static void match_folder(struct placement *self, const char *path)
 {
     size_t len = strlen(path), folder_len = strlen(self->folder);
     if (len > folder_len || begins_with_tests(path)) /* that is the project's own tests */
@@ -211,12 +211,12 @@ static void see_folder(struct placement *self, const char *path)
     self->lacking_len = front < self->lacking_len ? front : self->lacking_len;
 }
 
-void placement_see(struct placement *self, const struct tar_item *item)
+void placement_scan_item(struct placement *self, const struct tar_item *item)
 {
     const char *base = path_base_name(item->path);
     bool is_taken = item->kind != ARCHIVE_FILE;
     if (item->kind == ARCHIVE_FOLDER)
-        see_folder(self, item->path);
+        match_folder(self, item->path);
     if (item->path[0] == '.' || strstr(item->path, "/."))
         return; /* such as an editor's copies */
     for (size_t i = 0; i < self->accepted_count; i++)

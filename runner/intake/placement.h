@@ -28,9 +28,9 @@ struct placement;
 struct placement *placement_new(const char *rules);
 void placement_free(struct placement *self_owned); /* NULL is fine */
 
-/* Call placement_see() for each item of the project, then placement_decide() once. It appends a
- * sentence to `notes` for each file that is taken for another, or that has rivals. */
-void placement_see(struct placement *self, const struct tar_item *item);
+/* Call placement_scan_item() for each item of the project, then placement_decide() once. It appends
+ * a sentence to `notes` for each file that is taken for another, or that has rivals. */
+void placement_scan_item(struct placement *self, const struct tar_item *item);
 void placement_decide(struct placement *self, struct opt_list *notes);
 
 /* The rest needs placement_decide(), and takes NULL for no rules. */

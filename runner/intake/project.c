@@ -13,8 +13,8 @@ struct writing {
     struct bundle_writer *writer;
     struct inflate *inflate;
     struct tar_item item;
-    char before[ARCHIVE_PATH_MAX + 1]; /* the path of the last entry */
-    char room[READ_BYTES];
+    char previous_path[ARCHIVE_PATH_MAX + 1]; /* the path of the last entry */
+    char buffer[READ_BYTES];
 };
 
 /* Reads a link's target. Returns its length, or -1 with the project failed when it is none. */
@@ -23,10 +23,10 @@ static int read_target(struct writing *self, const struct archive_entry *entry, 
     char *target = self->item.target;
     size_t len = 0;
     ssize_t got;
-    while ((got = inflate_read(self->inflate, self->room, READ_BYTES, err)) > 0) {
-        size_t room = ARCHIVE_LINK_MAX - len;
-        memcpy(target + len, self->room, (size_t)got < room ? (size_t)got : room);
-        len += (size_t)got < room ? (size_t)got : room;
+    while ((got = inflate_read(self->inflate, self->buffer, READ_BYTES, err)) > 0) {
+        size_t space = ARCHIVE_LINK_MAX - len;
+        memcpy(target + len, self->buffer, (size_t)got < space ? (size_t)got : space);
+        len += (size_t)got < space ? (size_t)got : space;
     }
     target[len] = '\0';
     /* One that is too long or has a NUL was not copied whole, and is told by that. */
@@ -51,10 +51,10 @@ static int add_file(struct writing *self, const struct archive_entry *entry, str
     self->item.size_bytes = entry->size_bytes;
     int rc = bundle_writer_item(self->writer, &self->item, err);
     while (!rc) {
-        ssize_t got = inflate_read(self->inflate, self->room, READ_BYTES, err);
+        ssize_t got = inflate_read(self->inflate, self->buffer, READ_BYTES, err);
         if (got <= 0)
             return (int)got;
-        rc = bundle_writer_bytes(self->writer, self->room, (size_t)got, err);
+        rc = bundle_writer_bytes(self->writer, self->buffer, (size_t)got, err);
     }
     return rc;
 }
@@ -65,8 +65,8 @@ static int add_folders(struct writing *self, const char *path, struct err *err)
 {
     for (const char *slash = path; (slash = strchr(slash, '/')) != NULL; slash++) {
         size_t len = (size_t)(slash - path);
-        if (strncmp(self->before, path, len) == 0 &&
-            (self->before[len] == '/' || self->before[len] == '\0'))
+        if (strncmp(self->previous_path, path, len) == 0 &&
+            (self->previous_path[len] == '/' || self->previous_path[len] == '\0'))
             continue;
         self->item = (struct tar_item){.kind = ARCHIVE_FOLDER};
         memcpy(self->item.path, path, len);
@@ -74,7 +74,7 @@ static int add_folders(struct writing *self, const char *path, struct err *err)
         if (rc)
             return rc;
     }
-    snprintf(self->before, sizeof self->before, "%s", path);
+    snprintf(self->previous_path, sizeof self->previous_path, "%s", path);
     return 0;
 }
 

@@ -17,7 +17,7 @@
 struct splitter {
     struct documents documents; /* of the solution */
     const struct given *given;
-    struct opt_list said, places; /* each entry as it is written, and as a path in the bundle */
+    struct opt_list written, roots; /* each entry as it is written, and as a path in the bundle */
     bool is_found[OPT_LIST_MAX];
     bool is_project; /* the only place is the project's top */
     struct bundle_writer *writer;
@@ -31,11 +31,11 @@ struct splitter {
 
 /* Resolves "." and "..", and takes a backslash for a slash. Returns owned; "" for a place outside.
  */
-static char *place_of_text(const char *settings_path, const char *said)
+static char *resolve_path(const char *settings_path, const char *written)
 {
     size_t len = (size_t)(path_base_name(settings_path) - settings_path);
-    char *place = mem_printf("%.*s%s/", (int)len, settings_path, said); /* it only gets shorter */
-    for (const char *at = said; *at; at += strspn(at, "/\\")) {
+    char *root = mem_printf("%.*s%s/", (int)len, settings_path, written); /* it only gets shorter */
+    for (const char *at = written; *at; at += strspn(at, "/\\")) {
         size_t part = strcspn(at, "/\\");
         bool is_up = part == 2 && memcmp(at, "..", 2) == 0;
         if (part == 0 || (is_up && len == 0)) {
@@ -43,65 +43,65 @@ static char *place_of_text(const char *settings_path, const char *said)
             break;
         }
         if (is_up) {
-            const char *slash = memrchr(place, '/', len - 1);
-            len = slash ? (size_t)(slash - place) + 1 : 0;
+            const char *slash = memrchr(root, '/', len - 1);
+            len = slash ? (size_t)(slash - root) + 1 : 0;
         } else if (part > 1 || *at != '.') {
-            memcpy(place + len, at, part);
+            memcpy(root + len, at, part);
             len += part;
-            place[len++] = '/';
+            root[len++] = '/';
         }
         at += part;
     }
-    place[len - (len > 0)] = '\0';
-    return place;
+    root[len - (len > 0)] = '\0';
+    return root;
 }
 
-static int take_row(void *arg, const struct ini_row *row, struct err *err)
+static int read_solution_row(void *arg, const struct ini_row *row, struct err *err)
 {
     struct splitter *self = arg;
     (void)err;
     if (row->kind != INI_SOLUTION)
         return 0;
     for (const char *at = row->value; *at; at += strspn(at, ",\n")) {
-        owned_buf said = BUF_INIT;
+        owned_buf written = BUF_INIT;
         size_t len = strcspn(at, ",\n");
-        ini_value(at, len, &said);
+        ini_value(at, len, &written);
         at += len;
-        if (said.len == 0)
+        if (written.len == 0)
             continue;
-        if (self->places.count == OPT_LIST_MAX) {
+        if (self->roots.count == OPT_LIST_MAX) {
             self->solution.problem =
                 mem_printf("lists more than %d paths; name their folder", OPT_LIST_MAX);
             return ERR_TOO_LARGE;
         }
-        owned_mem char *place = place_of_text(self->given->settings_path, buf_str(&said));
-        opt_list_add(&self->said, buf_str(&said));
-        opt_list_add(&self->places, place);
+        owned_mem char *root = resolve_path(self->given->settings_path, buf_str(&written));
+        opt_list_add(&self->written, buf_str(&written));
+        opt_list_add(&self->roots, root);
     }
     return 0;
 }
 
 /* Returns the index of the place that holds `path`; the number of places if none does. */
-static size_t place_of(const struct splitter *self, const char *path)
+static size_t find_root(const struct splitter *self, const char *path)
 {
     size_t at = 0;
-    while (at < self->places.count &&
-           !(*self->places.items[at] && path_is_in(path, self->places.items[at])))
+    while (at < self->roots.count &&
+           !(*self->roots.items[at] && path_is_in(path, self->roots.items[at])))
         at++;
     return at;
 }
 
 static char *find_problem(const struct splitter *self)
 {
-    for (size_t i = 0; i < self->places.count; i++) {
-        const char *place = self->places.items[i], *said = self->said.items[i];
+    for (size_t i = 0; i < self->roots.count; i++) {
+        const char *root = self->roots.items[i], *written = self->written.items[i];
         for (size_t k = 0; k < i; k++)
-            if (strcmp(path_base_name(place), path_base_name(self->places.items[k])) == 0)
-                return mem_printf("has the name %.100s twice", path_base_name(place));
+            if (strcmp(path_base_name(root), path_base_name(self->roots.items[k])) == 0)
+                return mem_printf("has the name %.100s twice", path_base_name(root));
         if (!self->is_found[i])
             return mem_printf("names %.200s, which is not among the files of the tests; send a "
                               "solution that lies elsewhere with --solution",
-                              said);
+                              written);
     }
     return NULL;
 }
@@ -111,16 +111,16 @@ static char *find_problem(const struct splitter *self)
 static int begin_item(void *arg, const struct tar_item *item, struct err *err)
 {
     struct splitter *self = arg;
-    size_t at = place_of(self, item->path);
-    self->is_copying = self->writes_solution == (at < self->places.count);
+    size_t at = find_root(self, item->path);
+    self->is_copying = self->writes_solution == (at < self->roots.count);
     if (!self->is_copying || !self->writes_solution)
         return self->is_copying ? bundle_writer_item(self->writer, item, err) : 0;
-    const char *place = self->places.items[at];
-    const char *path = item->path + (path_base_name(place) - place);
-    bool is_inside = strlen(item->path) > strlen(place);
+    const char *root = self->roots.items[at];
+    const char *path = item->path + (path_base_name(root) - root);
+    bool is_inside = strlen(item->path) > strlen(root);
     self->is_found[at] = true;
     if (self->is_project && is_inside)
-        path = item->path + strlen(place) + 1;
+        path = item->path + strlen(root) + 1;
     if ((self->is_project && !is_inside && item->kind == ARCHIVE_FOLDER) ||
         (item->kind == ARCHIVE_LINK && !layout_link_stays(path, item->target)))
         return 0;
@@ -152,9 +152,9 @@ static int write_part(struct splitter *self, int from, int dir_fd, const char *n
     return rc ? rc : bundle_writer_end(self->writer, facts, err);
 }
 
-static bool is_package(const struct given *given, const char *place)
+static bool is_package(const struct given *given, const char *root)
 {
-    owned_mem char *init = mem_printf("%s/__init__.py", place);
+    owned_mem char *init = mem_printf("%s/__init__.py", root);
     for (size_t i = 0; i < given->file_count; i++)
         if (strcmp(given->files[i], init) == 0)
             return true;
@@ -162,14 +162,14 @@ static bool is_package(const struct given *given, const char *place)
 }
 
 /* Fills `rest`, with its `given`. */
-static int split(struct splitter *self, int dir_fd, const char *name, struct bundle_facts *rest,
-                 struct err *err)
+static int split_bundle(struct splitter *self, int dir_fd, const char *name,
+                        struct bundle_facts *rest, struct err *err)
 {
     struct bundle_facts solution = {0};
     owned_fd int from = openat(dir_fd, name, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
     if (from < 0)
         return err_set(err, ERR_IO, "open a bundle again: %m");
-    self->is_project = self->places.count == 1 && !is_package(self->given, self->places.items[0]);
+    self->is_project = self->roots.count == 1 && !is_package(self->given, self->roots.items[0]);
     if (write_part(self, from, dir_fd, REST_FILE, rest, err))
         return err->code;
     self->writes_solution = true;
@@ -197,21 +197,22 @@ int solution_take_out(int dir_fd, const char *name, struct bundle_writer *writer
     int rc = 0;
     self->given = given;
     self->writer = writer;
-    bool is_named = given->settings && ini_read(given->settings, take_row, self, &ignored) == 0 &&
-                    self->places.count > 0;
-    if (is_named && place_of(self, given->settings_path) < self->places.count) {
+    bool is_named = given->settings &&
+                    ini_read(given->settings, read_solution_row, self, &ignored) == 0 &&
+                    self->roots.count > 0;
+    if (is_named && find_root(self, given->settings_path) < self->roots.count) {
         self->solution.problem =
             mem_strdup("names the tests themselves; list the solution's files");
     } else if (is_named) {
         struct bundle_facts rest = {0};
-        rc = split(self, dir_fd, name, &rest, err);
+        rc = split_bundle(self, dir_fd, name, &rest, err);
         if (!rc) {
             given_free(given);
             *facts = rest;
         }
     }
     facts->given->solution = self->solution;
-    opt_list_fini(&self->said);
-    opt_list_fini(&self->places);
+    opt_list_fini(&self->written);
+    opt_list_fini(&self->roots);
     return rc;
 }

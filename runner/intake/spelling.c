@@ -9,8 +9,8 @@
 
 #include <utf8proc.h>
 
-#define SOURCE_MAX ((size_t)1 << 20)   /* no person writes names in a longer one */
-#define WORK_MAX   (UINT64_C(1) << 31) /* bytes to look through, each name by itself */
+#define SOURCE_MAX       ((size_t)1 << 20)   /* no person writes names in a longer one */
+#define SEARCH_BYTES_MAX (UINT64_C(1) << 31) /* bytes to look through, each name by itself */
 
 static bool is_python(const struct archive_entry *entry)
 {
@@ -32,18 +32,18 @@ static void add_part(struct spelling_list *self, const struct layout_project *pr
 {
     const char *path = archive->entries[at].path;
     owned_mem char *name = mem_strndup(path + start, end - start);
-    char *apart = (char *)utf8proc_NFD((const utf8proc_uint8_t *)name);
-    if (apart && strcmp(apart, name) != 0 && strlen(apart) <= ARCHIVE_PART_MAX &&
-        start - project->strip + strlen(apart) <= ARCHIVE_PATH_MAX &&
+    char *decomposed = (char *)utf8proc_NFD((const utf8proc_uint8_t *)name);
+    if (decomposed && strcmp(decomposed, name) != 0 && strlen(decomposed) <= ARCHIVE_PART_MAX &&
+        start - project->strip + strlen(decomposed) <= ARCHIVE_PATH_MAX &&
         !has_python(archive, at, archive_folder_end(archive, at, path, end))) {
-        owned_mem char *other = mem_printf("%.*s%s", (int)start, path, apart);
+        owned_mem char *other = mem_printf("%.*s%s", (int)start, path, decomposed);
         if (!archive_find(archive, other)) {
             array_append(self->items, self->count, self->capacity,
                          (struct spelling){.path = mem_strdup(other + project->strip),
                                            .name = steal_ptr(&name)});
         }
     }
-    free(apart);
+    free(decomposed);
 }
 
 /* Finds the parts of names that have another spelling, each once. */
@@ -70,10 +70,11 @@ static void find_parts(struct spelling_list *self, const struct layout_project *
     }
 }
 
-static void look_for(struct spelling_list *self, const char *text, size_t len, uint64_t *work)
+static void mark_used_names(struct spelling_list *self, const char *text, size_t len,
+                            uint64_t *searched_bytes)
 {
-    *work += (uint64_t)len * self->count;
-    for (size_t i = 0; *work < WORK_MAX && i < self->count; i++) {
+    *searched_bytes += (uint64_t)len * self->count;
+    for (size_t i = 0; *searched_bytes < SEARCH_BYTES_MAX && i < self->count; i++) {
         const char *name = path_base_name(self->items[i].path);
         if (!self->items[i].is_used)
             self->items[i].is_used = memmem(text, len, name, strlen(name)) != NULL;
@@ -84,7 +85,7 @@ static int read_sources(struct spelling_list *self, const struct layout_project 
                         const struct archive *archive, struct inflate *inflate, struct err *err)
 {
     owned_mem char *text = mem_new(SOURCE_MAX);
-    uint64_t work = 0;
+    uint64_t searched_bytes = 0;
     for (size_t i = project->first; i < project->end; i++) {
         const struct archive_entry *entry = &archive->entries[i];
         if (entry->skipped || entry->is_stored ||
@@ -97,7 +98,7 @@ static int read_sources(struct spelling_list *self, const struct layout_project 
                 len += (size_t)got;
         if (got)
             return (int)got;
-        look_for(self, text, len, &work);
+        mark_used_names(self, text, len, &searched_bytes);
     }
     return 0;
 }

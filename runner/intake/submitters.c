@@ -97,7 +97,7 @@ static void put_quoted(const char *at, struct buf *out)
 }
 
 /* Returns owned: the words of `text` with one space between them, and composed accents. */
-static char *tidied(const char *text)
+static char *normalise_text(const char *text)
 {
     owned_buf words = BUF_INIT;
     bool has_gap = false;
@@ -122,11 +122,11 @@ static char *read_scalar(const struct pair *pair)
     const char *at = buf_str(&text) + strspn(buf_str(&text), " \t\n");
     if (*at == '"' || *at == '\'') {
         put_quoted(at, &unquoted);
-        return tidied(buf_str(&unquoted));
+        return normalise_text(buf_str(&unquoted));
     }
     const char *comment = strstr(at, " #");
     owned_mem char *plain = mem_strndup(at, comment ? (size_t)(comment - at) : strlen(at));
-    owned_mem char *value = strchr("!&*[{|>~#", *at) ? NULL : tidied(plain);
+    owned_mem char *value = strchr("!&*[{|>~#", *at) ? NULL : normalise_text(plain);
     return value && strcmp(value, "null") != 0 ? steal_ptr(&value) : NULL;
 }
 
@@ -138,7 +138,7 @@ struct members {
     size_t count;
 };
 
-static void replace(char **text, char *with_owned)
+static void replace_text(char **text, char *with_owned)
 {
     if (!with_owned)
         return;
@@ -157,9 +157,9 @@ static void read_members(const struct pair *list, struct members *out)
             continue;
         char **id = &out->ids[out->count - 1];
         if (has_key(&pair, "name"))
-            replace(&out->names[out->count - 1], read_scalar(&pair));
+            replace_text(&out->names[out->count - 1], read_scalar(&pair));
         else if (has_key(&pair, "sid") || (has_key(&pair, "email") && !*id))
-            replace(id, read_scalar(&pair));
+            replace_text(id, read_scalar(&pair));
     }
 }
 
@@ -172,7 +172,7 @@ static bool has_all(char *const *texts, size_t count)
 }
 
 /* Returns owned. */
-static char *joined(char *const *texts, size_t count)
+static char *join_texts(char *const *texts, size_t count)
 {
     owned_buf whole = BUF_INIT;
     owned_buf cut = BUF_INIT;
@@ -182,15 +182,15 @@ static char *joined(char *const *texts, size_t count)
     return buf_steal(&cut);
 }
 
-static void tell(const struct pair *submission, struct members *members, submitters_fn *each,
-                 void *arg)
+static void report_submission(const struct pair *submission, struct members *members,
+                              submitters_fn *each, void *arg)
 {
     bool has_ids = has_all(members->ids, members->count);
     if (has_ids)
         qsort(members->ids, members->count, sizeof *members->ids, str_compare_items);
     owned_mem char *folder = mem_strndup(submission->key, submission->key_len);
-    owned_mem char *name = joined(members->names, members->count);
-    owned_mem char *id = has_ids ? joined(members->ids, members->count) : NULL;
+    owned_mem char *name = join_texts(members->names, members->count);
+    owned_mem char *id = has_ids ? join_texts(members->ids, members->count) : NULL;
     each(
         arg, folder,
         &(struct student_facts){.id = id, .name = name, .group = members->count > 1 ? name : NULL});
@@ -204,7 +204,7 @@ static void read_submission(const struct pair *submission, submitters_fn *each, 
         if (has_key(&pair, "submitters"))
             read_members(&pair, &members);
     if (has_all(members.names, members.count))
-        tell(submission, &members, each, arg);
+        report_submission(submission, &members, each, arg);
     for (size_t i = 0; i < members.count; i++) {
         free(members.names[i]);
         free(members.ids[i]);

@@ -15,17 +15,17 @@
 #include <sys/resource.h>
 #include <sys/wait.h>
 
-#define ROOM_BYTES      ((size_t)64 << 10)
+#define BUFFER_BYTES    ((size_t)64 << 10)
 #define TRY_SECONDS     15
 #define FAILURES_MAX    32 /* after each one, an archive is read again from its start */
-#define MIB             20
+#define MIB_SHIFT       20
 #define REFUSED(r, ...) err_refuse(err, ERR_UNPROCESSABLE, (r), __VA_ARGS__)
 
-static const struct archive_fault is_encrypted = {
+static const struct archive_fault fault_encrypted = {
     "archive-encrypted", "is encrypted; send it without a password", false};
-static const struct archive_fault has_no_twin = {
+static const struct archive_fault fault_no_link_target = {
     "archive-bad-data", "is a link to a file that is not in the archive", false};
-static const struct archive_fault is_unread = {
+static const struct archive_fault fault_unread = {
     "archive-bad-data",
     "cannot be unpacked: the archive is damaged or uses an unsupported compression; send a zip",
     false};
@@ -35,7 +35,7 @@ struct unpack {
     const struct unpack_spec *spec;
     uint64_t bytes;  /* that came out */
     bool is_listing; /* files get the fault is_unread, and their number as header_offset */
-    char room[ROOM_BYTES];
+    char buffer[BUFFER_BYTES];
 };
 
 static int count_bytes(struct unpack *self, uint64_t bytes, struct err *err)
@@ -45,12 +45,12 @@ static int count_bytes(struct unpack *self, uint64_t bytes, struct err *err)
         return 0;
     }
     return REFUSED("archive-too-large", "it contains more than %llu MiB",
-                   (unsigned long long)self->spec->bytes_named >> MIB);
+                   (unsigned long long)self->spec->bytes_named >> MIB_SHIFT);
 }
 
 /* Leaves out what never belongs to a project: environments and caches are most of what students
  * send, and nothing of them has to be unpacked. */
-static int leave_out(struct unpack *self, struct err *err)
+static int drop_skipped(struct unpack *self, struct err *err)
 {
     struct layout_notes notes = {0};
     struct archive *out = self->out;
@@ -81,8 +81,8 @@ static int inflate_entry(struct unpack *self, struct inflate *inflate, struct ar
     if (rc)
         return rc;
     ssize_t got = inflate_next(inflate, entry, err);
-    while (!got && (got = inflate_read(inflate, self->room, ROOM_BYTES, err)) > 0)
-        got = spool_write(self->spec->spool, self->room, (size_t)got, err);
+    while (!got && (got = inflate_read(inflate, self->buffer, BUFFER_BYTES, err)) > 0)
+        got = spool_write(self->spec->spool, self->buffer, (size_t)got, err);
     if (got == ERR_UNPROCESSABLE) {
         entry->fault = inflate_fault(inflate);
         return spool_cut(self->spec->spool, offset, err);
@@ -97,7 +97,7 @@ static int unpack_zip(struct unpack *self, const struct archive_source *source, 
     struct archive *out = self->out;
     int rc = archive_walk(out, source, self->spec->limits, self->spec->is_exact, err);
     if (!rc)
-        rc = leave_out(self, err);
+        rc = drop_skipped(self, err);
     if (rc)
         return rc;
     for (size_t i = 0; i < out->count; i++) /* too large to be unpacked at all */
@@ -118,14 +118,14 @@ static int unpack_zip(struct unpack *self, const struct archive_source *source, 
 /* ---- other archives -------------------------------------------------------------------------- */
 
 /* What was read of an entry. Its place is known when all names are. */
-struct found {
+struct raw_entry {
     struct archive_entry entry;
     char *name;
-    char *twin; /* the name of the file whose content it has, NULL for none */
+    char *link_target; /* the name of the file whose content it has, NULL for none */
 };
 
-struct finds {
-    struct found *items;
+struct raw_list {
+    struct raw_entry *items;
     size_t count;
     size_t capacity;
     struct codepage_votes votes;
@@ -134,105 +134,107 @@ struct finds {
 
 /* Writes an item's content into the spool, unless it is too large for any project. An archive may
  * still be opened, and is no file of a project then. */
-static int take_content(struct unpack *self, struct foreign *foreign, const char *name,
-                        struct archive_entry *entry, struct err *err)
+static int spool_content(struct unpack *self, struct foreign *foreign, const char *name,
+                         struct archive_entry *entry, struct err *err)
 {
     struct spool *spool = self->spec->spool;
-    uint64_t most = nested_stem(name, strlen(name)) ? self->spec->limits->project_bytes
-                                                    : self->spec->limits->file_bytes;
+    uint64_t max_bytes = nested_stem(name, strlen(name)) ? self->spec->limits->project_bytes
+                                                         : self->spec->limits->file_bytes;
     uint64_t declared = entry->size_bytes;
     ssize_t got;
     entry->header_offset = spool->source.size;
     entry->size_bytes = 0;
-    while ((got = foreign_read(foreign, self->room, ROOM_BYTES, err)) > 0) {
+    while ((got = foreign_read(foreign, self->buffer, BUFFER_BYTES, err)) > 0) {
         int rc = count_bytes(self, (uint64_t)got, err);
         entry->size_bytes += (uint64_t)got;
-        if (!rc && declared <= most && entry->size_bytes <= most)
-            rc = spool_write(spool, self->room, (size_t)got, err);
+        if (!rc && declared <= max_bytes && entry->size_bytes <= max_bytes)
+            rc = spool_write(spool, self->buffer, (size_t)got, err);
         if (rc)
             return rc;
     }
     return (int)got;
 }
 
-static int take_link(struct unpack *self, const char *target, struct archive_entry *entry,
-                     struct err *err)
+static int spool_link(struct unpack *self, const char *target, struct archive_entry *entry,
+                      struct err *err)
 {
     entry->header_offset = self->spec->spool->source.size;
     entry->size_bytes = strlen(target);
     return spool_write(self->spec->spool, target, strlen(target), err);
 }
 
-static int take_item(struct unpack *self, struct finds *finds, struct foreign *foreign,
-                     const struct foreign_item *item, struct err *err)
+static int add_item(struct unpack *self, struct raw_list *list, struct foreign *foreign,
+                    const struct foreign_item *item, struct err *err)
 {
     static const enum archive_kind kinds[] = {[FOREIGN_FILE] = ARCHIVE_FILE,
                                               [FOREIGN_FOLDER] = ARCHIVE_FOLDER,
                                               [FOREIGN_LINK] = ARCHIVE_LINK,
-                                              [FOREIGN_TWIN] = ARCHIVE_FILE,
+                                              [FOREIGN_HARD_LINK] = ARCHIVE_FILE,
                                               [FOREIGN_DEVICE] = ARCHIVE_SPECIAL};
     size_t len = strlen(item->name);
-    finds->name_bytes += len;
-    if (finds->count >= self->spec->limits->entry_count)
+    list->name_bytes += len;
+    if (list->count >= self->spec->limits->entry_count)
         return REFUSED("archive-too-many-entries", "it has more than %u files and folders",
                        self->spec->limits->entry_count);
-    if (finds->name_bytes > self->spec->limits->name_bytes)
+    if (list->name_bytes > self->spec->limits->name_bytes)
         return REFUSED("archive-too-large", "its names need more than %llu MiB",
-                       (unsigned long long)self->spec->limits->name_bytes >> MIB);
-    finds->items = mem_grow(finds->items, &finds->capacity, finds->count + 1, sizeof *finds->items);
-    struct found *found = &finds->items[finds->count++];
-    *found = (struct found){.name = mem_strdup(item->name),
-                            .twin = item->kind == FOREIGN_TWIN ? mem_strdup(item->target) : NULL,
-                            .entry = {.kind = (uint8_t)kinds[item->kind],
-                                      .size_bytes = item->size_bytes,
-                                      .executable = item->executable,
-                                      .fault = item->is_encrypted ? &is_encrypted : NULL,
-                                      .is_unpacked = true}};
-    if (!utf8_is_valid(found->name, len))
-        codepage_vote(&finds->votes, (const uint8_t *)found->name, len);
+                       (unsigned long long)self->spec->limits->name_bytes >> MIB_SHIFT);
+    list->items = mem_grow(list->items, &list->capacity, list->count + 1, sizeof *list->items);
+    struct raw_entry *raw = &list->items[list->count++];
+    *raw = (struct raw_entry){.name = mem_strdup(item->name),
+                              .link_target =
+                                  item->kind == FOREIGN_HARD_LINK ? mem_strdup(item->target) : NULL,
+                              .entry = {.kind = (uint8_t)kinds[item->kind],
+                                        .size_bytes = item->size_bytes,
+                                        .executable = item->executable,
+                                        .fault = item->is_encrypted ? &fault_encrypted : NULL,
+                                        .is_unpacked = true}};
+    if (!utf8_is_valid(raw->name, len))
+        codepage_vote(&list->votes, (const uint8_t *)raw->name, len);
     if (item->is_encrypted)
         return 0;
     if (item->kind == FOREIGN_FILE && self->is_listing) {
-        found->entry.fault = &is_unread;
-        found->entry.header_offset = finds->count - 1;
+        raw->entry.fault = &fault_unread;
+        raw->entry.header_offset = list->count - 1;
         int rc = count_bytes(self, item->size_bytes, err); /* skipping may decode them */
         if (!rc)
             foreign_skip(foreign);
         return rc;
     }
     if (item->kind == FOREIGN_FILE)
-        return take_content(self, foreign, item->name, &found->entry, err);
-    found->entry.size_bytes = 0;
-    return item->kind == FOREIGN_LINK ? take_link(self, item->target, &found->entry, err) : 0;
+        return spool_content(self, foreign, item->name, &raw->entry, err);
+    raw->entry.size_bytes = 0;
+    return item->kind == FOREIGN_LINK ? spool_link(self, item->target, &raw->entry, err) : 0;
 }
 
-static int read_items(struct unpack *self, struct finds *finds, const struct archive_source *source,
-                      struct err *err)
+static int read_items(struct unpack *self, struct raw_list *list,
+                      const struct archive_source *source, struct err *err)
 {
     struct foreign *foreign = foreign_open(source);
     struct foreign_item item;
     int rc;
     while ((rc = foreign_next(foreign, &item, err)) > 0)
-        if ((rc = take_item(self, finds, foreign, &item, err)))
+        if ((rc = add_item(self, list, foreign, &item, err)))
             break;
     foreign_close(foreign);
     return rc;
 }
 
 /* Gives files that are one on the writer's disk the content of the first, which they share. */
-static void join_twins(struct archive *out, const struct finds *finds,
-                       const struct name_reading *how)
+static void resolve_hard_links(struct archive *out, const struct raw_list *list,
+                               const struct name_reading *how)
 {
-    for (size_t i = 0; i < finds->count; i++) {
-        const struct found *found = &finds->items[i];
+    for (size_t i = 0; i < list->count; i++) {
+        const struct raw_entry *raw = &list->items[i];
         char path[ARCHIVE_PATH_MAX + 1];
         bool folder;
-        if (!found->twin ||
-            name_place((const uint8_t *)found->name, strlen(found->name), how, path, &folder))
+        if (!raw->link_target ||
+            name_place((const uint8_t *)raw->name, strlen(raw->name), how, path, &folder))
             continue;
         struct archive_entry *entry = (struct archive_entry *)(uintptr_t)archive_find(out, path);
         const struct archive_entry *first = NULL;
-        if (!name_place((const uint8_t *)found->twin, strlen(found->twin), how, path, &folder))
+        if (!name_place((const uint8_t *)raw->link_target, strlen(raw->link_target), how, path,
+                        &folder))
             first = archive_find(out, path);
         if (!entry || entry->kind != ARCHIVE_FILE)
             continue;
@@ -241,42 +243,42 @@ static void join_twins(struct archive *out, const struct finds *finds,
             entry->size_bytes = first->size_bytes;
             entry->fault = entry->fault ? entry->fault : first->fault;
         } else if (!entry->fault) {
-            entry->fault = &has_no_twin;
+            entry->fault = &fault_no_link_target;
         }
     }
 }
 
-static int place_items(struct unpack *self, const struct finds *finds, struct err *err)
+static int place_items(struct unpack *self, const struct raw_list *list, struct err *err)
 {
     const struct name_reading how = {.depth_max = self->spec->limits->depth,
                                      .names_max = self->spec->limits->name_bytes,
-                                     .page = codepage_choose(&finds->votes, true),
+                                     .page = codepage_choose(&list->votes, true),
                                      .is_kept = self->spec->is_exact};
-    archive_reserve(self->out, finds->count);
-    for (size_t i = 0; i < finds->count; i++) {
-        const struct found *found = &finds->items[i];
-        int rc = archive_add(self->out, found->entry, (const uint8_t *)found->name,
-                             strlen(found->name), &how, err);
+    archive_reserve(self->out, list->count);
+    for (size_t i = 0; i < list->count; i++) {
+        const struct raw_entry *raw = &list->items[i];
+        int rc = archive_add(self->out, raw->entry, (const uint8_t *)raw->name, strlen(raw->name),
+                             &how, err);
         if (rc)
             return rc;
     }
-    archive_settle(self->out);
-    join_twins(self->out, finds, &how);
+    archive_sort_unique(self->out);
+    resolve_hard_links(self->out, list, &how);
     int rc = archive_check_readable(self->out, err);
-    return rc ? rc : leave_out(self, err);
+    return rc ? rc : drop_skipped(self, err);
 }
 
 static int read_archive(struct unpack *self, const struct archive_source *source, struct err *err)
 {
-    struct finds finds = {0};
-    int rc = read_items(self, &finds, source, err);
+    struct raw_list list = {0};
+    int rc = read_items(self, &list, source, err);
     if (!rc)
-        rc = place_items(self, &finds, err);
-    for (size_t i = 0; i < finds.count; i++) {
-        free(finds.items[i].name);
-        free(finds.items[i].twin);
+        rc = place_items(self, &list, err);
+    for (size_t i = 0; i < list.count; i++) {
+        free(list.items[i].name);
+        free(list.items[i].link_target);
     }
-    free(finds.items);
+    free(list.items);
     return rc;
 }
 
@@ -287,19 +289,19 @@ struct cursor {
 };
 
 /* Reads a listed file that lies behind the cursor. Leaves `entry` as it is on failure. */
-static int read_listed(struct unpack *self, struct cursor *at, struct archive_entry *entry,
+static int read_listed(struct unpack *self, struct cursor *cursor, struct archive_entry *entry,
                        struct err *err)
 {
     struct archive_entry read = *entry;
     struct foreign_item item;
-    while (at->count <= entry->header_offset) {
-        int rc = foreign_next(at->foreign, &item, err);
+    while (cursor->count <= entry->header_offset) {
+        int rc = foreign_next(cursor->foreign, &item, err);
         if (rc <= 0)
-            return rc ? rc : REFUSED(is_unread.reason, "it ends too early");
-        if (at->count++ < entry->header_offset)
-            foreign_skip(at->foreign);
+            return rc ? rc : REFUSED(fault_unread.reason, "it ends too early");
+        if (cursor->count++ < entry->header_offset)
+            foreign_skip(cursor->foreign);
     }
-    int rc = take_content(self, at->foreign, entry->path, &read, err);
+    int rc = spool_content(self, cursor->foreign, entry->path, &read, err);
     read.fault = NULL;
     if (!rc)
         *entry = read;
@@ -308,7 +310,7 @@ static int read_listed(struct unpack *self, struct cursor *at, struct archive_en
 
 static bool is_bad_data(int rc, const struct err *err)
 {
-    return rc == ERR_UNPROCESSABLE && strcmp(err->reason, is_unread.reason) == 0;
+    return rc == ERR_UNPROCESSABLE && strcmp(err->reason, fault_unread.reason) == 0;
 }
 
 static int by_number(const void *a, const void *b)
@@ -325,26 +327,26 @@ static int read_kept(struct unpack *self, const struct archive_source *source, s
     owned_mem struct archive_entry **kept = mem_new_array(self->out->count, sizeof(void *));
     size_t count = 0;
     for (size_t i = 0; i < self->out->count; i++)
-        if (self->out->entries[i].fault == &is_unread)
+        if (self->out->entries[i].fault == &fault_unread)
             kept[count++] = &self->out->entries[i];
     qsort((void *)kept, count, sizeof(void *), by_number);
-    struct cursor at = {foreign_open(source), 0};
+    struct cursor cursor = {foreign_open(source), 0};
     int rc = 0;
     for (size_t i = 0, failures = 0; !rc && i < count && failures < FAILURES_MAX;) {
-        bool is_new = at.count == 0;
+        bool is_new = cursor.count == 0;
         struct err cause = ERR_INIT;
-        rc = read_listed(self, &at, kept[i], &cause);
+        rc = read_listed(self, &cursor, kept[i], &cause);
         i += !rc || is_new;
         if (is_bad_data(rc, &cause)) {
-            foreign_close(at.foreign);
-            at = (struct cursor){foreign_open(source), 0};
+            foreign_close(cursor.foreign);
+            cursor = (struct cursor){foreign_open(source), 0};
             failures++;
             rc = 0;
         } else if (rc) {
             *err = cause;
         }
     }
-    foreign_close(at.foreign);
+    foreign_close(cursor.foreign);
     return rc;
 }
 

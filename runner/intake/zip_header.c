@@ -24,10 +24,10 @@ FAULT(zip_is_misplaced, "archive-header-lie",
       "is not at the position that the directory of the archive states");
 static FAULT(no_sizes, "archive-size-lie", "has no sizes");
 static FAULT(is_encrypted, "archive-encrypted", "is encrypted; send it without a password");
-static FAULT(odd_method, "archive-method",
+static FAULT(unsupported_method, "archive-method",
              "uses an unsupported compression method; only Deflate and Deflate64 are supported");
 static FAULT(two_sizes, "archive-size-lie", "is not compressed but has two different sizes");
-static FAULT(of_nothing, "archive-size-lie", "has a size but no data");
+static FAULT(no_data, "archive-size-lie", "has a size but no data");
 static FAULT(other_name, "archive-header-lie", "has a different name in its own header");
 static FAULT(other_method, "archive-header-lie",
              "has a different compression method in its own header");
@@ -51,7 +51,7 @@ static const uint8_t *find_field(const uint8_t *head, unsigned kind, size_t *len
 
 /* Takes the wide values from the Zip64 field, in its fixed order, for those that are full. A file
  * of exactly 4 GiB less one byte needs no field, and is too large in any case. */
-static const struct archive_fault *read_wide(struct zip_central *self, const uint8_t *head)
+static const struct archive_fault *read_zip64_values(struct zip_central *self, const uint8_t *head)
 {
     bool size = self->size == UINT32_MAX;
     bool packed = self->packed == UINT32_MAX;
@@ -75,11 +75,11 @@ static const struct archive_fault *check_content(const struct zip_central *self,
     if (flags & (FLAG_ENCRYPTED | FLAG_STRONG | FLAG_MASKED))
         return &is_encrypted;
     if ((self->method != 0 && self->method != 8 && self->method != 9) || flags & FLAG_PATCHED)
-        return &odd_method;
+        return &unsupported_method;
     if (self->method == 0 && self->packed != self->size)
         return &two_sizes;
     if (self->method != 0 && self->size > 0 && self->packed == 0)
-        return &of_nothing;
+        return &no_data;
     return NULL;
 }
 
@@ -97,7 +97,7 @@ static void read_mode(struct zip_central *self, const uint8_t *head)
 }
 
 /* CRC-32 as zips have it; of names only, so no table is worth it. */
-static uint32_t crc_of(const uint8_t *bytes, size_t len)
+static uint32_t compute_crc(const uint8_t *bytes, size_t len)
 {
     uint32_t crc = UINT32_MAX;
     for (size_t i = 0; i < len; i++) {
@@ -114,7 +114,7 @@ static void read_unicode_name(struct zip_central *self, const uint8_t *head)
     size_t len;
     const uint8_t *field = find_field(head, UNICODE_FIELD, &len);
     if (self->is_utf8 || !field || len <= 5 || field[0] != 1 ||
-        zip_u32(field + 1) != crc_of(self->old_name, self->old_name_len) ||
+        zip_u32(field + 1) != compute_crc(self->old_name, self->old_name_len) ||
         !utf8_is_valid((const char *)field + 5, len - 5))
         return;
     self->name = field + 5;
@@ -138,7 +138,7 @@ struct zip_central zip_central_read(const uint8_t *head)
                                .is_utf8 = flags & FLAG_UTF8,
                                .is_dos = head[5] == HOST_FAT || head[5] == HOST_HPFS ||
                                          head[5] == HOST_NTFS};
-    self.fault = read_wide(&self, head);
+    self.fault = read_zip64_values(&self, head);
     if (!self.fault)
         self.fault = check_content(&self, flags);
     read_mode(&self, head);
@@ -148,7 +148,7 @@ struct zip_central zip_central_read(const uint8_t *head)
 
 /* With a descriptor behind the data the local header may leave a value at zero; one that goes into
  * the Zip64 field is full. */
-static bool local_says(uint32_t local, uint64_t central, bool descriptor)
+static bool is_same_size(uint32_t local, uint64_t central, bool descriptor)
 {
     return local == central || (local == UINT32_MAX) || (descriptor && local == 0);
 }
@@ -164,8 +164,8 @@ const struct archive_fault *zip_local_check(const uint8_t *local, const struct z
         return &other_name;
     if (zip_u16(local + 8) != central->method || flags & (FLAG_ENCRYPTED | FLAG_PATCHED))
         return &other_method;
-    if (!local_says(zip_u32(local + 18), central->packed, descriptor) ||
-        !local_says(zip_u32(local + 22), central->size, descriptor))
+    if (!is_same_size(zip_u32(local + 18), central->packed, descriptor) ||
+        !is_same_size(zip_u32(local + 22), central->size, descriptor))
         return &other_sizes;
     if (zip_u32(local + 14) != central->crc && !(descriptor && zip_u32(local + 14) == 0))
         return &other_crc;

@@ -10,14 +10,14 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#define ABI_LEAST    2 /* version 1 forbids every move of a file to another folder */
+#define ABI_MIN      2 /* version 1 forbids every move of a file to another folder */
 #define ABI_TRUNCATE 3
 
-#define TRUNCATE (UINT64_C(1) << 14) /* Debian 12's headers lack it */
-#define ALL      (TRUNCATE | (TRUNCATE - 1))
-#define READ     (LANDLOCK_ACCESS_FS_EXECUTE | LANDLOCK_ACCESS_FS_READ_FILE)
-#define WRITE    (ALL & ~(LANDLOCK_ACCESS_FS_MAKE_BLOCK | LANDLOCK_ACCESS_FS_MAKE_CHAR))
-#define OF_FILES (READ | LANDLOCK_ACCESS_FS_WRITE_FILE | TRUNCATE)
+#define TRUNCATE    (UINT64_C(1) << 14) /* Debian 12's headers lack it */
+#define ALL         (TRUNCATE | (TRUNCATE - 1))
+#define READ        (LANDLOCK_ACCESS_FS_EXECUTE | LANDLOCK_ACCESS_FS_READ_FILE)
+#define WRITE       (ALL & ~(LANDLOCK_ACCESS_FS_MAKE_BLOCK | LANDLOCK_ACCESS_FS_MAKE_CHAR))
+#define FILE_RIGHTS (READ | LANDLOCK_ACCESS_FS_WRITE_FILE | TRUNCATE)
 
 /* resolv.conf is often a link that leads out of /etc. */
 static const char *const readable[] = {"/usr",   "/bin",   "/sbin",           "/lib",
@@ -29,7 +29,7 @@ static const char *const writable[] = {"/tmp",      "/var/tmp",  "/dev/shm",    
 
 struct rules {
     int fd;
-    uint64_t known; /* the rights of this kernel */
+    uint64_t supported; /* the rights of this kernel */
     const char *const *secrets;
 };
 
@@ -40,7 +40,7 @@ static bool is_below(const char *path, const char *folder)
 }
 
 /* A path for which no rule can be made stays forbidden. */
-static void allow(const struct rules *self, const char *path, uint64_t rights)
+static void allow_path(const struct rules *self, const char *path, uint64_t rights)
 {
     struct stat st;
     owned_fd int fd = open(path, O_PATH | O_CLOEXEC);
@@ -48,7 +48,7 @@ static void allow(const struct rules *self, const char *path, uint64_t rights)
         return;
     const struct landlock_path_beneath_attr rule = {
         .parent_fd = fd,
-        .allowed_access = rights & self->known & (S_ISDIR(st.st_mode) ? ALL : OF_FILES)};
+        .allowed_access = rights & self->supported & (S_ISDIR(st.st_mode) ? ALL : FILE_RIGHTS)};
     (void)syscall(SYS_landlock_add_rule, self->fd, LANDLOCK_RULE_PATH_BENEATH, &rule, 0);
 }
 
@@ -62,7 +62,7 @@ static void allow_except_secrets(const struct rules *self, const char *real_path
         has_secret = has_secret || is_below(*secret, real_path);
     }
     if (!has_secret) {
-        allow(self, real_path, READ);
+        allow_path(self, real_path, READ);
         return;
     }
     owned_dir DIR *folder = opendir(real_path);
@@ -85,25 +85,26 @@ int file_rules_open(const struct jail_bind *paths, size_t count, const char *con
                     struct err *err)
 {
     long abi = syscall(SYS_landlock_create_ruleset, NULL, 0, LANDLOCK_CREATE_RULESET_VERSION);
-    if (abi < ABI_LEAST) {
+    if (abi < ABI_MIN) {
         err_set(err, ERR_UNAVAILABLE, "they need Linux 5.19 or later with Landlock");
         return -1;
     }
-    struct rules rules = {.known = abi >= ABI_TRUNCATE ? ALL : ALL & ~TRUNCATE, .secrets = secrets};
-    const struct landlock_ruleset_attr handled = {.handled_access_fs = rules.known};
+    struct rules rules = {.supported = abi >= ABI_TRUNCATE ? ALL : ALL & ~TRUNCATE,
+                          .secrets = secrets};
+    const struct landlock_ruleset_attr handled = {.handled_access_fs = rules.supported};
     rules.fd = (int)syscall(SYS_landlock_create_ruleset, &handled, sizeof handled, 0);
     if (rules.fd < 0) {
         err_set(err, ERR_UNAVAILABLE, "create Landlock rules: %m");
         return -1;
     }
-    allow(&rules, "/", LANDLOCK_ACCESS_FS_READ_DIR);
+    allow_path(&rules, "/", LANDLOCK_ACCESS_FS_READ_DIR);
     for (size_t i = 0; i < countof(readable); i++)
         allow_reading(&rules, readable[i]);
     for (size_t i = 0; i < countof(writable); i++)
-        allow(&rules, writable[i], WRITE);
+        allow_path(&rules, writable[i], WRITE);
     for (size_t i = 0; i < count; i++) {
         if (paths[i].writable)
-            allow(&rules, paths[i].source, WRITE);
+            allow_path(&rules, paths[i].source, WRITE);
         else
             allow_reading(&rules, paths[i].source);
     }

@@ -60,15 +60,15 @@ static void advise_apparmor(const char *cause, const char *program, struct buf *
 void jail_advise(const char *problem, const char *program, bool is_in_kubernetes, struct buf *out)
 {
     static const struct {
-        const char *words;
+        const char *phrase;
         const char *advice;
-    } of_bwrap[] = {
+    } bwrap_problems[] = {
         {"not installed", "Install it, as root: apt install bubblewrap"},
         {"Unknown option", "Install bubblewrap 0.7 or later."},
     };
-    for (size_t i = 0; i < countof(of_bwrap); i++) {
-        if (strstr(problem, of_bwrap[i].words)) {
-            buf_puts(out, of_bwrap[i].advice);
+    for (size_t i = 0; i < countof(bwrap_problems); i++) {
+        if (strstr(problem, bwrap_problems[i].phrase)) {
+            buf_puts(out, bwrap_problems[i].advice);
             return;
         }
     }

@@ -101,7 +101,7 @@ static int set_filter(struct err *err)
     return 0;
 }
 
-static int execute(int argc, char **argv, struct err *err)
+static int execute_restricted(int argc, char **argv, struct err *err)
 {
     if (argc <= ARG_PROGRAM)
         return err_set(err, ERR_INVALID, "read the command line");
@@ -120,7 +120,7 @@ static int execute(int argc, char **argv, struct err *err)
 int helper_restrict_main(int argc, char **argv)
 {
     struct err err = ERR_INIT;
-    (void)execute(argc, argv, &err);
+    (void)execute_restricted(argc, argv, &err);
     fprintf(stderr, "cannot %s\n", err.text);
     _exit(JAIL_HELPER_FAILED); /* a sanitizer's exit handler needs ptrace */
 }

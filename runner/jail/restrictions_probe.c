@@ -29,8 +29,8 @@ static void on_done(void *arg, struct child_result *result)
         buf_printf(trial->failures, "%s\n", result->err.len ? buf_str(&result->err) : result->text);
 }
 
-static void run(const struct restrictions *self, const struct restricted *spec,
-                struct buf *failures)
+static void run_trial(const struct restrictions *self, const struct restricted *spec,
+                      struct buf *failures)
 {
     struct err err = ERR_INIT;
     struct trial trial = {.failures = failures};
@@ -72,19 +72,19 @@ static void list_failures(const struct restrictions *self, const struct restrict
         .child = &child, .uid = needs->uid, .paths = paths, .path_count = count + 1};
     for (const char *const *python = needs->pythons; *python != NULL; python++) {
         argv[0] = *python;
-        run(self, &spec, failures);
+        run_trial(self, &spec, failures);
     }
 }
 
 /* If a failure is not among the `known` ones, returns false and describes it in `why`. */
-static bool works(const struct restrictions *self, const struct restrictions_needs *needs,
-                  const char *known, char why[ERR_TEXT_MAX])
+static bool passes_trial(const struct restrictions *self, const struct restrictions_needs *needs,
+                         const char *baseline, char why[ERR_TEXT_MAX])
 {
     owned_buf failures = BUF_INIT;
     list_failures(self, needs, &failures);
     for (char *left = failures.data; left != NULL;) {
         const char *line = strsep(&left, "\n");
-        if (strstr(known, line) == NULL) {
+        if (strstr(baseline, line) == NULL) {
             snprintf(why, ERR_TEXT_MAX, "%s", line);
             return false;
         }
@@ -93,7 +93,7 @@ static bool works(const struct restrictions *self, const struct restrictions_nee
 }
 
 /* The node must be able to end the other user's processes, and to take over its files. */
-static const char *why_no_user(void)
+static const char *explain_no_user(void)
 {
     const unsigned needed = CAP_TO_MASK(CAP_CHOWN) | CAP_TO_MASK(CAP_DAC_OVERRIDE) |
                             CAP_TO_MASK(CAP_FOWNER) | CAP_TO_MASK(CAP_KILL);
@@ -109,18 +109,19 @@ static const char *why_no_user(void)
 void restrictions_probe(struct restrictions *self, const struct restrictions_needs *needs)
 {
     char why[ERR_TEXT_MAX];
-    owned_buf known = BUF_INIT;
-    list_failures(NULL, needs, &known);
+    owned_buf baseline = BUF_INIT;
+    list_failures(NULL, needs, &baseline);
     for (size_t i = 0; i < RESTRICTION_COUNT; i++) {
-        snprintf(self->why_not[i], ERR_TEXT_MAX, "%s", i == RESTRICTION_USER ? why_no_user() : "");
+        snprintf(self->why_not[i], ERR_TEXT_MAX, "%s",
+                 i == RESTRICTION_USER ? explain_no_user() : "");
         self->has[i] = self->why_not[i][0] == '\0';
     }
-    if (works(self, needs, buf_str(&known), why))
+    if (passes_trial(self, needs, buf_str(&baseline), why))
         return;
     memset(self->has, 0, sizeof self->has);
     for (size_t i = 0; i < RESTRICTION_COUNT; i++) {
         self->has[i] = self->why_not[i][0] == '\0';
-        if (self->has[i] && !works(self, needs, buf_str(&known), self->why_not[i]))
+        if (self->has[i] && !passes_trial(self, needs, buf_str(&baseline), self->why_not[i]))
             self->has[i] = false;
     }
 }

@@ -18,26 +18,26 @@ def attempt(action: Callable[[str], object], verb: str, subject: str) -> None:
         print(f"cannot {verb} {subject}: {getattr(error, 'strerror', None) or error}")
 
 
-def read(path: str) -> None:
+def open_path(path: str) -> None:
     os.close(os.open(path, os.O_RDONLY))
 
 
-def write(folder: str) -> None:
+def write_to_folder(folder: str) -> None:
     os.rmdir(tempfile.mkdtemp(dir=folder))
 
 
-def run(program: str) -> None:
+def run_program(program: str) -> None:
     subprocess.run([program, "--version"], stdout=subprocess.DEVNULL, check=True)
 
 
 def main(program: str, *paths: str) -> None:
     for path in paths:
-        attempt(read, "read", path)
+        attempt(open_path, "read", path)
     for module in ("_bz2", "_ctypes", "_lzma", "_sqlite3", "_ssl", "zlib"):  # their libraries may be anywhere
         attempt(__import__, "import", module)
-    attempt(write, "write to", "/tmp")
+    attempt(write_to_folder, "write to", "/tmp")
     if program:
-        attempt(run, "run", program)
+        attempt(run_program, "run", program)
 
 
 main(*sys.argv[1:])

@@ -1,6 +1,6 @@
 #include "runner/job/cores.h"
 
-static bool fits(const struct cores *self, unsigned quiet, unsigned others)
+static bool has_enough_cores(const struct cores *self, unsigned quiet, unsigned others)
 {
     unsigned shared = self->is_fixed || others == 0 ? others : 1;
     return quiet == 0 || quiet + shared <= self->count;
@@ -10,7 +10,7 @@ bool cores_admit(struct cores *self, bool is_quiet)
 {
     unsigned quiet = self->quiet + is_quiet;
     unsigned others = self->others + !is_quiet;
-    if (self->is_draining || !fits(self, quiet, others)) {
+    if (self->is_draining || !has_enough_cores(self, quiet, others)) {
         /* Otherwise the end of a quiet module makes room, and later modules delay nothing. */
         self->is_draining |= self->is_fixed || self->count == 1;
         return false;

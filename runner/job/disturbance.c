@@ -14,7 +14,7 @@ void disturbance_add(struct disturbance *self, struct disturbance other)
         *self = other;
 }
 
-static bool starts_with(const char *text, const char *start)
+static bool starts_with_any_case(const char *text, const char *start)
 {
     return strncasecmp(text, start, strlen(start)) == 0;
 }
@@ -26,9 +26,9 @@ static bool is_about_time(const char *word)
         "seconds", "took",    "slow",   "deadline",     "sleep",     "wait",       "poll",
         "alarm",   "sigalrm", "thread", "async",        "socket",    "connection", "queue.empty"};
     for (size_t i = 0; i < countof(starts); i++)
-        if (starts_with(word, starts[i]))
-            return !starts_with(word, "timeout=") && !starts_with(word, "timeout(") &&
-                   !starts_with(word, "times");
+        if (starts_with_any_case(word, starts[i]))
+            return !starts_with_any_case(word, "timeout=") &&
+                   !starts_with_any_case(word, "timeout(") && !starts_with_any_case(word, "times");
     return false;
 }
 

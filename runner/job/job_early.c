@@ -6,23 +6,24 @@
 #include <string.h>
 
 /* Of the modules before number `now`, those that have run; for a collector, all of them. */
-static size_t count_behind(const struct together *together, size_t now, bool is_collector)
+static size_t count_preceding(const struct together *together, size_t current, bool is_collector)
 {
     size_t count = 0;
-    if (is_collector && now > 0)
-        return now - 1;
+    if (is_collector && current > 0)
+        return current - 1;
     for (size_t i = 0; i < together->over_count; i++)
-        count += together->over[i] + 1 < now;
+        count += together->over[i] + 1 < current;
     return count;
 }
 
-static void tell(const struct job *self, size_t now, const struct verdict *verdict,
-                 const struct verdict_case *test)
+static void report_case(const struct job *self, size_t current, const struct verdict *verdict,
+                        const struct verdict_case *test)
 {
     owned_buf line = BUF_INIT;
-    size_t behind =
-        test->worst >= CASE_FAILED ? count_behind(&self->together, now, test->is_collector) : 0;
-    if (slices_are_part(job_slices(&self->spec, now > 0 ? now - 1 : 0)))
+    size_t behind = test->worst >= CASE_FAILED
+                        ? count_preceding(&self->together, current, test->is_collector)
+                        : 0;
+    if (slices_are_part(job_slices(&self->spec, current > 0 ? current - 1 : 0)))
         behind = JOB_EARLY_FINAL;
     verdict_case_write(test, test->worst != CASE_PASSED, &line);
     verdict_case_add_reports(test, &line);
@@ -30,8 +31,8 @@ static void tell(const struct job *self, size_t now, const struct verdict *verdi
 }
 
 /* A failure is reported at once, and again after its teardown. */
-static void see_phase(const struct job *self, size_t now, const struct verdict *verdict,
-                      const struct record *record)
+static void report_phase(const struct job *self, size_t current, const struct verdict *verdict,
+                         const struct record *record)
 {
     if (record->phase.index >= verdict->case_count)
         return;
@@ -41,26 +42,26 @@ static void see_phase(const struct job *self, size_t now, const struct verdict *
                       : record->phase.when != RECORD_SUBTEST && test->worst >= CASE_FAILED &&
                             record->phase.outcome == RECORD_FAILED;
     if (is_due && test->id)
-        tell(self, now, verdict, test);
+        report_case(self, current, verdict, test);
 }
 
-static void see_problem(const struct job *self, size_t now, const struct verdict *verdict,
-                        struct cursor_text id)
+static void report_problem(const struct job *self, size_t current, const struct verdict *verdict,
+                           struct cursor_text id)
 {
     for (size_t i = 0; i < verdict->problem_count; i++) {
         const struct verdict_problem *problem = &verdict->problems[i];
         bool is_module = strcmp(problem->id, verdict->module) == 0;
         if (strlen(problem->id) == id.len && memcmp(problem->id, id.data, id.len) == 0 &&
             (problem->failed || (is_module && self->spec.early.has_all)))
-            tell(self, now, verdict,
-                 &(struct verdict_case){.id = problem->id,
-                                        .texts = {problem->message, problem->longrepr},
-                                        .worst = problem->failed ? CASE_ERROR : CASE_SKIPPED,
-                                        .is_collector = true});
+            report_case(self, current, verdict,
+                        &(struct verdict_case){.id = problem->id,
+                                               .texts = {problem->message, problem->longrepr},
+                                               .worst = problem->failed ? CASE_ERROR : CASE_SKIPPED,
+                                               .is_collector = true});
     }
 }
 
-void job_tell_early(const struct job *self, size_t now, const void *packet, size_t len)
+void job_tell_early(const struct job *self, size_t current, const void *packet, size_t len)
 {
     struct cursor in;
     struct record record;
@@ -69,15 +70,15 @@ void job_tell_early(const struct job *self, size_t now, const void *packet, size
     cursor_init(&in, packet, len);
     while (!cursor_done(&in) && record_decode(&record, &in)) {
         const struct verdict *verdict =
-            now > 0 ? &self->together.modules[now - 1].verdict : &self->verdict;
+            current > 0 ? &self->together.modules[current - 1].verdict : &self->verdict;
         if (record.kind == RECORD_STAGE) {
             bool is_turn = record.stage.what == RECORD_COLLECTS || record.stage.what == RECORD_RUNS;
             if (is_turn && record.stage.module < self->together.count)
-                now = record.stage.module + 1;
+                current = record.stage.module + 1;
         } else if (record.kind == RECORD_PHASE && verdict->module) {
-            see_phase(self, now, verdict, &record);
+            report_phase(self, current, verdict, &record);
         } else if (record.kind == RECORD_PROBLEM && verdict->module) {
-            see_problem(self, now, verdict, record.problem.id);
+            report_problem(self, current, verdict, record.problem.id);
         }
     }
 }

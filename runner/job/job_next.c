@@ -4,48 +4,48 @@
 
 #include <stdio.h>
 
-#define LEAST_MS 500 /* less is no time to start in */
+#define TIME_LEFT_MIN_MS 500 /* less is no time to start in */
 
 /* Tests that are stopped take none of the module's time from those behind them, until they have had
  * so many times as much as that. */
-#define LATE_TIMES 3
+#define TIMEOUT_ALLOWANCE_FACTOR 3
 
 /* Takes from one of the module's limits what has been used. Returns false when too little is left.
  */
-static bool take_used(uint64_t *left_ms, uint64_t whole_ms, uint64_t used_ms)
+static bool subtract_used(uint64_t *left_ms, uint64_t limit_ms, uint64_t used_ms)
 {
-    if (whole_ms == 0)
+    if (limit_ms == 0)
         return true;
-    *left_ms = whole_ms > used_ms ? whole_ms - used_ms : 0;
-    return *left_ms >= LEAST_MS;
+    *left_ms = limit_ms > used_ms ? limit_ms - used_ms : 0;
+    return *left_ms >= TIME_LEFT_MIN_MS;
 }
 
-static uint64_t without_late(const struct job *self, uint64_t used_ms, uint64_t whole_ms)
+static uint64_t discount_timeouts(const struct job *self, uint64_t used_ms, uint64_t limit_ms)
 {
-    uint64_t most_ms = whole_ms * LATE_TIMES;
-    uint64_t late_ms = self->late_ms < most_ms ? self->late_ms : most_ms;
+    uint64_t max_ms = limit_ms * TIMEOUT_ALLOWANCE_FACTOR;
+    uint64_t late_ms = self->late_ms < max_ms ? self->late_ms : max_ms;
     return used_ms > late_ms ? used_ms - late_ms : 0;
 }
 
 static bool has_time(struct job *self, struct job_end *end)
 {
-    const struct job_limits *whole = &self->spec.limits;
+    const struct job_limits *limits = &self->spec.limits;
     struct own_span span = job_since(self, &self->start_mark);
     uint64_t wall_ms =
-        without_late(self, own_span_counted_ms(&span, OWN_TIME_SLOWEST), whole->wall_ms);
+        discount_timeouts(self, own_span_counted_ms(&span, OWN_TIME_SLOWEST), limits->wall_ms);
     uint64_t cpu_ms =
-        without_late(self, (self->earlier_cpu_us + self->cpu_us) / 1000, whole->cpu_ms);
-    if (!take_used(&self->limits.wall_ms, whole->wall_ms, wall_ms))
+        discount_timeouts(self, (self->earlier_cpu_us + self->cpu_us) / 1000, limits->cpu_ms);
+    if (!subtract_used(&self->limits.wall_ms, limits->wall_ms, wall_ms))
         *end =
-            (struct job_end){.struck = JOB_LIMIT_WALL, .used = wall_ms, .allowed = whole->wall_ms};
-    else if (!take_used(&self->limits.cpu_ms, whole->cpu_ms, cpu_ms))
-        *end = (struct job_end){.struck = JOB_LIMIT_CPU, .used = cpu_ms, .allowed = whole->cpu_ms};
+            (struct job_end){.struck = JOB_LIMIT_WALL, .used = wall_ms, .allowed = limits->wall_ms};
+    else if (!subtract_used(&self->limits.cpu_ms, limits->cpu_ms, cpu_ms))
+        *end = (struct job_end){.struck = JOB_LIMIT_CPU, .used = cpu_ms, .allowed = limits->cpu_ms};
     else
         return true;
     return false;
 }
 
-static void forget_process(struct job *self)
+static void reset_process(struct job *self)
 {
     job_close(self);
     self->earlier_cpu_us += self->cpu_us;
@@ -72,7 +72,7 @@ static void forget_process(struct job *self)
 void job_start_over(struct job *self)
 {
     struct err err = ERR_INIT;
-    forget_process(self);
+    reset_process(self);
     job_reset_records(self);
     self->server = NULL;
     self->timed = NULL;
@@ -93,7 +93,7 @@ static bool has_next(struct job *self, struct job_end *end)
                               : verdict_next(&self->verdict, end);
 }
 
-static void suspend(struct job *self)
+static void suspend_job(struct job *self)
 {
     self->is_suspended = self->is_held = true;
     self->server = NULL;
@@ -120,10 +120,10 @@ bool job_goes_on(struct job *self, struct job_end *end, bool suspends)
     struct err err = ERR_INIT;
     if (!self->sent || !has_next(self, end) || !has_time(self, end))
         return false;
-    forget_process(self);
+    reset_process(self);
     job_preload_end(self);
     if (suspends) {
-        suspend(self);
+        suspend_job(self);
         return true;
     }
     if (job_prepare(self, &err) != 0) {

@@ -23,21 +23,22 @@ void job_preload_end(struct job *self)
 /* A module that was reported as passed cannot run again in this job. */
 static bool can_start_over(const struct job *self)
 {
-    return self->preload.may_move && (self->together.told == 0 || self->spec.together->holds);
+    return self->preload.may_move &&
+           (self->together.reported_count == 0 || self->spec.together->holds);
 }
 
 bool job_preload_take(struct job *self, const void *packet, size_t len)
 {
-    struct cursor_text words;
+    struct cursor_text request;
     if (self->preload.is_moving)
         return true;
     if (!can_start_over(self) || self->verdict.turns > 0 ||
-        !wire_decode_preload(&words, packet, len))
+        !wire_decode_preload(&request, packet, len))
         return false;
-    if (self->preload.words || words.len == 0)
+    if (self->preload.words || request.len == 0)
         job_preload_end(self);
     else
-        self->preload.words = mem_printf("%.*s", (int)words.len, words.data);
+        self->preload.words = mem_printf("%.*s", (int)request.len, request.data);
     self->preload.is_moving = true;
     job_kill(self);
     return true;

@@ -206,8 +206,8 @@ static void prepare_supervisor(struct job *self)
 
 static void share_process(struct job *self, const struct job_together *modules)
 {
-    char word[OUTPUTS_WORD + 1];
-    uint8_t random[OUTPUTS_WORD / 2];
+    char word[OUTPUTS_TOKEN_BYTES + 1];
+    uint8_t random[OUTPUTS_TOKEN_BYTES / 2];
     rand_system(random, sizeof random);
     for (size_t i = 0; i < sizeof random; i++)
         snprintf(word + 2 * i, 3, "%02x", random[i]);
@@ -299,7 +299,7 @@ int job_prepare(struct job *self, struct err *err)
         .confine = &sandbox,
         .known = &known,
         .whole = job_is_whole(self) ? &self->together : NULL,
-        .mark = self->outputs.word,
+        .mark = self->outputs.token,
         .temp_dir = in_jail ? NULL : temp,
         .may_move = self->preload.may_move,
         .has_cgroup = self->has_cgroup,

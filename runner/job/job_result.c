@@ -188,7 +188,7 @@ void job_judge(struct verdict *verdict, const struct capture *capture, const str
 static void take_fault(struct job *self, struct job_end *end, struct verdict_fault *out)
 {
     owned_buf text = BUF_INIT;
-    capture_text(self->spec.together ? outputs_of_nobody(&self->outputs) : &self->capture, &text);
+    capture_text(self->spec.together ? outputs_outside_modules(&self->outputs) : &self->capture, &text);
     verdict_take_fault(&self->verdict, end, buf_str(&text), out);
 }
 

@@ -9,7 +9,8 @@
 #define SEALS (F_SEAL_SEAL | F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_WRITE)
 
 /* In memory, and nobody can change it: it leaves nothing behind. */
-static int give(struct job *self, const char *name, const void *bytes, size_t len, struct err *err)
+static int pass_sealed_file(struct job *self, const char *name, const void *bytes, size_t len,
+                            struct err *err)
 {
     int fd = memfd_create(name, MFD_CLOEXEC | MFD_ALLOW_SEALING);
     if (fd < 0)
@@ -26,6 +27,6 @@ static int give(struct job *self, const char *name, const void *bytes, size_t le
 int job_open_script(struct job *self, struct err *err)
 {
     const struct job_script *script = self->spec.script;
-    int code = give(self, "script", script->source, script->source_len, err);
-    return code ? code : give(self, "stdin", script->input, script->input_len, err);
+    int code = pass_sealed_file(self, "script", script->source, script->source_len, err);
+    return code ? code : pass_sealed_file(self, "stdin", script->input, script->input_len, err);
 }

@@ -7,7 +7,7 @@
 #include <signal.h>
 
 /* Nobody extends the deadlines of scripts, preparations and searches: twice their limit. */
-#define OTHERS_SLOWEST 2
+#define NON_TEST_SLOWEST 2
 
 bool job_runs_tests(const struct job *self)
 {
@@ -38,13 +38,13 @@ struct own_span job_since(const struct job *self, const struct own_span *mark)
 }
 
 /* The verdict of the module that has the process; that of the process between modules. */
-static struct verdict *current(struct job *self)
+static struct verdict *current_verdict(struct job *self)
 {
     size_t now = self->together.now;
     return now > 0 ? &self->together.modules[now - 1].verdict : &self->verdict;
 }
 
-static void strike(struct job *self, uint64_t used_ms, uint64_t limit_ms)
+static void report_wall_limit(struct job *self, uint64_t used_ms, uint64_t limit_ms)
 {
     struct supervise_event event = {.kind = SUPERVISE_LIMIT,
                                     .now_ms = job_now_ms(self),
@@ -57,8 +57,8 @@ static void strike(struct job *self, uint64_t used_ms, uint64_t limit_ms)
 void job_end_module(struct job *self, const struct own_span *span, uint64_t limit_ms)
 {
     if (!self->spec.together || self->spec.together->is_patient)
-        disturbance_add(&current(self)->disturbance, own_span_judge(span, limit_ms));
-    strike(self, own_span_counted_ms(span, OWN_TIME_SLOWEST), limit_ms);
+        disturbance_add(&current_verdict(self)->disturbance, own_span_judge(span, limit_ms));
+    report_wall_limit(self, own_span_counted_ms(span, OWN_TIME_SLOWEST), limit_ms);
 }
 
 /* ---- tests ----------------------------------------------------------------------------------- */
@@ -81,7 +81,7 @@ void job_end_turn(struct job *self, uint64_t limit_ms)
 
 void job_follow_turn(struct job *self)
 {
-    struct verdict *verdict = current(self);
+    struct verdict *verdict = current_verdict(self);
     if (self->turn == self->verdict.turns && (verdict->running > 0 || !self->timed))
         return;
     engine_measure_job(self->engine, self);
@@ -95,24 +95,24 @@ void job_follow_turn(struct job *self)
 }
 
 /* The limit of the test that runs; 0: none. Its marker can only shorten test_timeout. */
-static uint32_t turn_limit_ms(const struct job *self)
+static uint32_t test_limit_ms(const struct job *self)
 {
     if (!self->spec.given)
         return 0;
-    uint32_t most_ms = self->spec.given->test_timeout_ms;
+    uint32_t max_ms = self->spec.given->test_timeout_ms;
     uint32_t marker_ms = self->verdict.marker_ms;
-    return marker_ms > 0 && (most_ms == 0 || marker_ms < most_ms) ? marker_ms : most_ms;
+    return marker_ms > 0 && (max_ms == 0 || marker_ms < max_ms) ? marker_ms : max_ms;
 }
 
-static void watch_turn(struct job *self)
+static void check_test_limit(struct job *self)
 {
-    uint32_t limit_ms = turn_limit_ms(self);
+    uint32_t limit_ms = test_limit_ms(self);
     unsigned turn = self->turn;
     struct own_span span = job_since(self, &self->turn_mark);
     if (limit_ms == 0 || !self->verdict.running || !own_span_is_over(&span, limit_ms))
         return;
     job_read_records(self); /* its end may lie there */
-    if (!self->verdict.running || self->turn != turn || turn_limit_ms(self) != limit_ms)
+    if (!self->verdict.running || self->turn != turn || test_limit_ms(self) != limit_ms)
         return;
     /* The harness interrupts a notebook's cell (runner/formats/_kernel.py). */
     if (self->payload > 0 && self->timed && self->timed->is_interruptible) {
@@ -130,7 +130,7 @@ static void watch_turn(struct job *self)
     self->late_limit_ms = limit_ms;
     self->late_ms += used_ms;
     job_end_turn(self, limit_ms);
-    strike(self, used_ms, limit_ms);
+    report_wall_limit(self, used_ms, limit_ms);
 }
 
 /* ---- imports and the whole process ----------------------------------------------------------- */
@@ -142,7 +142,7 @@ static bool is_importing(const struct job *self)
 }
 
 /* The harness raises an error in the import (late.py). At other times the signal is ignored. */
-static void watch_import(struct job *self)
+static void check_import_limit(struct job *self)
 {
     uint32_t limit_ms = self->spec.given ? self->spec.given->import_ms : 0;
     if (job_is_whole(self) && self->stage != self->together.turns)
@@ -150,12 +150,12 @@ static void watch_import(struct job *self)
     struct own_span span = job_since(self, &self->import_mark);
     if (limit_ms == 0 || !is_importing(self) || !own_span_is_over(&span, limit_ms))
         return;
-    disturbance_add(&current(self)->disturbance, own_span_judge(&span, limit_ms));
+    disturbance_add(&current_verdict(self)->disturbance, own_span_judge(&span, limit_ms));
     self->has_late_import = true;
     (void)kill(self->payload, SIGURG);
 }
 
-static void watch_process(struct job *self)
+static void check_process_limit(struct job *self)
 {
     uint64_t limit_ms = self->limits.wall_ms;
     struct own_span span = job_since(self, &self->process_mark);
@@ -163,15 +163,15 @@ static void watch_process(struct job *self)
         return;
     if (job_runs_tests(self) && own_span_is_over(&span, limit_ms))
         job_end_module(self, &span, limit_ms);
-    else if (!job_runs_tests(self) && own_span_counted_ms(&span, OTHERS_SLOWEST) >= limit_ms)
-        strike(self, own_span_counted_ms(&span, OTHERS_SLOWEST), limit_ms);
+    else if (!job_runs_tests(self) && own_span_counted_ms(&span, NON_TEST_SLOWEST) >= limit_ms)
+        report_wall_limit(self, own_span_counted_ms(&span, NON_TEST_SLOWEST), limit_ms);
 }
 
 void job_watch_time(struct job *self)
 {
-    static void (*const watches[])(struct job *) = {watch_turn, watch_import, job_watch_modules,
-                                                    watch_process};
-    for (size_t i = 0; i < sizeof watches / sizeof *watches; i++)
+    static void (*const checks[])(struct job *) = {check_test_limit, check_import_limit,
+                                                   job_watch_modules, check_process_limit};
+    for (size_t i = 0; i < sizeof checks / sizeof *checks; i++)
         if (self->supervise.state == SUPERVISE_RUNNING)
-            watches[i](self);
+            checks[i](self);
 }

@@ -10,15 +10,15 @@
 
 /* What a module may take from the others, whose time it is, too: over that it is no verdict, it
  * runs again alone. */
-#define MODULE_MS    10000
-#define MODULE_TIMES 3 /* as long as it took the last time */
+#define MODULE_MS     10000
+#define MODULE_FACTOR 3 /* as long as it took the last time */
 
 /* What pytest may take to begin and to end: conftests start databases. */
 #define PYTEST_MS 60000
 
 #define MAKE_WAY UINT32_MAX /* as in together.py */
 
-static void tell_passed(struct job *self, size_t at)
+static void report_passed(struct job *self, size_t at)
 {
     struct together_module *module = &self->together.modules[at];
     struct job_result result = {.wall_ms = module->us / 1000, .cold_start = self->cold};
@@ -30,27 +30,28 @@ static void tell_passed(struct job *self, size_t at)
 
 /* The module that was over last waits until another one runs: one of them must be left to carry
  * what the end of the process brings. */
-static void tell_over(struct job *self, bool is_running)
+static void report_finished(struct job *self, bool is_running)
 {
     struct together *together = &self->together;
     bool has_read = false;
-    for (; together->told + !is_running < together->over_count; together->told++) {
-        size_t at = together->over[together->told];
+    for (; together->reported_count + !is_running < together->over_count;
+         together->reported_count++) {
+        size_t at = together->over[together->reported_count];
         if (!has_read)
             job_read_output(self);
         has_read = true;
         if (verdict_is_good(&together->modules[at].verdict))
-            tell_passed(self, at);
+            report_passed(self, at);
         outputs_drop(&self->outputs, at); /* of another one it is what it prints alone */
     }
 }
 
-static void tell_held(struct job *self)
+static void report_held(struct job *self)
 {
     struct together *together = &self->together;
-    for (; together->told < together->over_count; together->told++)
+    for (; together->reported_count < together->over_count; together->reported_count++)
         if (self->callbacks.held)
-            self->callbacks.held(self->arg, self, together->over[together->told]);
+            self->callbacks.held(self->arg, self, together->over[together->reported_count]);
 }
 
 static uint64_t age_ms(const struct job *self)
@@ -59,7 +60,7 @@ static uint64_t age_ms(const struct job *self)
     return self->verdict.begun ? own_span_counted_ms(&span, OWN_TIME_SLOWEST) : 0;
 }
 
-static void time_start(struct job *self)
+static void measure_startup(struct job *self)
 {
     struct together *together = &self->together;
     if (together->first_ms == 0 && self->verdict.turns > 0)
@@ -70,21 +71,21 @@ static void time_start(struct job *self)
         together->sharing_ms = clock_mono_ms();
 }
 
-struct job_standing job_standing(const struct job *self)
+struct job_shared_status job_shared_status(const struct job *self)
 {
     const struct together *together = &self->together;
     uint64_t ms = together->first_ms ? together->first_ms : age_ms(self);
     ms += together->shared_us / 1000;
     ms += together->sharing_ms ? clock_mono_ms() - together->sharing_ms : 0;
-    uint64_t most_bytes = self->limits.memory_bytes;
-    uint64_t most_output = self->limits.output_bytes;
-    return (struct job_standing){
+    uint64_t max_bytes = self->limits.memory_bytes;
+    uint64_t max_output = self->limits.output_bytes;
+    return (struct job_shared_status){
         .start_ms = ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX,
         .is_starting = together->first_ms == 0 || together->is_sharing,
         .has_failure = together->has_failure,
-        .is_worn = (most_bytes > 0 && self->walked_bytes > most_bytes / 2) ||
-                   (most_output > 0 && self->supervise.output_bytes > most_output / 2) ||
-                   together->bytes > TOGETHER_BYTES / 4};
+        .is_half_exhausted = (max_bytes > 0 && self->walked_bytes > max_bytes / 2) ||
+                             (max_output > 0 && self->supervise.output_bytes > max_output / 2) ||
+                             together->bytes > TOGETHER_BYTES / 4};
 }
 
 void job_tell_modules(struct job *self)
@@ -92,13 +93,13 @@ void job_tell_modules(struct job *self)
     struct together *together = &self->together;
     if (together->count == 0 || self->preload.is_moving)
         return;
-    time_start(self);
+    measure_startup(self);
     bool is_running =
         together->now > 0 && together->modules[together->now - 1].state == TOGETHER_BEGUN;
     if (self->spec.together->holds)
-        tell_held(self);
+        report_held(self);
     else
-        tell_over(self, is_running);
+        report_finished(self, is_running);
     if (!is_running || together->now == self->turn_of)
         return;
     self->turn_of = together->now;
@@ -108,7 +109,7 @@ void job_tell_modules(struct job *self)
 
 /* As its reader in together.py has them: four bytes each. What finds no room is said the next time;
  * until then the process may run what it need not. */
-static void send_places(const struct job *self, const void *packet, size_t len)
+static void send_indexes(const struct job *self, const void *packet, size_t len)
 {
     (void)send(self->record, packet, len, MSG_DONTWAIT | MSG_NOSIGNAL);
 }
@@ -118,38 +119,38 @@ void job_leave_out(struct job *self, const size_t *modules, size_t count)
     buf_clear(&self->left_out);
     for (size_t i = 0; i < count; i++)
         buf_append(&self->left_out, &(uint32_t){htobe32((uint32_t)modules[i])}, sizeof(uint32_t));
-    send_places(self, self->left_out.data, self->left_out.len);
+    send_indexes(self, self->left_out.data, self->left_out.len);
 }
 
 void job_make_way(struct job *self)
 {
     self->makes_way = true;
-    send_places(self, &(uint32_t){MAKE_WAY}, sizeof(uint32_t));
+    send_indexes(self, &(uint32_t){MAKE_WAY}, sizeof(uint32_t));
 }
 
 void job_repeat_left_out(struct job *self)
 {
     if (self->left_out.len > 0)
-        send_places(self, self->left_out.data, self->left_out.len);
+        send_indexes(self, self->left_out.data, self->left_out.len);
     if (self->makes_way)
         job_make_way(self);
 }
 
 /* Fixtures that outlive the module take none of its time in company, but its limit holds. */
-static uint64_t time_of(const struct job *self)
+static uint64_t turn_limit_ms(const struct job *self)
 {
     size_t now = self->together.now;
-    uint64_t most_ms = self->spec.together->most_ms;
-    if (self->spec.together->is_patient && most_ms > 0)
-        return now > 0 || most_ms > PYTEST_MS ? most_ms : PYTEST_MS;
+    uint64_t max_ms = self->spec.together->most_ms;
+    if (self->spec.together->is_patient && max_ms > 0)
+        return now > 0 || max_ms > PYTEST_MS ? max_ms : PYTEST_MS;
     if (now == 0)
         return PYTEST_MS;
-    uint64_t known_ms = (uint64_t)MODULE_TIMES * self->spec.together->known_ms[now - 1];
+    uint64_t known_ms = (uint64_t)MODULE_FACTOR * self->spec.together->known_ms[now - 1];
     uint64_t wanted_ms = known_ms > MODULE_MS ? known_ms : MODULE_MS;
     wanted_ms += self->together.shared_now_us / 1000;
     if (self->together.is_sharing)
-        return most_ms > 0 ? most_ms : wanted_ms + PYTEST_MS;
-    return most_ms > 0 && most_ms < wanted_ms ? most_ms : wanted_ms;
+        return max_ms > 0 ? max_ms : wanted_ms + PYTEST_MS;
+    return max_ms > 0 && max_ms < wanted_ms ? max_ms : wanted_ms;
 }
 
 void job_watch_modules(struct job *self)
@@ -161,12 +162,12 @@ void job_watch_modules(struct job *self)
         self->stage = together->turns;
         self->stage_mark = job_mark(self);
     }
-    uint64_t allowed_ms = time_of(self);
+    uint64_t allowed_ms = turn_limit_ms(self);
     struct own_span span = job_since(self, &self->stage_mark);
     if (!own_span_is_over(&span, allowed_ms))
         return;
     job_read_records(self); /* its end may lie there */
-    if (self->stage == together->turns && time_of(self) <= allowed_ms)
+    if (self->stage == together->turns && turn_limit_ms(self) <= allowed_ms)
         job_end_module(self, &span, allowed_ms);
 }
 

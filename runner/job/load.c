@@ -6,13 +6,13 @@
 
 #include <time.h>
 
-#define CORE 1000
+#define ONE_CORE 1000
 
 #define PAUSE_MS 100 /* a tick that is later than this shows a pause of the node */
 
 /* A measurement costs some reads for each thread, so many threads are measured less often. */
-#define ALL_MS_MOST  500 /* between two of all jobs: 1 ms for each thread, up to this */
-#define JOB_MS_LEAST 25  /* between two of one job: 1 ms for each thread, at least this */
+#define ALL_INTERVAL_MAX_MS 500 /* between two of all jobs: 1 ms for each thread, up to this */
+#define JOB_INTERVAL_MIN_MS 25  /* between two of one job: 1 ms for each thread, at least this */
 
 static uint64_t loop_cpu_ms(void)
 {
@@ -22,7 +22,7 @@ static uint64_t loop_cpu_ms(void)
 }
 
 /* Time in which the loop computed is no pause: a job could cause that. */
-static struct own_sample look_around(struct engine *self)
+static struct own_sample sample_machine(struct engine *self)
 {
     uint64_t now_ms = clock_mono_ms();
     uint64_t cpu_ms = loop_cpu_ms();
@@ -37,30 +37,30 @@ static struct own_sample look_around(struct engine *self)
 
 void engine_start_clock(struct engine *self, struct job *job)
 {
-    struct own_sample first = look_around(self);
+    struct own_sample first = sample_machine(self);
     job->made_ms = first.now_ms;
     own_time_init(&job->own_time, &first);
 }
 
 /* Frees the list in `threads`. */
-static void note_time(struct job *self, struct own_sample sample, const struct tree_usage *used,
-                      struct tree_threads *threads)
+static void record_time(struct job *self, struct own_sample sample, const struct tree_usage *used,
+                        struct tree_threads *threads)
 {
     sample.cpu_ms = used->cpu_ms;
     sample.threads = threads->all;
     sample.thread_count = threads->count;
     sample.has_moved = self->has_moved;
-    own_time_note(&self->own_time, &sample);
+    own_time_add_sample(&self->own_time, &sample);
     free(threads->all);
 }
 
-static void note_load(struct job *self, uint64_t now_ms, const struct tree_usage *used)
+static void record_load(struct job *self, uint64_t now_ms, const struct tree_usage *used)
 {
     uint64_t elapsed_ms = now_ms - self->walked_ms;
     uint64_t worked_ms =
         used->cpu_ms > self->walked_cpu_ms ? used->cpu_ms - self->walked_cpu_ms : 0;
     bool is_first = self->walked_ms == 0 || elapsed_ms == 0;
-    self->walked_held = is_first ? 0 : (unsigned)(worked_ms * CORE / elapsed_ms);
+    self->walked_held = is_first ? 0 : (unsigned)(worked_ms * ONE_CORE / elapsed_ms);
     self->walked_ms = now_ms;
     self->walked_cpu_ms = used->cpu_ms;
     self->walked_bytes = used->rss_bytes;
@@ -69,13 +69,13 @@ static void note_load(struct job *self, uint64_t now_ms, const struct tree_usage
 /* Without a cgroup, only measuring enforces the memory limit. */
 static bool is_due(const struct engine *self, uint64_t now_ms)
 {
-    uint64_t gap_ms = u64_min(self->thread_count, ALL_MS_MOST);
+    uint64_t gap_ms = u64_min(self->thread_count, ALL_INTERVAL_MAX_MS);
     return self->cgroups.kind == CGROUP_NONE || now_ms >= self->measured_ms + gap_ms;
 }
 
 struct tree_usage *engine_measure(struct engine *self)
 {
-    struct own_sample sample = look_around(self);
+    struct own_sample sample = sample_machine(self);
     size_t count = 0;
     for (const struct job *job = self->jobs; job; job = job->next)
         count++;
@@ -93,31 +93,31 @@ struct tree_usage *engine_measure(struct engine *self)
     for (struct job *job = self->jobs; job; job = job->next, i++) {
         self->thread_count += usage[i].thread_count;
         engine_move_job(self, job);
-        note_load(job, sample.now_ms, &usage[i]);
-        note_time(job, sample, &usage[i], &threads[i]);
+        record_load(job, sample.now_ms, &usage[i]);
+        record_time(job, sample, &usage[i], &threads[i]);
     }
     return usage;
 }
 
 void engine_measure_job(struct engine *self, struct job *job)
 {
-    uint64_t gap_ms = u64_max(self->thread_count, JOB_MS_LEAST);
+    uint64_t gap_ms = u64_max(self->thread_count, JOB_INTERVAL_MIN_MS);
     if (clock_mono_ms() < job->own_time.total.wall_us / 1000 + gap_ms)
         return;
-    struct own_sample sample = look_around(self);
+    struct own_sample sample = sample_machine(self);
     struct tree_usage used;
     struct tree_threads threads;
     tree_measure_many(&job->pid, 1, &used, &threads);
-    note_time(job, sample, &used, &threads);
+    record_time(job, sample, &used, &threads);
 }
 
 /* One that has said nothing yet is being started. What its other processes use shows only in what
  * was measured: a little of that is its start. */
-static unsigned held_by(const struct job *job)
+static unsigned estimate_millicores(const struct job *job)
 {
-    unsigned others = job->walked_held >= CORE / 2 ? job->walked_held : 0;
+    unsigned others = job->walked_held >= ONE_CORE / 2 ? job->walked_held : 0;
     bool holds_one = job->payload == 0 || job->spec.is_quiet || tree_is_runnable(job->payload);
-    return holds_one && others < CORE ? CORE : others;
+    return holds_one && others < ONE_CORE ? ONE_CORE : others;
 }
 
 struct engine_load engine_load(const struct engine *self)
@@ -127,7 +127,7 @@ struct engine_load engine_load(const struct engine *self)
         if (job->is_suspended)
             continue;
         load.jobs++;
-        load.held += held_by(job);
+        load.held += estimate_millicores(job);
         if (job->walked_bytes > load.largest_bytes)
             load.largest_bytes = job->walked_bytes;
     }

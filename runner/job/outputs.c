@@ -5,13 +5,13 @@
 #include <stdio.h>
 #include <string.h>
 
-#define FIRST '\x1e'
+#define MARK_START '\x1e'
 
-void outputs_init(struct outputs *self, size_t modules, const char *word)
+void outputs_init(struct outputs *self, size_t modules, const char *token)
 {
     *self = (struct outputs){.count = modules + 1,
                              .modules = mem_new_array(modules + 1, sizeof *self->modules)};
-    snprintf(self->word, sizeof self->word, "%s", word);
+    snprintf(self->token, sizeof self->token, "%s", token);
     for (size_t i = 0; i < self->count; i++)
         capture_init(&self->modules[i], CAPTURE_HEAD_BYTES, CAPTURE_TAIL_BYTES);
 }
@@ -27,12 +27,12 @@ void outputs_fini(struct outputs *self)
 /* Could these bytes be how a mark begins? */
 static bool may_be_mark(const struct outputs *self, const char *bytes, size_t len)
 {
-    size_t word = len - 1 < OUTPUTS_WORD ? len - 1 : OUTPUTS_WORD;
-    return bytes[0] == FIRST && memcmp(bytes + 1, self->word, word) == 0;
+    size_t token = len - 1 < OUTPUTS_TOKEN_BYTES ? len - 1 : OUTPUTS_TOKEN_BYTES;
+    return bytes[0] == MARK_START && memcmp(bytes + 1, self->token, token) == 0;
 }
 
 /* pytest begins a line for each module. */
-static void keep(struct outputs *self, const char *bytes, size_t len)
+static void append_output(struct outputs *self, const char *bytes, size_t len)
 {
     struct capture *module = &self->modules[self->now];
     size_t skipped = len > 0 && self->now > 0 && module->total_bytes == 0 && bytes[0] == '\n';
@@ -40,29 +40,29 @@ static void keep(struct outputs *self, const char *bytes, size_t len)
         capture_add(module, bytes + skipped, len - skipped);
 }
 
-static void take_mark(struct outputs *self, const char *mark)
+static void switch_module(struct outputs *self, const char *mark)
 {
     char number[9] = {0};
-    memcpy(number, mark + 1 + OUTPUTS_WORD, 8);
+    memcpy(number, mark + 1 + OUTPUTS_TOKEN_BYTES, 8);
     size_t now = strtoul(number, NULL, 16);
     if (now < self->count)
         self->now = now;
 }
 
 /* Fills up what is held. Returns how many of the bytes were used. */
-static size_t complete(struct outputs *self, const char *bytes, size_t len)
+static size_t continue_mark(struct outputs *self, const char *bytes, size_t len)
 {
     size_t used = 0;
-    while (self->held_len > 0 && used < len) {
-        self->held[self->held_len++] = bytes[used++];
-        if (!may_be_mark(self, self->held, self->held_len)) {
-            self->held_len--; /* the last byte may begin another one */
+    while (self->pending_len > 0 && used < len) {
+        self->pending[self->pending_len++] = bytes[used++];
+        if (!may_be_mark(self, self->pending, self->pending_len)) {
+            self->pending_len--; /* the last byte may begin another one */
             used--;
-            keep(self, self->held, self->held_len);
-            self->held_len = 0;
-        } else if (self->held_len == OUTPUTS_MARK) {
-            take_mark(self, self->held);
-            self->held_len = 0;
+            append_output(self, self->pending, self->pending_len);
+            self->pending_len = 0;
+        } else if (self->pending_len == OUTPUTS_MARK_BYTES) {
+            switch_module(self, self->pending);
+            self->pending_len = 0;
         }
     }
     return used;
@@ -70,17 +70,17 @@ static size_t complete(struct outputs *self, const char *bytes, size_t len)
 
 void outputs_add(struct outputs *self, const char *bytes, size_t len)
 {
-    size_t at = complete(self, bytes, len);
+    size_t at = continue_mark(self, bytes, len);
     while (at < len) {
-        const char *first = memchr(bytes + at, FIRST, len - at);
+        const char *first = memchr(bytes + at, MARK_START, len - at);
         size_t plain = first ? (size_t)(first - bytes) - at : len - at;
-        keep(self, bytes + at, plain);
+        append_output(self, bytes + at, plain);
         at += plain;
         if (first) {
-            self->held[0] = FIRST;
-            self->held_len = 1;
+            self->pending[0] = MARK_START;
+            self->pending_len = 1;
             at++;
-            at += complete(self, bytes + at, len - at);
+            at += continue_mark(self, bytes + at, len - at);
         }
     }
 }
@@ -90,7 +90,10 @@ const struct capture *outputs_of(const struct outputs *self, size_t module)
     return &self->modules[module + 1];
 }
 
-const struct capture *outputs_of_nobody(const struct outputs *self) { return &self->modules[0]; }
+const struct capture *outputs_outside_modules(const struct outputs *self)
+{
+    return &self->modules[0];
+}
 
 void outputs_drop(struct outputs *self, size_t module)
 {

@@ -9,20 +9,20 @@
 
 #include <stdbool.h>
 
-#define OUTPUTS_WORD 16                     /* bytes */
-#define OUTPUTS_MARK (1 + OUTPUTS_WORD + 9) /* \x1e, word, 8 hex digits, newline */
+#define OUTPUTS_TOKEN_BYTES 16                            /* bytes */
+#define OUTPUTS_MARK_BYTES  (1 + OUTPUTS_TOKEN_BYTES + 9) /* \x1e, word, 8 hex digits, newline */
 
 struct outputs {
-    char word[OUTPUTS_WORD + 1];
+    char token[OUTPUTS_TOKEN_BYTES + 1];
     struct capture *modules; /* 0: of nobody */
     size_t count;
     size_t now;
-    char held[OUTPUTS_MARK]; /* what may be the beginning of a mark */
-    size_t held_len;
+    char pending[OUTPUTS_MARK_BYTES]; /* what may be the beginning of a mark */
+    size_t pending_len;
 };
 
-/* `word` has OUTPUTS_WORD characters. */
-void outputs_init(struct outputs *self, size_t modules, const char *word);
+/* `word` has OUTPUTS_TOKEN_BYTES characters. */
+void outputs_init(struct outputs *self, size_t modules, const char *token);
 void outputs_fini(struct outputs *self);
 
 void outputs_add(struct outputs *self, const char *bytes, size_t len);
@@ -31,7 +31,7 @@ void outputs_add(struct outputs *self, const char *bytes, size_t len);
 void outputs_drop(struct outputs *self, size_t module);
 
 /* Returns what was kept of no module's: the beginning and the end of pytest's run. */
-const struct capture *outputs_of_nobody(const struct outputs *self);
+const struct capture *outputs_outside_modules(const struct outputs *self);
 
 /* Returns what was kept of a module (from 0). */
 const struct capture *outputs_of(const struct outputs *self, size_t module);

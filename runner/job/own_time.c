@@ -11,7 +11,7 @@
 #define MARGIN_MS       250
 #define SAMPLE_US       50000 /* that taking a sample may last */
 
-static uint64_t minus(uint64_t a, uint64_t b) { return a > b ? a - b : 0; }
+static uint64_t subtract_or_zero(uint64_t a, uint64_t b) { return a > b ? a - b : 0; }
 
 void own_time_init(struct own_time *self, const struct own_sample *first)
 {
@@ -36,8 +36,8 @@ struct activity {
     bool is_steady;      /* no thread began or ended */
 };
 
-static struct activity compare(const struct own_time *self, const struct own_sample *sample,
-                               uint64_t elapsed_us)
+static struct activity measure_activity(const struct own_time *self,
+                                        const struct own_sample *sample, uint64_t elapsed_us)
 {
     struct activity sum = {.is_steady = self->thread_count == sample->thread_count};
     size_t at = 0;
@@ -46,8 +46,10 @@ static struct activity compare(const struct own_time *self, const struct own_sam
         while (at < self->thread_count && self->threads[at].id < now->id)
             at++;
         bool is_known = at < self->thread_count && self->threads[at].id == now->id;
-        uint64_t worked_us = minus(now->worked_us, is_known ? self->threads[at].worked_us : 0);
-        uint64_t waited_us = minus(now->waited_us, is_known ? self->threads[at].waited_us : 0);
+        uint64_t worked_us =
+            subtract_or_zero(now->worked_us, is_known ? self->threads[at].worked_us : 0);
+        uint64_t waited_us =
+            subtract_or_zero(now->waited_us, is_known ? self->threads[at].waited_us : 0);
         sum.is_steady &= is_known;
         if (!is_known && worked_us + waited_us > elapsed_us + SAMPLE_US)
             continue; /* it is not new: the last sample raced with a fork and missed it */
@@ -58,7 +60,7 @@ static struct activity compare(const struct own_time *self, const struct own_sam
     return sum;
 }
 
-static uint64_t with_ended_threads(const struct activity *live, uint64_t worked_us)
+static uint64_t estimate_total_wait(const struct activity *live, uint64_t worked_us)
 {
     if (live->worked_us == 0)
         return live->waited_us;
@@ -66,7 +68,7 @@ static uint64_t with_ended_threads(const struct activity *live, uint64_t worked_
     return live->waited_us + (uint64_t)(share * (double)(worked_us - live->worked_us));
 }
 
-static void keep_threads(struct own_time *self, const struct own_sample *sample)
+static void save_threads(struct own_time *self, const struct own_sample *sample)
 {
     self->thread_count = sample->thread_count;
     if (self->thread_count == 0)
@@ -75,23 +77,24 @@ static void keep_threads(struct own_time *self, const struct own_sample *sample)
     memcpy(self->threads, sample->threads, self->thread_count * sizeof *self->threads);
 }
 
-void own_time_note(struct own_time *self, const struct own_sample *sample)
+void own_time_add_sample(struct own_time *self, const struct own_sample *sample)
 {
     struct own_span *total = &self->total;
     assert(sample->now_ms * 1000 >= total->wall_us);
     uint64_t elapsed_us = sample->now_ms * 1000 - total->wall_us;
-    struct activity live = compare(self, sample, elapsed_us);
+    struct activity live = measure_activity(self, sample, elapsed_us);
     uint64_t worked_us =
-        u64_max(live.worked_us, minus(self->earlier_cpu_us + sample->cpu_ms * 1000, total->cpu_us));
-    uint64_t paused_us =
-        u64_min((sample->paused_ms - self->node_paused_ms) * 1000, minus(elapsed_us, worked_us));
+        u64_max(live.worked_us,
+                subtract_or_zero(self->earlier_cpu_us + sample->cpu_ms * 1000, total->cpu_us));
+    uint64_t paused_us = u64_min((sample->paused_ms - self->node_paused_ms) * 1000,
+                                 subtract_or_zero(elapsed_us, worked_us));
     /* The kernel reports a wait when it is over, so it may reach back before the last sample. */
-    uint64_t awake_us = minus(u64_max(elapsed_us, live.longest_us), paused_us);
-    uint64_t queued_us = u64_min(awake_us, with_ended_threads(&live, worked_us));
-    uint64_t waited_us = u64_min(queued_us, minus(awake_us, worked_us));
+    uint64_t awake_us = subtract_or_zero(u64_max(elapsed_us, live.longest_us), paused_us);
+    uint64_t queued_us = u64_min(awake_us, estimate_total_wait(&live, worked_us));
+    uint64_t waited_us = u64_min(queued_us, subtract_or_zero(awake_us, worked_us));
     /* Threads that come and go may use CPU time that nobody reports. */
     if (live.is_steady && !sample->has_moved)
-        total->proven_us += u64_min(waited_us, minus(live.longest_us, worked_us));
+        total->proven_us += u64_min(waited_us, subtract_or_zero(live.longest_us, worked_us));
     total->wall_us += elapsed_us;
     total->cpu_us += worked_us;
     total->paused_us += paused_us;
@@ -99,7 +102,7 @@ void own_time_note(struct own_time *self, const struct own_sample *sample)
     total->waited_us += waited_us;
     total->machine_us = sample->machine_ms * 1000;
     self->node_paused_ms = sample->paused_ms;
-    keep_threads(self, sample);
+    save_threads(self, sample);
 }
 
 struct own_span own_time_at(const struct own_time *self, uint64_t now_ms)
@@ -113,13 +116,13 @@ struct own_span own_time_since(const struct own_time *self, const struct own_spa
                                uint64_t now_ms)
 {
     const struct own_span *total = &self->total;
-    return (struct own_span){.wall_us = minus(now_ms * 1000, mark->wall_us),
+    return (struct own_span){.wall_us = subtract_or_zero(now_ms * 1000, mark->wall_us),
                              .cpu_us = total->cpu_us - mark->cpu_us,
                              .paused_us = total->paused_us - mark->paused_us,
                              .queued_us = total->queued_us - mark->queued_us,
                              .waited_us = total->waited_us - mark->waited_us,
                              .proven_us = total->proven_us - mark->proven_us,
-                             .machine_us = minus(total->machine_us, mark->machine_us)};
+                             .machine_us = subtract_or_zero(total->machine_us, mark->machine_us)};
 }
 
 void own_mark_skip(struct own_span *mark, const struct own_span *span)
@@ -136,14 +139,15 @@ void own_mark_skip(struct own_span *mark, const struct own_span *span)
 uint64_t own_span_counted_ms(const struct own_span *span, unsigned slowest)
 {
     assert(slowest > 0);
-    uint64_t awake_us = minus(span->wall_us, span->paused_us);
-    uint64_t own_us = u64_max(minus(awake_us, span->waited_us), awake_us / slowest);
+    uint64_t awake_us = subtract_or_zero(span->wall_us, span->paused_us);
+    uint64_t own_us = u64_max(subtract_or_zero(awake_us, span->waited_us), awake_us / slowest);
     return u64_max(own_us, u64_min(span->cpu_us, awake_us)) / 1000;
 }
 
 struct disturbance own_span_judge(const struct own_span *span, uint64_t limit_ms)
 {
-    uint64_t outside_us = u64_min(span->queued_us, minus(span->machine_us, span->cpu_us));
+    uint64_t outside_us =
+        u64_min(span->queued_us, subtract_or_zero(span->machine_us, span->cpu_us));
     uint64_t lost_us = u64_min(span->paused_us + outside_us, span->wall_us);
     uint64_t tolerated_us = span->wall_us / DISTURBED_PARTS;
     if (lost_us <= tolerated_us || (limit_ms > 0 && span->cpu_us >= limit_ms * 1000))

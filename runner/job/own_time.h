@@ -63,7 +63,7 @@ void own_time_begin(struct own_time *self);
 
 /* Takes a sample, which is not older than the last one. Of a thread that has ended since then only
  * the CPU time is known; it is taken to have waited in the same proportion as the live ones. */
-void own_time_note(struct own_time *self, const struct own_sample *sample);
+void own_time_add_sample(struct own_time *self, const struct own_sample *sample);
 
 /* The totals at `now_ms`. Time since the last sample counts in full. */
 struct own_span own_time_at(const struct own_time *self, uint64_t now_ms);

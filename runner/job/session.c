@@ -19,15 +19,15 @@ struct ending {
     struct ending *next;
 };
 
-struct part {
-    size_t place; /* in the suite */
+struct member {
+    size_t suite_index; /* in the suite */
     bool is_unwanted;
-    bool lacks;              /* not all that stand before it ran in the process that it shared */
+    bool lacks_predecessors; /* not all that stand before it ran in the process that it shared */
     bool saw_end;            /* the process that it shared came to pytest's end */
     struct verdict before;   /* what it came to so far, if that has `begun` */
     struct job_result *held; /* of SESSION_AGAIN: its result so far; owned, borrows `before` */
-    struct ending *faulty;   /* the first of its processes that had a fault; or NULL */
-    struct ending *writer;   /* the last one that returned files or a coverage; or NULL */
+    struct ending *fault_ending; /* the first of its processes that had a fault; or NULL */
+    struct ending *files_ending; /* the last one that returned files or a coverage; or NULL */
 };
 
 struct session {
@@ -41,7 +41,7 @@ struct session {
     size_t suite_count;
     bool may_defer;
     bool is_from_start;
-    struct part *parts;
+    struct member *members;
     size_t count;
     struct session_plan plan; /* with one more module, which is over, for `places` */
     struct ending *endings;
@@ -51,14 +51,14 @@ struct session {
     bool is_wanted;       /* its slot, at the last look */
     bool is_hurried;      /* its node is about to stop */
     bool is_late;         /* it has had its time */
-    bool has_told;        /* the result of a module */
+    bool has_reported;    /* the result of a module */
     bool is_sharing;      /* `job` is the process of modules in SESSION_SHARES */
     uint64_t forgiven_ms; /* of the jobs that are over */
-    struct event *soon;
+    struct event *step_event;
     struct job *job; /* that runs now */
-    size_t alone;    /* whose that is, or whose turn it is; `count`: nobody's */
+    size_t current;  /* whose that is, or whose turn it is; `count`: nobody's */
     /* Of a process that modules share: */
-    size_t *places; /* which parts they are; `count` for what is only to run before those */
+    size_t *member_indexes; /* which parts they are; `count` for what is only to run before those */
     const char **paths;
     uint32_t *times;
     struct slices *ranges;
@@ -66,17 +66,17 @@ struct session {
     struct job_together together;
 };
 
-static const char *path_of(const struct session *self, size_t at)
+static const char *module_path(const struct session *self, size_t at)
 {
-    return self->suite[self->parts[at].place];
+    return self->suite[self->members[at].suite_index];
 }
 
 static bool is_divided(const struct session *self, size_t at)
 {
-    return slices_are_part(self->slices[self->parts[at].place]);
+    return slices_are_part(self->slices[self->members[at].suite_index]);
 }
 
-static bool is_whole(const struct session *self)
+static bool is_complete_run(const struct session *self)
 {
     return self->spec.given && self->spec.given->is_whole;
 }
@@ -84,12 +84,12 @@ static bool is_whole(const struct session *self)
 /* Does its first run count, so that a run alone only continues it? */
 static bool runs_once(const struct session *self, size_t at)
 {
-    return self->spec.asked.is_strict || is_whole(self) || is_divided(self, at);
+    return self->spec.asked.is_strict || is_complete_run(self) || is_divided(self, at);
 }
 
-static void learn(struct session *self, size_t at, uint64_t took_ms)
+static void record_duration(struct session *self, size_t at, uint64_t took_ms)
 {
-    uint32_t *known_ms = &self->known_ms[self->parts[at].place];
+    uint32_t *known_ms = &self->known_ms[self->members[at].suite_index];
     if (*known_ms == 0)
         *known_ms = took_ms == 0 ? 1 : took_ms < UINT32_MAX ? (uint32_t)took_ms : UINT32_MAX;
 }
@@ -107,38 +107,39 @@ static uint32_t mean_ms(const struct session *self)
 }
 
 /* Does the project take so little that it may be run from its start for some modules? */
-static bool is_short(const struct session *self)
+static bool is_short_suite(const struct session *self)
 {
     uint64_t each_ms = mean_ms(self);
     return each_ms > 0 && each_ms * self->suite_count < SESSION_SUITE_MS;
 }
 
 /* Might a module that has failed pass behind the modules that it lacked? */
-static bool needs_start(const struct session *self, size_t at)
+static bool needs_predecessors(const struct session *self, size_t at)
 {
-    return self->parts[at].lacks && !self->is_from_start && !is_divided(self, at) &&
-           !is_whole(self) && is_short(self);
+    return self->members[at].lacks_predecessors && !self->is_from_start && !is_divided(self, at) &&
+           !is_complete_run(self) && is_short_suite(self);
 }
 
-static void give_back(struct session *self, size_t at, bool is_deferred)
+static void return_module(struct session *self, size_t at, bool is_deferred)
 {
     self->plan.modules[at] = SESSION_OVER;
     self->callbacks->left(self->arg, at, is_deferred);
 }
 
-static void go_on(struct session *self) { event_active(self->soon, 0, 0); }
+static void schedule_step(struct session *self) { event_active(self->step_event, 0, 0); }
 
-static struct job_standing look_at(struct session *self, const struct job *job)
+static struct job_shared_status read_status(struct session *self, const struct job *job)
 {
-    struct job_standing standing = self->is_sharing ? job_standing(job) : (struct job_standing){0};
-    if (standing.start_ms > self->start_ms)
-        self->start_ms = standing.start_ms;
-    return standing;
+    struct job_shared_status status =
+        self->is_sharing ? job_shared_status(job) : (struct job_shared_status){0};
+    if (status.start_ms > self->start_ms)
+        self->start_ms = status.start_ms;
+    return status;
 }
 
 static void forget_job(struct session *self, const struct job *job)
 {
-    (void)look_at(self, job);
+    (void)read_status(self, job);
     self->forgiven_ms += job_forgiven_ms(job);
     self->job = NULL;
     self->is_sharing = false;
@@ -150,10 +151,10 @@ static void on_timed_out(void *arg, struct job *job)
     struct session *self = arg;
     if (self->callbacks->timed_out)
         self->callbacks->timed_out(self->arg);
-    go_on(self);
+    schedule_step(self);
 }
 
-static void end_without(struct session *self, size_t at, enum outcome outcome, const char *why)
+static void end_without_run(struct session *self, size_t at, enum outcome outcome, const char *why)
 {
     struct job_result result = {
         .verdict = {.outcome = outcome,
@@ -179,12 +180,12 @@ static struct ending *keep_ending(struct session *self, struct job_result *resul
     return self->endings = ending;
 }
 
-static void note_ending(struct part *part, struct ending *ending)
+static void note_ending(struct member *member, struct ending *ending)
 {
-    if (!part->faulty && ending->fault.text[0] != '\0')
-        part->faulty = ending;
+    if (!member->fault_ending && ending->fault.text[0] != '\0')
+        member->fault_ending = ending;
     if (ending->files.zip.len > 0 || ending->coverage > 0)
-        part->writer = ending;
+        member->files_ending = ending;
 }
 
 static bool is_good(enum outcome outcome)
@@ -193,7 +194,7 @@ static bool is_good(enum outcome outcome)
 }
 
 /* A module that could not run for that very reason says it already. */
-static bool is_said_by(const struct verdict_fault *fault, const struct verdict_result *verdict)
+static bool is_reported_by(const struct verdict_fault *fault, const struct verdict_result *verdict)
 {
     size_t len = strlen(verdict->message);
     return len > 0 && strcspn(fault->text, "\n") == len &&
@@ -201,10 +202,10 @@ static bool is_said_by(const struct verdict_fault *fault, const struct verdict_r
 }
 
 /* A result that was manipulated, or that is not wanted, is no reason for another run. */
-static void tell_disturbance(const struct session *self, size_t at, struct job_result *result)
+static void add_disturbance(const struct session *self, size_t at, struct job_result *result)
 {
     const struct verdict_result *verdict = &result->verdict;
-    if (self->parts[at].is_unwanted || verdict->tampered || verdict->outcome == OUTCOME_LOST ||
+    if (self->members[at].is_unwanted || verdict->tampered || verdict->outcome == OUTCOME_LOST ||
         verdict->outcome == OUTCOME_CANCELLED)
         return;
     disturbance_describe(verdict->disturbance, self->spec.asked.is_strict, result->disturbed,
@@ -212,48 +213,49 @@ static void tell_disturbance(const struct session *self, size_t at, struct job_r
     result->is_late_by_disturbance = verdict->disturbance.kind == DISTURBANCE_LATE_PROVEN;
 }
 
-static void tell_over(struct session *self, size_t at, struct job_result *result)
+static void report_result(struct session *self, size_t at, struct job_result *result)
 {
-    struct part *part = &self->parts[at];
+    struct member *member = &self->members[at];
     result->fault = (struct verdict_fault){0};
-    if (part->faulty && !is_said_by(&part->faulty->fault, &result->verdict)) {
-        result->fault = part->faulty->fault;
-        if (self->spec.asked.is_strict && !part->faulty->is_counted &&
+    if (member->fault_ending && !is_reported_by(&member->fault_ending->fault, &result->verdict)) {
+        result->fault = member->fault_ending->fault;
+        if (self->spec.asked.is_strict && !member->fault_ending->is_counted &&
             is_good(result->verdict.outcome)) {
-            verdict_count_fault(&result->fault, path_of(self, at), &result->cases,
+            verdict_count_fault(&result->fault, module_path(self, at), &result->cases,
                                 &result->verdict);
-            part->faulty->is_counted = true;
+            member->fault_ending->is_counted = true;
         }
     }
-    if (part->writer) {
-        result->verdict.coverage = part->writer->coverage;
-        result->files = &part->writer->files;
+    if (member->files_ending) {
+        result->verdict.coverage = member->files_ending->coverage;
+        result->files = &member->files_ending->files;
     }
-    tell_disturbance(self, at, result);
-    self->has_told = true;
+    add_disturbance(self, at, result);
+    self->has_reported = true;
     self->plan.modules[at] = SESSION_OVER;
     self->callbacks->over(self->arg, at, result);
 }
 
 /* Tells a result, unless the module is to run behind all that stand before it. */
-static void settle(struct session *self, size_t at, struct job_result *result)
+static void report_or_retry(struct session *self, size_t at, struct job_result *result)
 {
-    struct part *part = &self->parts[at];
+    struct member *member = &self->members[at];
     enum outcome outcome = result->verdict.outcome;
     bool is_cut_off = result->verdict.blame == BLAME_CLUSTER || outcome == OUTCOME_CANCELLED;
     if (!is_cut_off)
-        learn(self, at, result->wall_ms);
-    if (is_cut_off || is_good(outcome) || result->verdict.tampered || !needs_start(self, at)) {
-        tell_over(self, at, result);
+        record_duration(self, at, result->wall_ms);
+    if (is_cut_off || is_good(outcome) || result->verdict.tampered ||
+        !needs_predecessors(self, at)) {
+        report_result(self, at, result);
         return;
     }
     if (self->may_defer) {
-        give_back(self, at, true);
+        return_module(self, at, true);
         return;
     }
     self->plan.modules[at] = SESSION_AGAIN;
-    part->held = mem_dup(result, sizeof *result);
-    verdict_move(&part->before, result->records);
+    member->held = mem_dup(result, sizeof *result);
+    verdict_move(&member->before, result->records);
     result->cases = result->output.kept = (struct buf)BUF_INIT;
     self->callbacks->waits(self->arg, at);
 }
@@ -263,19 +265,20 @@ static void settle(struct session *self, size_t at, struct job_result *result)
 static void end_unwanted(struct session *self)
 {
     for (size_t i = 0; i < self->count; i++)
-        if (self->parts[i].is_unwanted && self->plan.modules[i] != SESSION_OVER)
-            end_without(self, i, OUTCOME_CANCELLED, "cancelled");
+        if (self->members[i].is_unwanted && self->plan.modules[i] != SESSION_OVER)
+            end_without_run(self, i, OUTCOME_CANCELLED, "cancelled");
 }
 
 /* Ends the process that has nothing else to do. Returns false where it has: those before the one
  * whose turn it is have had theirs, unless their results are held. */
 static bool stop_if_unwanted(const struct session *self)
 {
-    size_t from = self->alone < self->count && !self->together.holds ? self->alone : 0;
+    size_t from = self->current < self->count && !self->together.holds ? self->current : 0;
     for (size_t i = from; i < self->count; i++) {
         enum session_state state = self->plan.modules[i];
-        bool is_in_it = state == SESSION_SHARES || (state == SESSION_ALONE && i == self->alone);
-        if (is_in_it && !self->parts[i].is_unwanted)
+        bool is_in_process =
+            state == SESSION_SHARES || (state == SESSION_ALONE && i == self->current);
+        if (is_in_process && !self->members[i].is_unwanted)
             return false;
     }
     job_cancel(self->job);
@@ -288,13 +291,13 @@ static void leave_out_unwanted(struct session *self)
     size_t count = 0;
     owned_mem size_t *unwanted = mem_new_array(self->shared + 1, sizeof *unwanted);
     for (size_t i = 0; i < self->shared; i++) {
-        size_t at = self->places[i];
+        size_t at = self->member_indexes[i];
         if (at == self->count || self->plan.modules[at] != SESSION_SHARES)
             continue;
-        if (self->parts[at].is_unwanted)
+        if (self->members[at].is_unwanted)
             unwanted[count++] = i;
         else
-            self->parts[at].lacks |= count > 0 && !self->spec.asked.is_undivided;
+            self->members[at].lacks_predecessors |= count > 0 && !self->spec.asked.is_undivided;
     }
     if (count > 0 && !self->spec.asked.is_undivided)
         job_leave_out(self->job, unwanted, count);
@@ -306,19 +309,19 @@ static void on_alone_progress(void *arg, struct job *job, const struct job_count
 {
     (void)job;
     struct session *self = arg;
-    self->callbacks->progress(self->arg, self->alone, counts);
+    self->callbacks->progress(self->arg, self->current, counts);
 }
 
 static void on_alone_done(void *arg, struct job *job, struct job_result *result)
 {
     struct session *self = arg;
-    struct part *part = &self->parts[self->alone];
+    struct member *member = &self->members[self->current];
     forget_job(self, job);
-    if (part->saw_end) /* a hook that judges the whole suite has done so */
+    if (member->saw_end) /* a hook that judges the whole suite has done so */
         result->fault = (struct verdict_fault){0};
-    note_ending(part, keep_ending(self, result));
-    settle(self, self->alone, result);
-    go_on(self);
+    note_ending(member, keep_ending(self, result));
+    report_or_retry(self, self->current, result);
+    schedule_step(self);
 }
 
 static void run_alone(struct session *self, size_t at)
@@ -328,17 +331,17 @@ static void run_alone(struct session *self, size_t at)
     struct err err = ERR_INIT;
     struct job_spec spec = self->spec;
     spec.kind = JOB_RUN;
-    spec.module = path_of(self, at);
-    spec.slices = self->slices[self->parts[at].place];
-    struct verdict *before = &self->parts[at].before;
+    spec.module = module_path(self, at);
+    spec.slices = self->slices[self->members[at].suite_index];
+    struct verdict *before = &self->members[at].before;
     spec.resumes = runs_once(self, at) && before->processes > 0;
     spec.before = spec.resumes || before->begun ? before : NULL;
     spec.is_part = self->suite_count > 1 || spec.before;
-    self->alone = at;
+    self->current = at;
     self->job = engine_start(self->engine, &spec, &callbacks, self, &err);
     if (!self->job) {
-        end_without(self, at, OUTCOME_LOST, err.text);
-        go_on(self);
+        end_without_run(self, at, OUTCOME_LOST, err.text);
+        schedule_step(self);
         return;
     }
     self->callbacks->turn(self->arg, at);
@@ -350,18 +353,18 @@ static void on_turn(void *arg, struct job *job, size_t module)
 {
     (void)job;
     struct session *self = arg;
-    self->alone = self->places[module];
-    if (self->alone == self->count)
+    self->current = self->member_indexes[module];
+    if (self->current == self->count)
         return;
-    self->callbacks->turn(self->arg, self->alone);
-    if (self->parts[self->alone].is_unwanted) /* it began when it was taken away */
+    self->callbacks->turn(self->arg, self->current);
+    if (self->members[self->current].is_unwanted) /* it began when it was taken away */
         (void)stop_if_unwanted(self);
 }
 
 static void on_shared_progress(void *arg, struct job *job, const struct job_counts *counts)
 {
     const struct session *self = arg;
-    if (self->alone < self->count)
+    if (self->current < self->count)
         on_alone_progress(arg, job, counts);
 }
 
@@ -370,7 +373,7 @@ static void on_held(void *arg, struct job *job, size_t module)
 {
     (void)job;
     struct session *self = arg;
-    size_t at = self->places[module];
+    size_t at = self->member_indexes[module];
     if (self->plan.modules[at] != SESSION_SHARES)
         return;
     self->callbacks->turn(self->arg, at);
@@ -381,15 +384,15 @@ static void on_passed(void *arg, struct job *job, size_t module, struct job_resu
 {
     (void)job;
     struct session *self = arg;
-    if (self->places[module] < self->count)
-        settle(self, self->places[module], result);
+    if (self->member_indexes[module] < self->count)
+        report_or_retry(self, self->member_indexes[module], result);
 }
 
 /* The process has ended. One of its modules is judged, or goes on alone. */
-static void take_module(struct session *self, size_t module, const struct job *job,
-                        const struct job_result *process)
+static void judge_shared_module(struct session *self, size_t module, const struct job *job,
+                                const struct job_result *process)
 {
-    size_t at = self->places[module];
+    size_t at = self->member_indexes[module];
     struct together_module *shared = &process->together->modules[module];
     struct verdict *verdict = &shared->verdict;
     struct job_end end = {0};
@@ -399,14 +402,14 @@ static void take_module(struct session *self, size_t module, const struct job *j
         is_final = shared->state == TOGETHER_OVER || !verdict_next(verdict, &end);
     }
     if (!is_final && shared->state == TOGETHER_OVER && !verdict->tampered && self->may_defer &&
-        needs_start(self, at)) {
-        give_back(self, at, true);
+        needs_predecessors(self, at)) {
+        return_module(self, at, true);
         return;
     }
     if (!is_final) {
         verdict->was_stopped = process->end.struck == JOB_LIMIT_WALL && !self->together.is_patient;
-        self->parts[at].saw_end = process->records->ended && shared->state == TOGETHER_OVER;
-        verdict_move(&self->parts[at].before, verdict);
+        self->members[at].saw_end = process->records->ended && shared->state == TOGETHER_OVER;
+        verdict_move(&self->members[at].before, verdict);
         self->callbacks->waits(self->arg, at);
         return;
     }
@@ -414,15 +417,15 @@ static void take_module(struct session *self, size_t module, const struct job *j
                                     end.struck == JOB_LIMIT_WALL ? end.used : shared->us / 1000,
                                 .cold_start = process->cold_start};
     job_judge(verdict, job_printed(job, module), &end, &result);
-    settle(self, at, &result);
+    report_or_retry(self, at, &result);
     job_result_fini(&result);
 }
 
 static void end_shared(struct session *self, enum outcome outcome, const char *why)
 {
     for (size_t i = 0; i < self->shared; i++)
-        if (self->plan.modules[self->places[i]] == SESSION_SHARES)
-            end_without(self, self->places[i], outcome, why);
+        if (self->plan.modules[self->member_indexes[i]] == SESSION_SHARES)
+            end_without_run(self, self->member_indexes[i], outcome, why);
 }
 
 static void on_shared_done(void *arg, struct job *job, struct job_result *result)
@@ -437,27 +440,29 @@ static void on_shared_done(void *arg, struct job *job, struct job_result *result
         (result->records->is_mismatch || together->now == 0 || self->together.holds)) {
         end_shared(self, outcome, result->verdict.message);
     } else {
-        session_plan_shared(&self->plan, together, self->places, result->verdict.exit_code >= 0);
-        if (is_whole(self)) /* its remaining modules stay together */
+        session_plan_shared(&self->plan, together, self->member_indexes,
+                            result->verdict.exit_code >= 0);
+        if (is_complete_run(self)) /* its remaining modules stay together */
             self->plan.deaths = 0;
         for (size_t i = 0; i < self->shared; i++)
-            if (self->places[i] < self->count && together->modules[i].state == TOGETHER_OVER)
-                learn(self, self->places[i], together->modules[i].us / 1000);
+            if (self->member_indexes[i] < self->count &&
+                together->modules[i].state == TOGETHER_OVER)
+                record_duration(self, self->member_indexes[i], together->modules[i].us / 1000);
         for (size_t i = 0; i < self->shared; i++) {
-            if (self->plan.modules[self->places[i]] != SESSION_ALONE)
+            if (self->plan.modules[self->member_indexes[i]] != SESSION_ALONE)
                 continue;
-            note_ending(&self->parts[self->places[i]], ending);
-            take_module(self, i, job, result);
+            note_ending(&self->members[self->member_indexes[i]], ending);
+            judge_shared_module(self, i, job, result);
         }
     }
-    go_on(self);
+    schedule_step(self);
 }
 
 /* Is one of the modules that share() has listed a part, which gets no run of its own? */
-static bool shares_divided(const struct session *self)
+static bool has_listed_part(const struct session *self)
 {
     for (size_t i = 0; i < self->shared; i++)
-        if (self->places[i] < self->count && is_divided(self, self->places[i]))
+        if (self->member_indexes[i] < self->count && is_divided(self, self->member_indexes[i]))
             return true;
     return false;
 }
@@ -474,7 +479,7 @@ static bool start_shared(struct session *self, bool holds,
                                             .timed_out = on_timed_out,
                                             .done = done};
     const struct job_asked *asked = &self->spec.asked;
-    bool has_divided = shares_divided(self);
+    bool has_divided = has_listed_part(self);
     uint32_t usual_ms = mean_ms(self);
     for (size_t i = 0; i < self->shared; i++)
         self->times[i] = self->times[i] ? self->times[i] : usual_ms;
@@ -491,52 +496,52 @@ static bool start_shared(struct session *self, bool holds,
     spec.together = &self->together;
     spec.is_part = self->shared != self->suite_count;
     /* Each turn of a module has its own time. A complete run has any number of turns. */
-    spec.limits.wall_ms *= is_whole(self) ? self->shared : 0;
+    spec.limits.wall_ms *= is_complete_run(self) ? self->shared : 0;
     spec.limits.cpu_ms *= self->shared;
-    self->alone = self->count;
+    self->current = self->count;
     self->job = engine_start(self->engine, &spec, &callbacks, self, err);
     return self->job != NULL;
 }
 
-static void share(struct session *self, size_t place, size_t part)
+static void list_module(struct session *self, size_t suite_index, size_t member)
 {
-    self->places[self->shared] = part;
-    self->paths[self->shared] = self->suite[place];
-    self->ranges[self->shared] = self->slices[place];
-    self->times[self->shared++] = self->known_ms[place];
+    self->member_indexes[self->shared] = member;
+    self->paths[self->shared] = self->suite[suite_index];
+    self->ranges[self->shared] = self->slices[suite_index];
+    self->times[self->shared++] = self->known_ms[suite_index];
 }
 
 /* Lists the suite from its start, up to the last module in `state` or to place `end`. */
-static void share_in_order(struct session *self, enum session_state state, size_t end)
+static void list_from_start(struct session *self, enum session_state state, size_t end)
 {
     self->shared = 0;
     for (size_t i = 0; i < self->count; i++) {
         if (self->plan.modules[i] != state)
             continue;
-        while (self->shared < self->parts[i].place)
-            share(self, self->shared, self->count);
-        share(self, self->parts[i].place, i);
-        self->parts[i].lacks = false;
+        while (self->shared < self->members[i].suite_index)
+            list_module(self, self->shared, self->count);
+        list_module(self, self->members[i].suite_index, i);
+        self->members[i].lacks_predecessors = false;
     }
     while (self->shared < end)
-        share(self, self->shared, self->count);
+        list_module(self, self->shared, self->count);
 }
 
 /* As many as one packet can name; the others wait for the next process. */
-static void share_own(struct session *self)
+static void list_own_modules(struct session *self)
 {
     size_t bytes = 0;
     self->shared = 0;
     for (size_t i = 0; i < self->count; i++) {
         if (self->plan.modules[i] != SESSION_SHARES)
             continue;
-        bytes += strlen(path_of(self, i)) + 5;
+        bytes += strlen(module_path(self, i)) + 5;
         if (bytes > SESSION_PATHS_BYTES && self->shared > 0) {
             self->plan.modules[i] = SESSION_WAITS;
             continue;
         }
-        self->parts[i].lacks = self->parts[i].place != self->shared;
-        share(self, self->parts[i].place, i);
+        self->members[i].lacks_predecessors = self->members[i].suite_index != self->shared;
+        list_module(self, self->members[i].suite_index, i);
     }
 }
 
@@ -547,69 +552,70 @@ static void run_together(struct session *self)
     bool holds = asked->is_strict || asked->is_undivided || asked->fetch_count > 0 ||
                  asked->coverage != JOB_COVERAGE_AS_SET;
     if (self->plan.is_undivided && !self->endings)
-        share_in_order(self, SESSION_SHARES, asked->is_undivided ? self->suite_count : 0);
+        list_from_start(self, SESSION_SHARES, asked->is_undivided ? self->suite_count : 0);
     else
-        share_own(self);
+        list_own_modules(self);
     self->is_sharing = start_shared(self, holds, on_shared_done, &err);
     if (self->is_sharing)
         return;
     end_shared(self, OUTCOME_LOST, err.text);
-    go_on(self);
+    schedule_step(self);
 }
 
 /* ---- the project from its start -------------------------------------------------------------- */
 
-static void end_again(struct session *self)
+static void report_held_results(struct session *self)
 {
     for (size_t i = 0; i < self->count; i++)
         if (self->plan.modules[i] == SESSION_AGAIN)
-            tell_over(self, i, self->parts[i].held);
-    go_on(self);
+            report_result(self, i, self->members[i].held);
+    schedule_step(self);
 }
 
-static void on_again_done(void *arg, struct job *job, struct job_result *result)
+static void on_from_start_done(void *arg, struct job *job, struct job_result *result)
 {
     struct session *self = arg;
     struct ending *ending = keep_ending(self, result);
     forget_job(self, job);
     for (size_t i = 0; i < self->shared; i++) {
         struct together_module *shared = &result->together->modules[i];
-        if (self->plan.modules[self->places[i]] != SESSION_AGAIN || !shared->verdict.begun)
+        if (self->plan.modules[self->member_indexes[i]] != SESSION_AGAIN || !shared->verdict.begun)
             continue;
-        struct part *part = &self->parts[self->places[i]];
+        struct member *member = &self->members[self->member_indexes[i]];
         shared->verdict.was_stopped = result->end.struck != JOB_LIMIT_NONE || result->end.lost;
-        verdict_join(&part->before, &shared->verdict, self->spec.asked.is_strict, &part->held->end);
-        job_judge_again(&part->before, part->held);
-        note_ending(part, ending);
+        verdict_join(&member->before, &shared->verdict, self->spec.asked.is_strict,
+                     &member->held->end);
+        job_judge_again(&member->before, member->held);
+        note_ending(member, ending);
     }
-    end_again(self);
+    report_held_results(self);
 }
 
-static void run_again(struct session *self)
+static void run_from_start(struct session *self)
 {
     struct err err = ERR_INIT;
-    share_in_order(self, SESSION_AGAIN, 0);
-    if (!start_shared(self, true, on_again_done, &err))
-        end_again(self);
+    list_from_start(self, SESSION_AGAIN, 0);
+    if (!start_shared(self, true, on_from_start_done, &err))
+        report_held_results(self);
 }
 
 /* ---- all of it ------------------------------------------------------------------------------- */
 
 /* A process that ended before any module had its turn leaves all of them to run alone. Those need
  * not keep the slot, once one of them has a result. */
-static void release_unbegun(struct session *self)
+static void release_unstarted(struct session *self)
 {
-    for (size_t i = 0; i < self->count && self->is_late && self->has_told; i++)
-        if (self->plan.modules[i] == SESSION_ALONE && !self->parts[i].before.begun)
+    for (size_t i = 0; i < self->count && self->is_late && self->has_reported; i++)
+        if (self->plan.modules[i] == SESSION_ALONE && !self->members[i].before.begun)
             self->plan.modules[i] = SESSION_WAITS;
 }
 
-static void leave(struct session *self)
+static void return_waiting_modules(struct session *self)
 {
     for (size_t i = 0; i < self->count; i++)
         if (self->plan.modules[i] == SESSION_WAITS)
-            give_back(self, i, false);
-    go_on(self);
+            return_module(self, i, false);
+    schedule_step(self);
 }
 
 /* A session without a wanted module needs no slot to end. */
@@ -617,7 +623,7 @@ static bool waits_for_slot(struct session *self)
 {
     size_t at = 0;
     while (at < self->count &&
-           (self->parts[at].is_unwanted || self->plan.modules[at] == SESSION_OVER))
+           (self->members[at].is_unwanted || self->plan.modules[at] == SESSION_OVER))
         at++;
     uint64_t now_ms = clock_mono_ms();
     bool waits =
@@ -630,11 +636,11 @@ static bool waits_for_slot(struct session *self)
 static void resume_job(struct session *self)
 {
     job_resume(self->job, self->spec.slot);
-    if (self->alone < self->count && self->plan.modules[self->alone] != SESSION_OVER)
-        self->callbacks->turn(self->arg, self->alone);
+    if (self->current < self->count && self->plan.modules[self->current] != SESSION_OVER)
+        self->callbacks->turn(self->arg, self->current);
 }
 
-static void on_soon(evutil_socket_t fd, short what, void *arg)
+static void on_step(evutil_socket_t fd, short what, void *arg)
 {
     (void)fd;
     (void)what;
@@ -650,7 +656,7 @@ static void on_soon(evutil_socket_t fd, short what, void *arg)
     if (waits_for_slot(self))
         return;
     (void)session_look(self, self->is_wanted);
-    release_unbegun(self);
+    release_unstarted(self);
     struct session_next next = session_plan_next(&self->plan, self->is_late);
     switch (next.act) {
     case SESSION_RUN_TOGETHER:
@@ -660,10 +666,10 @@ static void on_soon(evutil_socket_t fd, short what, void *arg)
         run_alone(self, next.module);
         break;
     case SESSION_RUN_AGAIN:
-        run_again(self);
+        run_from_start(self);
         break;
     case SESSION_LEAVE:
-        leave(self);
+        return_waiting_modules(self);
         break;
     case SESSION_END:
         self->callbacks->done(self->arg);
@@ -698,13 +704,13 @@ struct session *session_start(struct event_base *base, struct engine *engine,
         .suite_count = suite,
         .may_defer = spec->may_defer && !spec->job->asked.is_undivided && fits_one_process(spec),
         .is_from_start = spec->is_from_start,
-        .parts = mem_new_array(count, sizeof *self->parts),
+        .members = mem_new_array(count, sizeof *self->members),
         .count = count,
         .plan = {.modules = mem_new_array(count + 1, sizeof *self->plan.modules),
                  .count = count,
                  .is_undivided = spec->job->asked.is_undivided || spec->is_from_start},
         .started_ms = clock_mono_ms(),
-        .places = mem_new_array(suite, sizeof *self->places),
+        .member_indexes = mem_new_array(suite, sizeof *self->member_indexes),
         .paths = mem_new_array(suite, sizeof(char *)),
         .times = mem_new_array(suite, sizeof *self->times),
         .ranges = mem_new_array(suite, sizeof *self->ranges),
@@ -716,42 +722,44 @@ struct session *session_start(struct event_base *base, struct engine *engine,
     for (size_t i = 0; i < suite; i++)
         self->suite[i] = mem_strdup(spec->suite[i]);
     for (size_t i = 0; i < count; i++) {
-        struct part *part = &self->parts[i];
-        *part = (struct part){.place = spec->modules[i], .lacks = spec->modules[i] > 0};
-        verdict_init(&part->before, JOB_RUN, path_of(self, i));
-        part->before.given = self->spec.given;
+        struct member *member = &self->members[i];
+        *member = (struct member){.suite_index = spec->modules[i],
+                                  .lacks_predecessors = spec->modules[i] > 0};
+        verdict_init(&member->before, JOB_RUN, module_path(self, i));
+        member->before.given = self->spec.given;
     }
-    self->soon = event_new(base, -1, 0, on_soon, self);
-    go_on(self);
+    self->step_event = event_new(base, -1, 0, on_step, self);
+    schedule_step(self);
     return self;
 }
 
 void session_cancel(struct session *self, size_t module)
 {
-    self->parts[module].is_unwanted = true;
+    self->members[module].is_unwanted = true;
     if (self->job ? self->plan.modules[module] != SESSION_OVER && !stop_if_unwanted(self)
                   : self->yielded_ms > 0)
-        go_on(self); /* what is taken away together is left out together */
+        schedule_step(self); /* what is taken away together is left out together */
 }
 
 void session_resume(struct session *self, unsigned slot)
 {
     self->spec.slot = slot;
-    go_on(self);
+    schedule_step(self);
 }
 
 uint32_t session_look(struct session *self, bool is_wanted)
 {
-    struct job_standing standing = look_at(self, self->job);
+    struct job_shared_status status = read_status(self, self->job);
     self->is_wanted = is_wanted;
     for (size_t i = 0; i < self->count && self->plan.deaths < SESSION_DEATHS_MAX; i++)
-        standing.has_failure = standing.has_failure || self->plan.modules[i] == SESSION_ALONE;
+        status.has_failure = status.has_failure || self->plan.modules[i] == SESSION_ALONE;
     uint64_t until_ms = self->yielded_ms ? self->yielded_ms : clock_mono_ms();
     struct session_age age = {.lasted_ms = until_ms - self->started_ms,
                               .start_ms = self->is_hurried ? 0 : self->start_ms,
-                              .is_pressed = is_wanted || standing.has_failure || standing.is_worn,
+                              .is_pressed =
+                                  is_wanted || status.has_failure || status.is_half_exhausted,
                               .holds = self->together.holds};
-    if (!self->plan.is_undivided && !standing.is_starting && session_plan_is_late(&age))
+    if (!self->plan.is_undivided && !status.is_starting && session_plan_is_late(&age))
         self->is_late = true;
     if (self->is_late && self->is_sharing)
         job_make_way(self->job);
@@ -768,10 +776,10 @@ uint64_t session_forgiven_ms(const struct session *self)
 void session_free(struct session *self)
 {
     for (size_t i = 0; i < self->count; i++) {
-        verdict_fini(&self->parts[i].before);
-        if (self->parts[i].held)
-            job_result_fini(self->parts[i].held);
-        free(self->parts[i].held);
+        verdict_fini(&self->members[i].before);
+        if (self->members[i].held)
+            job_result_fini(self->members[i].held);
+        free(self->members[i].held);
     }
     for (struct ending *next; self->endings; self->endings = next) {
         next = self->endings->next;
@@ -780,13 +788,13 @@ void session_free(struct session *self)
     }
     for (size_t i = 0; i < self->suite_count; i++)
         free(self->suite[i]);
-    event_free(self->soon);
+    event_free(self->step_event);
     spec_fini(&self->spec);
-    free(self->parts);
+    free(self->members);
     free(self->suite);
     free(self->known_ms);
     free(self->plan.modules);
-    free(self->places);
+    free(self->member_indexes);
     free(self->paths);
     free(self->times);
     free(self->slices);
@@ -798,9 +806,9 @@ void session_free(struct session *self)
 const struct capture *session_printed(const struct session *self, size_t module)
 {
     size_t at = 0;
-    if (!self->job || self->alone != module)
+    if (!self->job || self->current != module)
         return NULL;
-    while (at < self->shared && self->places[at] != module)
+    while (at < self->shared && self->member_indexes[at] != module)
         at++;
     return job_printed(self->job, at < self->shared ? at : 0);
 }

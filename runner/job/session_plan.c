@@ -1,6 +1,7 @@
 #include "runner/job/session_plan.h"
 
-static size_t count_of(const struct session_plan *self, enum session_state state, size_t *first)
+static size_t count_in_state(const struct session_plan *self, enum session_state state,
+                             size_t *first)
 {
     size_t count = 0;
     for (size_t i = self->count; i-- > 0;) {
@@ -12,7 +13,7 @@ static size_t count_of(const struct session_plan *self, enum session_state state
     return count;
 }
 
-static void turn(struct session_plan *self, enum session_state from, enum session_state to)
+static void change_states(struct session_plan *self, enum session_state from, enum session_state to)
 {
     for (size_t i = 0; i < self->count; i++)
         if (self->modules[i] == from)
@@ -33,7 +34,7 @@ bool session_plan_is_late(const struct session_age *age)
 struct session_next session_plan_next(struct session_plan *self, bool is_late)
 {
     struct session_next next = {.act = SESSION_END};
-    size_t waiting = count_of(self, SESSION_WAITS, &next.module);
+    size_t waiting = count_in_state(self, SESSION_WAITS, &next.module);
     if (waiting > 0 && is_late && self->has_run && !self->is_undivided) {
         next.act = SESSION_LEAVE;
         return next;
@@ -42,29 +43,29 @@ struct session_next session_plan_next(struct session_plan *self, bool is_late)
     self->has_run = true;
     if (waiting >= fewest && self->deaths < SESSION_DEATHS_MAX) {
         next.act = SESSION_RUN_TOGETHER;
-        turn(self, SESSION_WAITS, SESSION_SHARES);
+        change_states(self, SESSION_WAITS, SESSION_SHARES);
         return next;
     }
-    if (waiting > 0 && count_of(self, SESSION_ALONE, &(size_t){0}) == 0)
+    if (waiting > 0 && count_in_state(self, SESSION_ALONE, &(size_t){0}) == 0)
         self->modules[next.module] = SESSION_ALONE; /* one by one: the others can still leave */
-    if (count_of(self, SESSION_ALONE, &next.module) > 0)
+    if (count_in_state(self, SESSION_ALONE, &next.module) > 0)
         next.act = SESSION_RUN_ALONE;
-    else if (count_of(self, SESSION_AGAIN, &next.module) > 0)
+    else if (count_in_state(self, SESSION_AGAIN, &next.module) > 0)
         next.act = SESSION_RUN_AGAIN;
     return next;
 }
 
 void session_plan_shared(struct session_plan *self, const struct together *together,
-                         const size_t *places, bool has_ended)
+                         const size_t *indexes, bool has_ended)
 {
     /* Whoever had its turn ended it. Where nobody had, nobody can be left out of the next one. */
-    bool is_named = together->now > 0 || together->leaves;
+    bool has_known_cause = together->now > 0 || together->leaves;
     self->deaths += !has_ended || !together->leaves;
     for (size_t i = 0; i < together->count; i++) {
-        enum session_state *state = &self->modules[places[i]];
+        enum session_state *state = &self->modules[indexes[i]];
         enum together_state reached = together->modules[i].state;
         bool was_reached = reached >= TOGETHER_BEGUN || i + 1 == together->now;
         if (*state == SESSION_SHARES)
-            *state = was_reached || !is_named ? SESSION_ALONE : SESSION_WAITS;
+            *state = was_reached || !has_known_cause ? SESSION_ALONE : SESSION_WAITS;
     }
 }

@@ -70,6 +70,6 @@ struct session_next session_plan_next(struct session_plan *self, bool is_late);
 /* A process that modules shared is over; `together` says how far it came. Of those that passed the
  * state is SESSION_OVER already. `has_ended`: pytest came to its end. */
 void session_plan_shared(struct session_plan *self, const struct together *together,
-                         const size_t *places, bool has_ended);
+                         const size_t *indexes, bool has_ended);
 
 #endif

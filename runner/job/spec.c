@@ -6,7 +6,7 @@
 #include "runner/job/environment.h"
 
 /* What a copy points to is its own, whatever the type says to readers. */
-static void release(const void *owned) { free((void *)(uintptr_t)owned); }
+static void free_const(const void *owned) { free((void *)(uintptr_t)owned); }
 
 static const char **copy_texts(const char *const *from, size_t count)
 {
@@ -16,11 +16,11 @@ static const char **copy_texts(const char *const *from, size_t count)
     return texts;
 }
 
-static void release_texts(const char *const *texts, size_t count)
+static void free_texts(const char *const *texts, size_t count)
 {
     for (size_t i = 0; i < count; i++)
-        release(texts[i]);
-    release(texts);
+        free_const(texts[i]);
+    free_const(texts);
 }
 
 static const struct job_given *copy_given(const struct job_given *from)
@@ -44,18 +44,18 @@ static const struct job_given *copy_given(const struct job_given *from)
     return given;
 }
 
-static void release_given(const struct job_given *given)
+static void free_given(const struct job_given *given)
 {
     if (!given)
         return;
     for (size_t i = 0; i < given->point_count; i++) {
-        release(given->points[i].test);
-        release(given->points[i].marker);
+        free_const(given->points[i].test);
+        free_const(given->points[i].marker);
     }
-    release(given->points);
-    release_texts(given->files, given->file_count);
-    release_texts(given->hidden, given->hidden_count);
-    release(given);
+    free_const(given->points);
+    free_texts(given->files, given->file_count);
+    free_texts(given->hidden, given->hidden_count);
+    free_const(given);
 }
 
 void spec_copy(struct job_spec *out, const struct job_spec *from)
@@ -82,16 +82,16 @@ void spec_fini(struct job_spec *self)
 {
     environment_fini(&self->environment);
     for (size_t i = 0; i < self->layer_count; i++)
-        release(self->layers[i]);
+        free_const(self->layers[i]);
     for (size_t i = 0; i < self->arg_count; i++)
-        release(self->args[i]);
-    release(self->output_dir);
-    release(self->project);
-    release(self->module);
-    release(self->services);
-    release_given(self->given);
-    release(self->asked.directory);
-    release_texts(self->asked.fetch, self->asked.fetch_count);
-    release_texts(self->asked.variables, self->asked.variable_count);
+        free_const(self->args[i]);
+    free_const(self->output_dir);
+    free_const(self->project);
+    free_const(self->module);
+    free_const(self->services);
+    free_given(self->given);
+    free_const(self->asked.directory);
+    free_texts(self->asked.fetch, self->asked.fetch_count);
+    free_texts(self->asked.variables, self->asked.variable_count);
     wipe_drop((char *)(uintptr_t)self->asked.secrets);
 }

@@ -26,7 +26,7 @@ void together_fini(struct together *self)
     *self = (struct together){0};
 }
 
-static size_t bytes_of(const struct verdict *verdict)
+static size_t held_bytes(const struct verdict *verdict)
 {
     return verdict->id_bytes + verdict->text_bytes;
 }
@@ -35,7 +35,7 @@ void together_drop(struct together *self, size_t module)
 {
     struct verdict *verdict = &self->modules[module].verdict;
     const char *path = verdict->module;
-    self->bytes -= bytes_of(verdict);
+    self->bytes -= held_bytes(verdict);
     verdict_fini(verdict);
     verdict_init(verdict, JOB_RUN, path);
 }
@@ -56,13 +56,13 @@ struct job_end together_end(struct together *self, size_t module, const struct v
     return is_bystander ? (struct job_end){.wait_status = end->wait_status} : *end;
 }
 
-static bool tampered(struct verdict *process, const char *why)
+static bool mark_tampered(struct verdict *process, const char *why)
 {
     process->tampered = why;
     return false;
 }
 
-static void finish(struct together_module *module, const struct record *record)
+static void finish_module(struct together_module *module, const struct record *record)
 {
     struct verdict *verdict = &module->verdict;
     module->state = TOGETHER_OVER;
@@ -74,7 +74,7 @@ static void finish(struct together_module *module, const struct record *record)
     verdict->exit_status = !verdict_is_good(verdict);
 }
 
-static bool take_stage(struct together *self, struct verdict *process, const struct record *record)
+static bool apply_stage(struct together *self, struct verdict *process, const struct record *record)
 {
     if (record->stage.what == RECORD_LEAVES) {
         self->leaves = true;
@@ -94,15 +94,15 @@ static bool take_stage(struct together *self, struct verdict *process, const str
         return false;
     }
     if (record->stage.module >= self->count)
-        return tampered(process, "an unknown module has its turn");
+        return mark_tampered(process, "an unknown module has its turn");
     struct together_module *module = &self->modules[record->stage.module];
     if (module->state == TOGETHER_OVER)
-        return tampered(process, "a module that was over has its turn");
+        return mark_tampered(process, "a module that was over has its turn");
     module->verdict.begun = true;
     self->turns++;
     self->now = record->stage.module + 1;
     if (record->stage.what == RECORD_OVER) {
-        finish(module, record);
+        finish_module(module, record);
         self->has_failure = self->has_failure || module->verdict.exit_status != 0;
         self->over[self->over_count++] = record->stage.module;
         self->now = 0;
@@ -114,24 +114,24 @@ static bool take_stage(struct together *self, struct verdict *process, const str
     return false;
 }
 
-static bool take_modules(struct together *self, struct verdict *process,
-                         const struct record *record)
+static bool forward_to_module(struct together *self, struct verdict *process,
+                              const struct record *record)
 {
     if (self->now == 0)
-        return tampered(process, "a test that belongs to no module");
+        return mark_tampered(process, "a test that belongs to no module");
     struct verdict *verdict = &self->modules[self->now - 1].verdict;
-    size_t before = bytes_of(verdict);
+    size_t before = held_bytes(verdict);
     bool is_failure = record->kind == RECORD_PHASE && record->phase.outcome == RECORD_FAILED;
     verdict->has_no_room = self->bytes >= TOGETHER_BYTES / 4 * (is_failure ? 3 : 2);
     verdict->report_bytes = process->report_bytes;
     bool has_finished = verdict_take_record(verdict, record);
     process->report_bytes = verdict->report_bytes;
-    self->bytes += bytes_of(verdict) - before;
+    self->bytes += held_bytes(verdict) - before;
     process->turns += record->kind == RECORD_TURN;
     process->running = verdict->running;
     process->tampered = verdict->tampered;
     if (self->bytes > TOGETHER_BYTES)
-        return tampered(process, "more tests than one process may have");
+        return mark_tampered(process, "more tests than one process may have");
     return has_finished;
 }
 
@@ -139,7 +139,7 @@ bool together_take(struct together *self, struct verdict *process, const struct 
 {
     switch (record->kind) {
     case RECORD_STAGE:
-        return take_stage(self, process, record);
+        return apply_stage(self, process, record);
     case RECORD_COLLECTED:
     case RECORD_REMOVED:
     case RECORD_COUNTED:
@@ -152,11 +152,11 @@ bool together_take(struct together *self, struct verdict *process, const struct 
     case RECORD_SLICED:
     case RECORD_SPENT:
     case RECORD_TURN:
-        return take_modules(self, process, record);
+        return forward_to_module(self, process, record);
     case RECORD_WARNED:
         if (!cursor_text_is(record->warned.category, RECORD_ADVICE) ||
             self->modules[0].verdict.given)
-            return take_modules(self, process, record);
+            return forward_to_module(self, process, record);
         __attribute__((fallthrough));
     case RECORD_MISSING: /* an initial conftest.py fails outside of any turn, for all modules */
         for (size_t i = 0; i < self->count; i++)

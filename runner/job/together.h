@@ -29,7 +29,7 @@ struct together {
     size_t count;
     size_t *over; /* those that are, in the order of their ends */
     size_t over_count;
-    size_t told;            /* of those, for whoever tells what came of them */
+    size_t reported_count;  /* of those, for whoever tells what came of them */
     size_t now;             /* whose turn it is, counted from 1; 0: nobody's */
     size_t bytes;           /* of ids and texts held, of all modules */
     unsigned turns;         /* that have begun */

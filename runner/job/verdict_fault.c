@@ -22,7 +22,7 @@ static bool is_past_tests(const struct verdict *self)
     return self->kind == JOB_RUN && self->is_counted && has_any && self->running == 0;
 }
 
-static int shell_code(int wait_status)
+static int shell_exit_code(int wait_status)
 {
     return WIFSIGNALED(wait_status) ? 128 + WTERMSIG(wait_status) : WEXITSTATUS(wait_status);
 }
@@ -40,7 +40,7 @@ static bool explain_exit(const struct verdict *self, const struct job_end *end, 
 }
 
 /* Whole lines. */
-static void put_end_of(const char *output, struct buf *out)
+static void put_output_tail(const char *output, struct buf *out)
 {
     size_t len = output ? strlen(output) : 0;
     const char *from = len > OUTPUT_SHOWN ? strchr(output + len - OUTPUT_SHOWN, '\n') : output;
@@ -51,23 +51,23 @@ static void put_end_of(const char *output, struct buf *out)
 void verdict_take_fault(struct verdict *self, struct job_end *end, const char *output,
                         struct verdict_fault *out)
 {
-    struct verdict_result why = {0};
+    struct verdict_result judged = {0};
     owned_buf text = BUF_INIT;
     if (!self->begun || self->tampered || end->foreign_record || end->cancelled || end->lost ||
         end->setup_failed || end->struck == JOB_LIMIT_OUTPUT || self->is_mismatch ||
         !is_past_tests(self))
         return;
-    int code = shell_code(end->wait_status);
+    int code = shell_exit_code(end->wait_status);
     if (self->internal.len > 0) {
         buf_puts(&text, buf_str(&self->internal));
         code = self->ended ? (int)self->exit_status : code;
-    } else if (verdict_judge_end(self, end, &why)) {
-        buf_printf(&text, "outside of any test: %s", why.message);
+    } else if (verdict_judge_end(self, end, &judged)) {
+        buf_printf(&text, "outside of any test: %s", judged.message);
     } else if (!explain_exit(self, end, &text)) {
         return;
     }
     if (!strchr(buf_str(&text), '\n'))
-        put_end_of(output, &text);
+        put_output_tail(output, &text);
     snprintf(out->text, sizeof out->text, "%s", buf_str(&text));
     out->exit_code = code != 0 && end->struck == JOB_LIMIT_NONE ? code : 1;
     if (self->together) /* its modules may have to say why they did not run */

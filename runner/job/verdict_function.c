@@ -22,7 +22,7 @@ enum {
 };
 
 /* "test_calc.py" stands for "tests/test_calc.py", too. */
-static bool is_end_of(const char *part, size_t part_len, const char *path)
+static bool is_path_suffix(const char *part, size_t part_len, const char *path)
 {
     size_t len = strlen(path);
     return part_len <= len && memcmp(path + len - part_len, part, part_len) == 0 &&
@@ -30,7 +30,7 @@ static bool is_end_of(const char *part, size_t part_len, const char *path)
 }
 
 /* A pattern fits the name as it is, or what stands behind one of its "::". */
-static unsigned fit_name(const char *pattern, const char *name)
+static unsigned score_name(const char *pattern, const char *name)
 {
     unsigned len = (unsigned)strnlen(pattern, FIT_EXACT - FIT_NAME - 1);
     for (const char *at = name; at; at = strstr(at, "::"), at = at ? at + 2 : NULL) {
@@ -49,12 +49,12 @@ unsigned verdict_points_fit(const struct job_points *points, const char *module,
         return 0;
     const char *path_end = strstr(pattern, "::");
     size_t len = path_end ? (size_t)(path_end - pattern) : 0;
-    if (len > 0 && is_end_of(pattern, len, module)) {
-        unsigned fit = fit_name(path_end + 2, name);
+    if (len > 0 && is_path_suffix(pattern, len, module)) {
+        unsigned fit = score_name(path_end + 2, name);
         if (fit)
             return FIT_PATH + fit;
     }
-    return fit_name(pattern, name);
+    return score_name(pattern, name);
 }
 
 static bool has_marker(const struct record *record, const char *marker)
@@ -70,8 +70,8 @@ static bool has_marker(const struct record *record, const char *marker)
 
 /* A row of testmesh.ini wins over a format's; then the most specific, and of equal ones the first.
  * `record`: NULL where no markers are known. */
-static struct job_points points_of(const struct verdict *self, const char *name,
-                                   const struct record *record)
+static struct job_points find_points(const struct verdict *self, const char *name,
+                                     const struct record *record)
 {
     const struct job_given *given = self->given;
     unsigned best = 0;
@@ -94,8 +94,8 @@ static struct job_points points_of(const struct verdict *self, const char *name,
 /* ---- functions ------------------------------------------------------------------------------- */
 
 /* Returns the one of that name, made if need be; NULL when there are too many. */
-static struct verdict_function *function_of(struct verdict *self, const char *name, size_t len,
-                                            const struct record *record)
+static struct verdict_function *find_or_add_function(struct verdict *self, const char *name,
+                                                     size_t len, const struct record *record)
 {
     uint64_t id = hash_u64(name, len);
     struct verdict_function *function = byid_find(self->functions, self->function_count, id);
@@ -103,7 +103,7 @@ static struct verdict_function *function_of(struct verdict *self, const char *na
         return function;
     function = mem_new(sizeof(*function));
     *function = (struct verdict_function){.sum = {.id = id}, .name = mem_strndup(name, len)};
-    const struct job_points points = points_of(self, function->name, record);
+    const struct job_points points = find_points(self, function->name, record);
     function->sum.milli = points.milli;
     function->sum.rule = points.rule;
     self->functions =
@@ -116,7 +116,7 @@ void verdict_list(struct verdict *self, const struct record *record)
     struct cursor_text name = record->listed.name;
     if (!self->given || self->case_count > 0 || self->listed_count == VERDICT_FUNCTIONS_MAX)
         return;
-    struct verdict_function *function = function_of(self, name.data, name.len, record);
+    struct verdict_function *function = find_or_add_function(self, name.data, name.len, record);
     if (!function)
         return;
     self->id_bytes += name.len + sizeof(*function);
@@ -124,18 +124,18 @@ void verdict_list(struct verdict *self, const struct record *record)
 }
 
 /* Of a test: what stands behind the module's path, without parameters. */
-static struct verdict_function *function_of_case(struct verdict *self,
-                                                 const struct verdict_case *test)
+static struct verdict_function *find_case_function(struct verdict *self,
+                                                   const struct verdict_case *test)
 {
     size_t len = strlen(self->module);
     const char *name = test->id;
     if (strncmp(name, self->module, len) == 0 && strncmp(name + len, "::", 2) == 0)
         name += len + 2;
-    return function_of(self, name, strcspn(name, "["), NULL);
+    return find_or_add_function(self, name, strcspn(name, "["), NULL);
 }
 
 /* The collector that failed or skipped itself, and the function with it. */
-static struct verdict_problem *problem_of(const struct verdict *self, const char *id)
+static struct verdict_problem *find_problem(const struct verdict *self, const char *id)
 {
     for (size_t i = 0; i < self->problem_count; i++) {
         size_t len = strlen(self->problems[i].id);
@@ -160,11 +160,11 @@ static char *explain_missing(const struct verdict *self, const struct verdict_pr
                : mem_strdup(cause);
 }
 
-static void miss(struct verdict *self, const struct verdict_function *function, const char *why,
-                 const char *detail)
+static void add_missing_test(struct verdict *self, const struct verdict_function *function,
+                             const char *why, const char *detail)
 {
     owned_mem char *id = mem_printf("%s::%s", self->module, function->name);
-    struct verdict_problem *problem = problem_of(self, id);
+    struct verdict_problem *problem = find_problem(self, id);
     if (problem && !problem->failed)
         return;
     owned_mem char *text = explain_missing(self, problem, why);
@@ -183,14 +183,14 @@ void verdict_miss_functions(struct verdict *self, const char *why, const char *o
 {
     const char *detail = self->internal.len ? buf_str(&self->internal) : output;
     for (size_t i = 0; i < self->case_count; i++) {
-        struct verdict_function *function = function_of_case(self, &self->cases[i]);
+        struct verdict_function *function = find_case_function(self, &self->cases[i]);
         if (function)
             function->has_tests = true;
     }
     for (size_t i = 0; i < self->listed_count; i++) {
         if (self->listed[i]->has_tests)
             continue;
-        miss(self, self->listed[i], why, *why ? detail : NULL);
+        add_missing_test(self, self->listed[i], why, *why ? detail : NULL);
         self->listed[i]->has_tests = true;
         detail = NULL; /* once is enough */
     }
@@ -248,7 +248,7 @@ void verdict_sum_functions(struct verdict *self)
         order[i] = &self->cases[i];
     qsort(order, self->case_count, sizeof(struct verdict_case *), by_case_id);
     for (size_t i = 0; i < self->case_count; i++) {
-        struct verdict_function *function = function_of_case(self, order[i]);
+        struct verdict_function *function = find_case_function(self, order[i]);
         if (function && !order[i]->removed)
             add_case(function, order[i], self->module);
     }

@@ -8,7 +8,7 @@
 /* What one run says of a test. Of two runs the larger counts. */
 enum rank { RANK_UNKNOWN, RANK_SKIPPED, RANK_FAILED, RANK_PASSED };
 
-static enum rank rank_of(const struct verdict *self, const struct verdict_case *test)
+static enum rank rank_test(const struct verdict *self, const struct verdict_case *test)
 {
     if (!verdict_case_is_complete(test))
         return test->begun && !self->was_stopped ? RANK_FAILED : RANK_UNKNOWN;
@@ -31,7 +31,7 @@ static bool has_only_good_tests(const struct verdict *self)
 {
     for (size_t i = 0; i < self->case_count; i++) {
         const struct verdict_case *test = &self->cases[i];
-        enum rank rank = rank_of(self, test);
+        enum rank rank = rank_test(self, test);
         if (!test->removed && rank != RANK_PASSED && rank != RANK_SKIPPED)
             return false;
     }
@@ -62,7 +62,7 @@ struct run {
     enum case_only only; /* for tests that pass in this run and fail in the other */
 };
 
-static int compare(const void *a, const void *b)
+static int by_test_id(const void *a, const void *b)
 {
     const struct verdict_case *x = ((const struct entry *)a)->test;
     const struct verdict_case *y = ((const struct entry *)b)->test;
@@ -70,7 +70,7 @@ static int compare(const void *a, const void *b)
     return order != 0 ? order : (x > y) - (x < y);
 }
 
-static struct run run_of(struct verdict *verdict, enum case_only only)
+static struct run index_run(struct verdict *verdict, enum case_only only)
 {
     struct run run = {.verdict = verdict,
                       .list = mem_new_array(verdict->case_count + 1, sizeof(struct entry)),
@@ -80,12 +80,12 @@ static struct run run_of(struct verdict *verdict, enum case_only only)
         struct verdict_case *test = &verdict->cases[i];
         if (test->removed)
             continue;
-        enum rank rank = rank_of(verdict, test);
+        enum rank rank = rank_test(verdict, test);
         run.list[run.count++] = (struct entry){.test = test, .rank = rank};
         run.passed += rank == RANK_PASSED;
         run.failed += rank == RANK_FAILED;
     }
-    qsort(run.list, run.count, sizeof *run.list, compare);
+    qsort(run.list, run.count, sizeof *run.list, by_test_id);
     return run;
 }
 
@@ -98,7 +98,7 @@ static bool have_same_tests(const struct run *a, const struct run *b)
 }
 
 /* Is the list of tests taken from the run among other modules? */
-static bool gives_list(const struct run *together, const struct run *alone, bool is_strict)
+static bool is_shared_run_base(const struct run *together, const struct run *alone, bool is_strict)
 {
     if (together->passed + together->failed == 0 || have_same_tests(together, alone))
         return false;
@@ -116,7 +116,7 @@ static bool gives_list(const struct run *together, const struct run *alone, bool
 /* ---- what counts ----------------------------------------------------------------------------- */
 
 /* A test that was running when its process ended has no outcome of its own yet. */
-static void complete(struct verdict_case *test)
+static void complete_test(struct verdict_case *test)
 {
     if (verdict_case_is_complete(test))
         return;
@@ -125,12 +125,12 @@ static void complete(struct verdict_case *test)
 }
 
 /* The contents of the two change places, so that each is freed once. */
-static void take_test(struct entry *mine, struct entry *theirs)
+static void swap_tests(struct entry *mine, struct entry *theirs)
 {
     struct verdict_case kept = *mine->test;
     *mine->test = *theirs->test;
     *theirs->test = kept;
-    complete(mine->test);
+    complete_test(mine->test);
 }
 
 static bool is_better(const struct entry *a, const struct entry *b)
@@ -141,7 +141,7 @@ static bool is_better(const struct entry *a, const struct entry *b)
 }
 
 /* One of the runs may have ended before the test was hidden. */
-static void hide_alike(struct record_credit *a, struct record_credit *b)
+static void merge_visibility(struct record_credit *a, struct record_credit *b)
 {
     a->visibility = b->visibility = a->visibility > b->visibility ? a->visibility : b->visibility;
 }
@@ -158,13 +158,13 @@ static void join_matches(struct run *base, struct run *other, const struct run *
             continue;
         struct entry *theirs = &other->list[at++];
         mine->is_matched = theirs->is_matched = true;
-        hide_alike(&mine->test->told, &theirs->test->told);
+        merge_visibility(&mine->test->told, &theirs->test->told);
         if (strict == base && mine->rank == RANK_FAILED)
             continue;
         if (theirs->rank == RANK_PASSED && mine->rank == RANK_FAILED)
             theirs->test->only = other->only;
         if (is_better(theirs, mine) || (strict == other && theirs->rank == RANK_FAILED))
-            take_test(mine, theirs);
+            swap_tests(mine, theirs);
         else if (mine->rank == RANK_PASSED && theirs->rank == RANK_FAILED)
             mine->test->only = base->only;
     }
@@ -181,7 +181,7 @@ static void mark_unmatched(const struct run *base, const struct run *other)
     }
 }
 
-static bool is_lone_failure(const struct entry *entry)
+static bool is_unmatched_failure(const struct entry *entry)
 {
     return !entry->is_matched && entry->rank == RANK_FAILED;
 }
@@ -200,10 +200,10 @@ static void match_failures(const struct run *base, const struct run *other)
     size_t at = 0;
     for (size_t i = 0; i < other->count; i++) {
         struct entry *theirs = &other->list[i];
-        if (!is_lone_failure(theirs))
+        if (!is_unmatched_failure(theirs))
             continue;
         while (at < base->count &&
-               (!is_lone_failure(&base->list[at]) ||
+               (!is_unmatched_failure(&base->list[at]) ||
                 compare_functions(base->list[at].test->id, theirs->test->id) < 0))
             at++;
         if (at < base->count && compare_functions(base->list[at].test->id, theirs->test->id) == 0)
@@ -215,14 +215,14 @@ static bool has_result_below(const struct verdict *self, const char *collector)
 {
     for (size_t i = 0; i < self->case_count; i++) {
         const struct verdict_case *test = &self->cases[i];
-        if (!test->removed && rank_of(self, test) >= RANK_FAILED &&
+        if (!test->removed && rank_test(self, test) >= RANK_FAILED &&
             strncmp(test->id, collector, strlen(collector)) == 0)
             return true;
     }
     return false;
 }
 
-static struct verdict_problem *problem_for(struct verdict *self, const char *id)
+static struct verdict_problem *find_or_add_problem(struct verdict *self, const char *id)
 {
     for (size_t i = 0; i < self->problem_count; i++)
         if (strcmp(self->problems[i].id, id) == 0)
@@ -234,14 +234,14 @@ static struct verdict_problem *problem_for(struct verdict *self, const char *id)
 }
 
 /* A collector that failed stays, unless the other run has a pass or a failure in its place. */
-static void add_problems(struct verdict *self, struct verdict *other, bool is_standing)
+static void add_problems(struct verdict *self, struct verdict *other, bool keeps_all)
 {
     bool has_own = count_problems(self) > 0;
     for (size_t i = 0; !has_own && i < other->problem_count; i++) {
         struct verdict_problem *theirs = &other->problems[i];
-        if (!theirs->failed || (!is_standing && has_result_below(self, theirs->id)))
+        if (!theirs->failed || (!keeps_all && has_result_below(self, theirs->id)))
             continue;
-        struct verdict_problem *mine = problem_for(self, theirs->id);
+        struct verdict_problem *mine = find_or_add_problem(self, theirs->id);
         struct verdict_problem kept = *mine;
         *mine = *theirs;
         *theirs = kept;
@@ -254,15 +254,15 @@ static void add_problems(struct verdict *self, struct verdict *other, bool is_st
 static void add_failures(const struct run *base, const struct run *other)
 {
     for (size_t i = 0; i < other->count; i++) {
-        if (!is_lone_failure(&other->list[i]) || other->list[i].test->told.has_points)
+        if (!is_unmatched_failure(&other->list[i]) || other->list[i].test->told.has_points)
             continue;
         struct entry mine = {.test = verdict_add_case(base->verdict, "", 0)};
-        take_test(&mine, &other->list[i]);
+        swap_tests(&mine, &other->list[i]);
     }
 }
 
 /* How it ended is of no account where no test is left that it cost anything. */
-static void forget_end(struct verdict *self, struct job_end *end)
+static void clear_harmless_end(struct verdict *self, struct job_end *end)
 {
     if (self->case_count == 0 || !has_only_good_tests(self))
         return;
@@ -278,9 +278,9 @@ void verdict_join(struct verdict *self, struct verdict *together, bool is_strict
     if (self->tampered || together->tampered || end->foreign_record || end->cancelled ||
         end->lost || end->setup_failed)
         return;
-    struct run alone = run_of(self, CASE_ONLY_ALONE);
-    struct run shared = run_of(together, CASE_ONLY_TOGETHER);
-    bool is_swapped = gives_list(&shared, &alone, is_strict);
+    struct run alone = index_run(self, CASE_ONLY_ALONE);
+    struct run shared = index_run(together, CASE_ONLY_TOGETHER);
+    bool is_swapped = is_shared_run_base(&shared, &alone, is_strict);
     struct run *base = is_swapped ? &shared : &alone;
     struct run *other = is_swapped ? &alone : &shared;
     join_matches(base, other, is_strict ? &shared : NULL);
@@ -300,7 +300,7 @@ void verdict_join(struct verdict *self, struct verdict *together, bool is_strict
     if (self->exit_status == 0 && shared.failed > 0 && !has_only_good_tests(self))
         self->exit_status = 1; /* the failure is of the other process */
     if (shared.passed > 0)
-        forget_end(self, end);
+        clear_harmless_end(self, end);
     free(alone.list);
     free(shared.list);
 }

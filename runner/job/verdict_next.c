@@ -14,7 +14,7 @@ static bool is_done(const struct verdict_case *test)
     return test->begun || test->called || test->removed;
 }
 
-static bool has_left(const struct verdict *self)
+static bool has_remaining_tests(const struct verdict *self)
 {
     for (size_t i = 0; i < self->case_count; i++) {
         if (!is_done(&self->cases[i]))
@@ -24,8 +24,8 @@ static bool has_left(const struct verdict *self)
 }
 
 /* What the test did that ran when the process ended. `why`: what is said of a whole module. */
-static void explain(const struct verdict *self, const struct job_end *end, const char *why,
-                    char *text, size_t size)
+static void explain_end(const struct verdict *self, const struct job_end *end, const char *why,
+                        char *text, size_t size)
 {
     int status = end->wait_status;
     const char *name = WIFSIGNALED(status) ? sigabbrev_np(WTERMSIG(status)) : NULL;
@@ -44,13 +44,13 @@ static void explain(const struct verdict *self, const struct job_end *end, const
 
 /* The test that ran when the process ended is in error with the cause; one that was over its time
  * has failed, whatever it had come to before. */
-static void blame(struct verdict *self, const struct job_end *end, const char *why)
+static void blame_running_test(struct verdict *self, const struct job_end *end, const char *why)
 {
     struct verdict_case *test = &self->cases[self->running - 1];
     char text[VERDICT_MESSAGE];
     bool was_finished = test->finished;
     bool is_in_teardown = test->has_phase[RECORD_CALL] && test->worst < CASE_FAILED;
-    explain(self, end, why, text, sizeof(text));
+    explain_end(self, end, why, text, sizeof(text));
     verdict_case_fail(test, text);
     if (is_in_teardown && !end->late_ms)
         test->worst_when = RECORD_TEARDOWN;
@@ -69,14 +69,14 @@ static void blame(struct verdict *self, const struct job_end *end, const char *w
 }
 
 /* Ends that are the whole module's, whatever ran then. A project's own module ends at any limit. */
-static bool is_whole(const struct verdict *self, const struct job_end *end)
+static bool ends_module(const struct verdict *self, const struct job_end *end)
 {
-    bool is_of_time = end->struck == JOB_LIMIT_WALL || end->struck == JOB_LIMIT_CPU;
+    bool is_time_limit = end->struck == JOB_LIMIT_WALL || end->struck == JOB_LIMIT_CPU;
     return end->cancelled || end->lost || end->setup_failed || end->foreign_record ||
-           self->tampered || is_of_time || (!self->given && end->struck != JOB_LIMIT_NONE);
+           self->tampered || is_time_limit || (!self->given && end->struck != JOB_LIMIT_NONE);
 }
 
-static void begin_anew(struct verdict *self)
+static void begin_next_process(struct verdict *self)
 {
     record_order_init(&self->order);
     self->processes++;
@@ -90,7 +90,7 @@ static void begin_anew(struct verdict *self)
 }
 
 /* What is left when a module may not go on. Returns whether there is any. */
-static bool give_up(struct verdict *self)
+static bool fail_remaining_tests(struct verdict *self)
 {
     char text[VERDICT_MESSAGE];
     bool found = false;
@@ -117,20 +117,20 @@ static bool give_up(struct verdict *self)
 bool verdict_next(struct verdict *self, struct job_end *end)
 {
     struct verdict_result why = {0};
-    if (self->kind != JOB_RUN || is_whole(self, end) || self->turns == 0)
+    if (self->kind != JOB_RUN || ends_module(self, end) || self->turns == 0)
         return false;
     bool has_died = verdict_judge_end(self, end, &why);
     bool has_blamed = self->running > 0;
     if (has_blamed)
-        blame(self, end, why.message);
+        blame_running_test(self, end, why.message);
     else if (!has_died)
         return false;
-    if (has_left(self) && self->processes + 1 < VERDICT_PROCESSES_MAX &&
+    if (has_remaining_tests(self) && self->processes + 1 < VERDICT_PROCESSES_MAX &&
         self->case_count <= VERDICT_KNOWN_MAX) {
-        begin_anew(self);
+        begin_next_process(self);
         return true;
     }
-    if (give_up(self) || has_blamed) {
+    if (fail_remaining_tests(self) || has_blamed) {
         *end = (struct job_end){0};
         self->ended = true;
         self->exit_status = 1;
@@ -140,7 +140,7 @@ bool verdict_next(struct verdict *self, struct job_end *end)
 }
 
 /* The module's next process states only its own time. */
-static void carry_over(struct together_module *module)
+static void carry_module_over(struct together_module *module)
 {
     module->verdict.processes = 1;
     module->verdict.running = 0;
@@ -161,15 +161,15 @@ bool verdict_next_together(struct verdict *self, const struct job_end *end)
         self->processes + 1 >= VERDICT_PROCESSES_MAX)
         return false;
     struct verdict *module = &together->modules[together->now - 1].verdict;
-    if (module->running == 0 || is_whole(module, end))
+    if (module->running == 0 || ends_module(module, end))
         return false;
     module->ended = self->ended;
     (void)verdict_judge_end(module, end, &why);
-    blame(module, end, why.message);
+    blame_running_test(module, end, why.message);
     for (size_t i = 0; i < together->count; i++)
         if (together->modules[i].state != TOGETHER_OVER)
-            carry_over(&together->modules[i]);
-    begin_anew(self);
+            carry_module_over(&together->modules[i]);
+    begin_next_process(self);
     return true;
 }
 

@@ -64,8 +64,8 @@ static void read_texts(const char *bytes, size_t len)
     owned_buf reason = BUF_INIT;
     owned_buf shown = BUF_INIT;
     owned_mem char *name = mem_strndup(bytes, len);
-    refusal_take_header(&refusal, 1700000000, bytes, len);
-    refusal_take_body(&refusal, bytes, len);
+    refusal_add_header(&refusal, 1700000000, bytes, len);
+    refusal_add_body(&refusal, bytes, len);
     refusal_put_reason(&refusal, "secret", &reason);
     assert(refusal_wait_s(&refusal) <= REFUSAL_WAIT_MAX_S);
     assert(reason.len <= REFUSAL_REASON_MAX && !strstr(buf_str(&reason), "secret"));

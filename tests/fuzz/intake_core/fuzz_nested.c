@@ -28,7 +28,7 @@ static void fill(struct archive *archive, const uint8_t **data, size_t *size)
         if (len == 0)
             break;
     }
-    archive_settle(archive);
+    archive_sort_unique(archive);
 }
 
 /* Counts sound files; a fault may stand for several. */
@@ -64,7 +64,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                   list.count;
     for (size_t i = 0; i < list.count; i++)
         assert(nested_place(&archive, count, &list.items[i], &inner, &limits, &err) == 0);
-    archive_settle(&archive);
+    archive_sort_unique(&archive);
     size_t got = count_files(&archive, &has_fault);
     assert(got == want || has_fault);
     nested_fini(&list);

@@ -37,7 +37,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         return 0;
     for (size_t at = strlen(text) + 1; at < size; at += strlen(text + at) + 1)
         if (read_item(text + at, &item))
-            placement_see(placement, &item);
+            placement_scan_item(placement, &item);
     placement_decide(placement, &notes);
     for (size_t at = strlen(text) + 1; at < size; at += strlen(text + at) + 1) {
         if (!read_item(text + at, &item))

@@ -30,7 +30,7 @@ static int write_to(const char *folder, const char *name, const char *text)
 static char *make_groups(const char *controller, const char *name, const char *limit)
 {
     char mount[192];
-    if (!cgroup_mount_of("cgroup", controller, mount, sizeof mount))
+    if (!cgroup_find_mount("cgroup", controller, mount, sizeof mount))
         return NULL;
     owned_mem char *upper = mem_printf("%s/testmesh-quota-%d", mount, (int)getpid());
     char *lower = mem_printf("%s/inner", upper);

@@ -30,7 +30,7 @@ static void waits_are_read_in_every_form(void **unused)
     for (size_t i = 0; i < countof(rows); i++) {
         struct refusal refusal = {0};
         for (size_t k = 0; k < 2; k++)
-            refusal_take_header(&refusal, NOW_S, rows[i].lines[k], strlen(rows[i].lines[k]));
+            refusal_add_header(&refusal, NOW_S, rows[i].lines[k], strlen(rows[i].lines[k]));
         assert_int_equal(refusal_wait_s(&refusal), rows[i].wait_s);
     }
 }
@@ -41,7 +41,7 @@ static void the_reason_has_no_piece_of_the_token(void **unused)
     static const char body[] = "\nBad 0123456789ab,\r\n(01234567...)\x1b bWU6MDEyMzQ1Njc4OWFi\n";
     struct refusal refusal = {0};
     owned_buf reason = BUF_INIT;
-    refusal_take_body(&refusal, body, strlen(body));
+    refusal_add_body(&refusal, body, strlen(body));
     refusal_put_reason(&refusal, "me:0123456789ab", &reason);
     assert_string_equal(reason.data, "Bad ***, (***...) ***");
 }

@@ -25,7 +25,7 @@ static void fill(struct archive *archive, const char *names)
                                      (const uint8_t *)names, len, &how, &err),
                          0);
     }
-    archive_settle(archive);
+    archive_sort_unique(archive);
 }
 
 /* The tree that comes of it, as the same files would be in one archive. */

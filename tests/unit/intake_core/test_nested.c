@@ -26,7 +26,7 @@ static void fill(struct archive *archive, const char *names)
                                      (const uint8_t *)names, len, &how, &err),
                          0);
     }
-    archive_settle(archive);
+    archive_sort_unique(archive);
 }
 
 /* Opens every archive found, each with `inner` in it, and tells what is there then. */
@@ -53,7 +53,7 @@ static const char *opened(const char *names, enum intake_layout layout, const ch
             0);
         archive_fini(&held);
     }
-    archive_settle(&archive);
+    archive_sort_unique(&archive);
     told[0] = '\0';
     for (size_t i = 0, len = 0; i < archive.count; i++)
         if (archive.entries[i].kind != ARCHIVE_FOLDER)

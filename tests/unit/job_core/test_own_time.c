@@ -34,7 +34,7 @@ static void begin(struct world *self, size_t threads)
         self->threads[i].id = (pid_t)(10 * (i + 1));
     self->sample.threads = self->threads;
     self->sample.thread_count = threads;
-    own_time_note(&self->clock, &self->sample);
+    own_time_add_sample(&self->clock, &self->sample);
     self->start = own_time_at(&self->clock, self->sample.now_ms);
 }
 
@@ -50,7 +50,7 @@ static void run(struct world *self, unsigned steps, struct step step)
         sample->now_ms += STEP_MS;
         sample->cpu_ms += cpu_ms;
         sample->machine_ms += cpu_ms + step.outside;
-        own_time_note(&self->clock, sample);
+        own_time_add_sample(&self->clock, sample);
     }
 }
 
