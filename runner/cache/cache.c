@@ -1,3 +1,5 @@
+/* Verifies cached projects and environments against their manifests, the lists of checksums that
+ * were written with them. */
 #include "runner/cache/cache.h"
 
 #include "proto/base/file.h"
@@ -17,6 +19,8 @@ static int needs_check(const struct dirent *entry)
            !str_starts_with(name, CACHE_RUN_PREFIX);
 }
 
+/* Checks an entry against its manifest. If it is a manifest, the entry that it describes must
+ * exist. */
 static int verify_entry(const char *dir, const char *name, uint64_t *bytes, struct err *err)
 {
     owned_mem char *path = mem_printf("%s/%s", dir, name);
@@ -36,7 +40,7 @@ int cache_verify_tree(const char *dir, uint64_t *bytes, struct err *err)
     for (int i = 0; i < count; i++) {
         struct err cause = ERR_INIT;
         int entry_rc = rc == ERR_CORRUPT ? 0 : verify_entry(dir, entries[i]->d_name, bytes, &cause);
-        if (entry_rc && (rc == 0 || entry_rc != ERR_NOT_FOUND)) /* the gravest finding counts */
+        if (entry_rc && (rc == 0 || entry_rc != ERR_NOT_FOUND)) /* keep the most serious error */
             rc = err_set(err, cause.code, "%s", cause.text);
         free(entries[i]);
     }

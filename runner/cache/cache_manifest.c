@@ -1,3 +1,9 @@
+/* Writes and checks manifests: text files with the kind, checksum and size of every entry of a
+ * cached folder.
+ *
+ * Both operations use the same walk, which generates the lines in a fixed order and passes each to
+ * a callback. Writing appends the line; checking compares it with the next bytes of the stored
+ * manifest. A check therefore needs no parser. */
 #include "runner/cache/cache_manifest.h"
 
 #include "proto/base/file.h"
@@ -22,11 +28,13 @@ struct walk {
     const char *root;
     int (*on_line)(struct walk *self, const struct buf *line, struct err *err);
     struct buf *manifest;
-    size_t matched; /* bytes of the manifest, in a check */
-    uint64_t bytes; /* of all content so far */
+    size_t matched; /* in a check: the bytes of the manifest that have matched */
+    uint64_t bytes; /* the size of all content read so far */
     uint64_t max_bytes;
     int origin_fd;
-    const char *origin_lines; /* the rest of the origin's manifest; NULL without an origin */
+    /* The unread lines of the manifest of the origin, a folder with which `root` shares files
+     * through hard links. NULL if there is no origin. */
+    const char *origin_lines;
 };
 
 struct checksum {
@@ -75,7 +83,8 @@ static char kind_letter(mode_t mode)
     return S_ISDIR(mode) ? 'd' : 'o';
 }
 
-/* Both manifests are in the same order, so the origin's is read once. */
+/* If the file is a hard link to the origin's, appends the origin's line for it and returns true.
+ * Both manifests are in the same order, so the origin's is scanned only once. */
 static bool copy_origin_line(struct walk *self, const FTSENT *entry, struct buf *out)
 {
     const char *path = entry->fts_path + strlen(self->root) + 1;
@@ -134,7 +143,7 @@ static int walk_tree(struct walk *self, struct err *err)
     int rc = 0;
     for (const FTSENT *entry; rc == 0 && (entry = fts_read(tree)) != NULL;)
         rc = visit_entry(self, entry, err);
-    if (rc == 0 && errno != 0) /* fts_read() clears it at the end */
+    if (rc == 0 && errno != 0) /* fts_read() clears errno at the end */
         rc = fail_to_read(root, errno, err);
     fts_close(tree);
     return rc;
@@ -204,7 +213,8 @@ static int fail_to_match(const struct walk *self, struct err *err)
                    line + PATH_COLUMN);
 }
 
-/* A changed file in __pycache__ is passed over too, but then its line is never matched. */
+/* Compares a generated line with the next one of the manifest. Added entries in __pycache__ are
+ * skipped. A changed file there is skipped too, but its stored line then never matches. */
 static int match_line(struct walk *self, const struct buf *line, struct err *err)
 {
     const char *text = buf_str(line);

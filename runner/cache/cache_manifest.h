@@ -21,15 +21,16 @@
 
 #define CACHE_MANIFEST_EXT ".manifest"
 
-/* Returns owned. */
+/* Returns the path of the manifest of `path`. The caller frees it. */
 char *cache_manifest_path(const char *path);
 
 /* Writes or replaces the manifest of `path`. Errors: ERR_TOO_LARGE the files have more than
  * `max_bytes`; ERR_CORRUPT one cannot be read; ERR_UNAVAILABLE; ERR_IO. */
 int cache_manifest_write(const char *path, uint64_t max_bytes, struct err *err) ERR_CHECKED;
 
-/* The same for a folder that has hard links to the same paths in the folder `origin`, which may be
- * NULL. Their lines are copied from the origin's manifest, so earlier damage is still found. */
+/* Like cache_manifest_write(), for a folder whose files may be hard links to the same paths in the
+ * folder `origin`, which may be NULL. The lines of such files are copied from the origin's
+ * manifest, so earlier damage is still found. */
 int cache_manifest_derive(const char *path, const char *origin, uint64_t max_bytes,
                           struct err *err) ERR_CHECKED;
 
@@ -39,7 +40,7 @@ int cache_manifest_derive(const char *path, const char *origin, uint64_t max_byt
  * ERR_UNAVAILABLE descriptors, memory or permissions are lacking, which is no damage. */
 int cache_manifest_check(const char *path, uint64_t *bytes, struct err *err) ERR_CHECKED;
 
-/* As file_replace(), without its syncs. Errors: ERR_IO. */
+/* Replaces a file atomically by a rename, without syncing it to the disk. Errors: ERR_IO. */
 int cache_write_file(const char *path, const void *bytes, size_t len, mode_t mode,
                      struct err *err) ERR_CHECKED;
 

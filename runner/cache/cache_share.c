@@ -1,3 +1,6 @@
+/* Shares files between two cached versions of a project through hard links. Each operation walks
+ * one folder, and a visitor decides which entries to link. A source counts as unchanged if both
+ * versions have the same inode for it, and then its byte code is reused. */
 #include "runner/cache/cache_share.h"
 
 #include "proto/base/file.h"
@@ -18,15 +21,16 @@
 #define SETTINGS_MAX ((size_t)1 << 20)
 #define READ_FLAGS   (O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)
 
-/* `from` is the folder that is walked. Descriptors that a visitor does not need are -1. */
+/* Descriptors of the folders of a walk: `from` is walked, `tree` is the new version, `base` the
+ * earlier one, and `out` receives the links. Those that a visitor does not need are -1. */
 struct folders {
     int from, tree, base, out;
-    const char *temp_path; /* an unused path outside of all these */
+    const char *temp_path; /* an unused path outside of these folders */
 };
 
 enum visit { VISIT_NEXT, VISIT_SKIP_FOLDER, VISIT_FAILED /* with errno */ };
 
-/* `path` is relative. A folder comes before its content. */
+/* Called for each entry, with its path relative to `from`. A folder comes before its content. */
 typedef enum visit visit_fn(const struct folders *folders, const char *path, bool is_folder);
 
 static int open_folder(const char *path) { return open(path, O_PATH | O_DIRECTORY | O_CLOEXEC); }
@@ -55,7 +59,7 @@ static int walk_tree(const char *from, struct folders folders, visit_fn *visit, 
         else if (next == VISIT_FAILED)
             rc = err_set(err, ERR_IO, "share %s: %m", entry->fts_path);
     }
-    if (rc == 0 && errno != 0) /* fts_read() clears it at the end */
+    if (rc == 0 && errno != 0) /* fts_read() clears errno at the end */
         rc = err_set(err, ERR_IO, "read %s: %m", from);
     fts_close(entries);
     return rc;
@@ -66,7 +70,8 @@ static bool stat_entry(int folder, const char *path, struct stat *out)
     return fstatat(folder, path, out, AT_SYMLINK_NOFOLLOW) == 0;
 }
 
-/* Keeps later paths from leading through a symbolic link of `folder`. */
+/* Enters `path` only if it is a real folder in `folder` too, so that later paths cannot lead
+ * through a symbolic link there. */
 static enum visit enter_if_folder_in(int folder, const char *path)
 {
     struct stat info;
@@ -93,7 +98,7 @@ static bool copy_file(const struct folders *folders, const char *path)
     return sent == 0 && futimens(out, (struct timespec[]){info.st_mtim, info.st_mtim}) == 0;
 }
 
-/* Makes the missing folders above the file, too. */
+/* Links a file into the output folder, or else copies it. Creates missing parent folders. */
 static enum visit link_file(const struct folders *folders, const char *path)
 {
     if (linkat(folders->from, path, folders->out, path, 0) == 0)

@@ -1,3 +1,4 @@
+/* Reads the files of control groups, and finds this process's groups through /proc/self. */
 #include "runner/child/cgroup_files.h"
 
 #include "proto/base/file.h"
@@ -36,7 +37,7 @@ uint64_t cgroup_read_keyed(const char *folder, const char *name, const char *key
     return 0;
 }
 
-/* Is it one of a list with commas? The empty word is in the empty list alone. */
+/* Whether a comma-separated list contains `item`. The empty list contains the empty string. */
 static bool has_item(const char *list, const char *item)
 {
     size_t len = strlen(item);

@@ -1,4 +1,6 @@
-/* cgroup_files: where this process's control groups are, and what their files say. */
+/* cgroup_files: locates this process's control groups and reads their files, for cgroup versions 1
+ * and 2. It serves cgroup.c, which limits child processes, and quota.c, which reads the node's own
+ * limits. */
 #ifndef RUNNER_CHILD_CGROUP_FILES_H
 #define RUNNER_CHILD_CGROUP_FILES_H
 
@@ -8,17 +10,17 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Appends the file `name` of a group's folder to `out`; not 0 when that cannot be read. */
+/* Appends the file `name` of a group's folder to `out`. Returns 0, or an error code. */
 int cgroup_read(const char *folder, const char *name, struct buf *out);
 
-/* The number that a file begins with; 0 when there is none. */
+/* Returns the number at the start of a file, or 0 if there is none. */
 uint64_t cgroup_read_number(const char *folder, const char *name);
 
-/* The number behind `key` in a file of lines "key value"; 0 when there is none. */
+/* Returns the number after `key` in a file of "key value" lines, or 0 if there is none. */
 uint64_t cgroup_read_keyed(const char *folder, const char *name, const char *key);
 
-/* Finds where a hierarchy is mounted: the first mount of this type and, for version 1, with this
- * option. */
+/* Writes the path of the first mount that has this file system type and, unless it is NULL, this
+ * option (the controller, in version 1). Returns false if there is none. */
 bool cgroup_find_mount(const char *type, const char *option, char *out, size_t size);
 
 /* Finds this process's group in the hierarchy of a controller, as a path below its mount: "" for

@@ -1,5 +1,9 @@
-/* An order is one message: the numbers of a child_spec, its texts, and its descriptors beside them.
- * Both ends are the same program, so numbers travel as they are. */
+/* Both ends of the fork server, which starts helper processes without the cost of an exec.
+ *
+ * The node sends one message for each helper: a struct request, followed by the arguments,
+ * environment and working folder as NUL-terminated strings, with the descriptors attached. The
+ * server forks and replies with the pid. Both ends are the same program, so the struct needs no
+ * encoding. */
 #include "runner/child/forkserver.h"
 
 #include "proto/base/buf.h"
@@ -38,7 +42,7 @@ struct request {
 };
 
 static struct {
-    char *program; /* NULL: not wanted */
+    char *program; /* NULL unless the server is open */
     struct spawned process;
     int fd;
     bool is_ready;
@@ -135,7 +139,8 @@ static void encode_request(const struct setup *setup, struct buf *out)
     memcpy(out->data, &request, sizeof request);
 }
 
-/* Returns how many there are. Where there is no control group, something stands in its place. */
+/* Lists the descriptors to send, and returns their number. Without a control group, standard input
+ * fills the position FD_CGROUP. */
 static size_t list_fds(const struct setup *setup, int *fds)
 {
     const struct child_spec *spec = setup->spec;
@@ -206,8 +211,7 @@ pid_t forkserver_start(const struct setup *setup)
 
 /* ---- the side of the server ------------------------------------------------------------------ */
 
-/* What an order says, in the shape that setup_run() takes. The texts are in the bytes of the order.
- */
+/* A decoded request, in the form that setup_run() takes. Its strings point into the message. */
 struct received {
     struct request request;
     struct child_spec spec;
@@ -254,7 +258,8 @@ static void decode_request(struct received *self, char *bytes)
                                      .cgroup = request->has_cgroup ? &self->cgroup : NULL};
 }
 
-/* Closes what executing a program would have closed; the report is among it. */
+/* Closes the descriptors that an exec would close. These include report_fd, whose closing tells the
+ * node that the helper has started. */
 static void close_like_exec(int first_free)
 {
     for (int fd = STDERR_FILENO + 1; fd < first_free; fd++)
@@ -276,7 +281,7 @@ static void set_up_helper(struct received *self)
     environ = self->envp;
 }
 
-/* Returns the number of bytes; 0 when the node is gone. */
+/* Waits for a request. Returns its length in bytes, or 0 if the node has closed the connection. */
 static size_t receive_request(char *bytes, struct received *out)
 {
     union fds_message control;
@@ -297,14 +302,15 @@ static size_t receive_request(char *bytes, struct received *out)
     return (size_t)got;
 }
 
-/* The child is the node's, not ours. What libc remembers of the calling thread stays right, as
- * there is no other thread. */
+/* Forks a process whose parent is the node, not the server. Bypassing libc is safe for its thread
+ * state, because the server has only one thread. */
 static pid_t fork_sibling(void)
 {
     return (pid_t)syscall(SYS_clone, CLONE_PARENT | SIGCHLD, NULL, NULL, NULL, NULL);
 }
 
-/* Ends here and not in main(): the environment is in `bytes`, and what runs at exit may read it. */
+/* Runs the helper in the new process. It exits here instead of returning to main(), because the
+ * environment is in `bytes` and exit handlers may read it. */
 static void __attribute__((noreturn))
 run_helper(struct received *received, char *bytes, char *name, int (*run)(int argc, char **argv))
 {
@@ -327,7 +333,7 @@ int forkserver_main(char *name, int (*run)(int argc, char **argv))
         pid_t pid = fork_sibling();
         if (pid == 0)
             run_helper(&received, bytes, name, run);
-        explicit_bzero(bytes, len); /* the next helper need not know */
+        explicit_bzero(bytes, len); /* later helpers must not see this request */
         for (size_t i = 0; i < received.passed_count; i++)
             close(received.passed[i]);
         (void)!send(SERVER_FD, &pid, sizeof pid, MSG_NOSIGNAL);

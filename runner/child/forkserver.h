@@ -1,12 +1,13 @@
-/* forkserver: a process of this program that becomes its helpers (`--helper NAME …`) by forking.
+/* forkserver: starts helpers, the child processes `testmesh --helper NAME …`, by forking a waiting
+ * copy of this program.
  *
- * Executing the program for each would cost more than most helpers do: the libraries that only some
- * of them need are searched and linked every time. What a helper started in this way sees is the
- * same: the parent, environment, descriptors, limits and signals of its child_spec, and memory that
- * no helper has written to before it. Only the places of code and data are those of its siblings.
+ * Executing the program for each helper would cost more than the work of most, because all shared
+ * libraries are searched and linked every time. A forked helper sees no difference: it has the
+ * parent, environment, descriptors, limits and signals of its child_spec, and memory that no
+ * earlier helper has written to. It only shares its address layout with the other helpers.
  *
- * There is one for the process, as its children are. Without it, until it is ready, and if it
- * should end, helpers are executed. */
+ * A process has at most one fork server. While that is not running or not ready, helpers are
+ * executed normally. */
 #ifndef RUNNER_CHILD_FORKSERVER_H
 #define RUNNER_CHILD_FORKSERVER_H
 
@@ -14,23 +15,25 @@
 
 #include <sys/types.h>
 
-/* As long as the longest name of a helper. */
+/* The server's own helper name. A forked helper overwrites it in argv, so it must be as long as the
+ * longest name of a helper. */
 #define FORKSERVER_NAME "fork-server"
 
-/* Starts it. `program` is the path of this program. Only from the thread that starts children. */
+/* Starts the server. `program` is the path of this program. Call it only from the thread that
+ * starts child processes. */
 void forkserver_open(const char *program);
 
-/* Ends it. Helpers that run go on. */
+/* Kills the server. Running helpers continue. */
 void forkserver_close(void);
 
-/* Lets it start the child of a setup, whose report_fd is set. Returns the pid of a child of this
- * very process, or -1: it cannot, or this is no helper, and the program has to be executed. */
+/* Asks the server to start the process that `setup` describes; its report_fd must be set. Returns
+ * the pid, which is a child of the calling process. Returns -1 if the command is no helper or the
+ * server is unavailable; the caller must then execute it. */
 pid_t forkserver_start(const struct setup *setup);
 
-/* The helper FORKSERVER_NAME itself: serves until its parent closes the connection. `name` is that
- * word on the command line; in a helper the lists of processes show the helper's there. `run` is
- * what main() does with the words of a helper. Returns the exit code of the server; a helper exits
- * within. */
+/* The server's main function, which serves requests until its parent closes the connection. `name`
+ * points to FORKSERVER_NAME in argv; each fork puts its own name there, for `ps`. The fork calls
+ * `run` with the helper's command line and exits. Returns the server's exit code. */
 int forkserver_main(char *name, int (*run)(int argc, char **argv));
 
 #endif

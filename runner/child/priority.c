@@ -1,3 +1,4 @@
+/* Sets the nice values of processes and of their sessions (the kernel's autogroups). */
 #include "runner/child/priority.h"
 
 #include "proto/base/mem.h"
@@ -7,7 +8,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-/* As text: "-20" to "19". */
+/* Formats a nice value, "-20" to "19", without a terminating NUL. Returns the length. */
 static size_t write_number(int number, char *out)
 {
     size_t len = 0;
@@ -20,7 +21,7 @@ static size_t write_number(int number, char *out)
     return len;
 }
 
-/* Returns false if it is to be tried again. */
+/* Returns false if the kernel's rate limit refused the write. Other errors are ignored. */
 static bool write_autogroup(const char *path, int nice)
 {
     owned_fd int fd = open(path, O_WRONLY | O_CLOEXEC);

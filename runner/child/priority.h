@@ -1,21 +1,21 @@
-/* priority: which share of the processor a process gets beside others.
+/* priority: sets the CPU priority (nice value) of the node and of its child processes.
  *
- * Where the kernel groups processes by session (sched_autogroup_enabled, as Debian has it), `nice`
- * only counts within a session, and each session has the same share. So a session has a nice value,
- * too. */
+ * If the kernel groups processes by session (sched_autogroup_enabled, as on Debian), a process's
+ * nice value counts only within its session, and all sessions get equal shares. So the nice value
+ * of the session must be set too. */
 #ifndef RUNNER_CHILD_PRIORITY_H
 #define RUNNER_CHILD_PRIORITY_H
 
 #include <stdbool.h>
 #include <sys/types.h>
 
-/* Sets the nice value of this process, and of its session if it leads it. Neither allocates nor
- * locks. Returns 0, or -1 with errno where this process may not have that value; a session that
- * cannot have it is no failure. */
+/* Sets the nice value of this process, and of its session if it is the session leader. Neither
+ * allocates nor locks. Returns 0, or -1 with errno if the process may not have that value. A
+ * failure for the session is ignored. */
 int priority_set(int nice);
 
-/* Sets the nice value of the session of process `pid`, where that is possible. Returns false if it
- * is to be tried again: without privileges, the kernel takes ten such changes in a second. */
+/* Sets the nice value of the session of process `pid`, if possible. Returns false if the caller
+ * should retry: without privileges, the kernel allows ten such changes per second. */
 bool priority_set_session(pid_t pid, int nice);
 
 #endif

@@ -1,3 +1,5 @@
+/* Sums the proportional set sizes (PSS) of a process tree from /proc. Reading them can block for
+ * seconds, so a detached thread does it, and the caller polls the sum. */
 #include "runner/child/pss.h"
 
 #include "proto/base/mem.h"
@@ -29,7 +31,8 @@ static void drop_reference(struct pss *self)
     free(self);
 }
 
-/* A process that has ended since it was listed holds nothing. */
+/* Adds one process to the sum, and returns false if its PSS is unavailable. A process that has
+ * ended since it was listed counts as zero. */
 static bool add_process(struct pss *self, pid_t id)
 {
     char path[64];
@@ -66,7 +69,7 @@ struct pss *pss_start(pid_t root)
     atomic_init(&self->state, PSS_RUNNING);
     atomic_init(&self->refcount, 2);
 
-    /* Signals are for the caller's thread. */
+    /* The new thread inherits a full signal mask, so signals keep going to the caller. */
     sigset_t all, before;
     pthread_t thread;
     sigfillset(&all);
@@ -83,7 +86,7 @@ struct pss *pss_start(pid_t root)
 
 enum pss_state pss_poll(const struct pss *self, uint64_t *bytes)
 {
-    enum pss_state state = self->state; /* first: the sum is then at least as new */
+    enum pss_state state = self->state; /* read first, so that the sum is at least as new */
     *bytes = self->bytes;
     return state;
 }

@@ -1,5 +1,5 @@
-/* pss: the memory that a process tree holds, with shared pages divided among their processes (the
- * proportional set size).
+/* pss: measures the memory of a process tree, with shared pages divided among their processes (the
+ * proportional set size). It serves the memory limit of a job that has no cgroup.
  *
  * The kernel walks the page tables of each process for this, under a lock that the process holds
  * while it forks. One read can wait for seconds, so each measurement has a thread of its own. */

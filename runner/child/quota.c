@@ -1,3 +1,4 @@
+/* Reads the CPU and memory limits of this process from the files of cgroup version 1 or 2. */
 #include "runner/child/quota.h"
 
 #include "proto/base/mem.h"
@@ -9,7 +10,8 @@
 
 #define NO_LIMIT (UINT64_C(1) << 60) /* version 1 writes "none" as a number near 2^63 */
 
-/* The limit of one group; 0: none. */
+/* Returns the limit of one group, or 0 if it has none. CPU is in thousandths of a core, and memory
+ * in bytes. */
 typedef uint64_t limit_fn(enum cgroup_kind kind, const char *folder);
 
 static uint64_t read_cpu_limit(enum cgroup_kind kind, const char *folder)
@@ -33,7 +35,7 @@ static uint64_t read_memory_limit(enum cgroup_kind kind, const char *folder)
     return limit < NO_LIMIT ? limit : 0;
 }
 
-/* From this process's group up to the mount. */
+/* Finds the lowest limit on the way from this process's group up to the root of the mount. */
 static void find_tightest(const char *controller, limit_fn *read_limit, struct quota_group *out)
 {
     char mount[192];

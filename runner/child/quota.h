@@ -1,5 +1,6 @@
-/* quota: what control groups leave this process and its children of the machine: in a container, in
- * a service, as a user. Of the groups above each other the tightest counts. */
+/* quota: reads the CPU and memory limits that control groups put on the node itself, for example in
+ * a container or a systemd service. Among the node's group and its ancestors, the lowest limit
+ * counts. */
 #ifndef RUNNER_CHILD_QUOTA_H
 #define RUNNER_CHILD_QUOTA_H
 
@@ -18,11 +19,11 @@ struct quota {
     struct quota_group memory; /* limit: bytes */
 };
 
-/* Reads the limits as they are now. Never fails: what cannot be read is no limit. */
+/* Reads the current limits. Never fails: an unreadable limit counts as no limit. */
 void quota_find(struct quota *out);
 
-/* The bytes that the group may still take, those of files that can be dropped among them;
- * UINT64_MAX without a limit. */
+/* Returns the bytes that the group may still allocate, counting inactive page cache as free.
+ * Returns UINT64_MAX if there is no limit. */
 uint64_t quota_memory_left(const struct quota *self);
 
 #endif

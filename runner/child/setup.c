@@ -1,3 +1,6 @@
+/* Sets up a child process between fork and exec. The child may share its parent's memory, so the
+ * steps neither allocate nor lock. A failed step is sent to the parent through a close-on-exec
+ * descriptor; end of file there means success. */
 #include "runner/child/setup.h"
 
 #include "proto/base/mem.h"
@@ -39,7 +42,7 @@ static int set_limit(int resource, uint64_t soft, uint64_t hard)
     struct rlimit limit = {.rlim_cur = soft, .rlim_max = hard};
     struct rlimit now;
     if (getrlimit((__rlimit_resource_t)resource, &now) == 0 && now.rlim_max < hard) {
-        limit.rlim_max = now.rlim_max; /* only root may raise it; a lower one is as good */
+        limit.rlim_max = now.rlim_max; /* only root may raise a hard limit */
         if (limit.rlim_cur > now.rlim_max)
             limit.rlim_cur = now.rlim_max;
     }
@@ -71,6 +74,8 @@ static int move_descriptor(int from, int to)
     return dup2(from, to) == to ? 0 : -1;
 }
 
+/* Gives the descriptors their final numbers. All are first duplicated ("parked") above the highest
+ * target, so that no move overwrites the source of another. */
 static int set_descriptors(const struct setup *self)
 {
     const struct child_spec *spec = self->spec;
@@ -84,7 +89,7 @@ static int set_descriptors(const struct setup *self)
         if (self->parked[i] < 0)
             return -1;
     }
-    /* Ours are close-on-exec from birth; this is for what a library opened. */
+    /* Our descriptors are opened close-on-exec. This covers those that libraries opened. */
     (void)syscall(SYS_close_range, 3U, ~0U, CLOSE_RANGE_CLOEXEC);
     if (move_descriptor(in, 0) != 0 || move_descriptor(out, 1) != 0 || move_descriptor(err, 2) != 0)
         return -1;
@@ -100,8 +105,9 @@ static int write_text(int fd, const char *text)
     return write(fd, text, (size_t)len) == len ? 0 : -1;
 }
 
-/* Without /proc the kernel decides by size alone. Of a parent that cannot be dumped, /proc is
- * root's until the exec: the program does it for itself then (the jail's helper). */
+/* Sets oom_score_adj, and tolerates two failures. Without /proc, the kernel chooses its victim by
+ * size alone. If the parent is not dumpable, the file belongs to root until the exec; the sandbox's
+ * helper then sets the value itself. */
 static int set_oom(const struct setup *self)
 {
     int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
@@ -118,7 +124,7 @@ static int tie_to_parent(const struct setup *self)
         return -1;
     if (getppid() == self->parent)
         return 0;
-    errno = ESRCH; /* it died in between, and no signal will come */
+    errno = ESRCH; /* the parent died before prctl(), so no signal will come */
     return -1;
 }
 
@@ -126,13 +132,14 @@ static void reset_signals(void)
 {
     struct sigaction action = {.sa_handler = SIG_DFL};
     for (int signal = 1; signal < NSIG; signal++)
-        (void)sigaction(signal, &action, NULL); /* KILL, STOP and libc's own refuse */
+        (void)sigaction(signal, &action, NULL); /* fails for SIGKILL, SIGSTOP and libc's signals */
     sigset_t none;
     sigemptyset(&none);
     sigprocmask(SIG_SETMASK, &none, NULL);
 }
 
-/* Ours may be better than an ordinary process's; a child's is not. */
+/* Raises the nice value to `at_least`. The node may run at a raised priority, which a child must
+ * not inherit. */
 static int set_nice(int at_least)
 {
     int now = getpriority(PRIO_PROCESS, 0);

@@ -1,9 +1,9 @@
-/* setup: what a new process does to itself before it becomes the child that was asked for: session,
- * tie to its parent, control group, descriptors, priority, folder, limits.
+/* setup: the steps that a new child process takes between fork and exec. It starts a session,
+ * arranges to die with its parent, joins its control group, and sets its descriptors, priority,
+ * working folder and limits. Both spawn.c and the fork server use it.
  *
- * A process that shares its parent's memory (vfork) runs this, too. It may therefore neither
- * allocate nor lock nor change anything that is not its own; all that needs memory is prepared
- * before. */
+ * The child may share its parent's memory (vfork), so setup_run() must not allocate, lock, or
+ * change the parent's state. setup_init() allocates everything beforehand. */
 #ifndef RUNNER_CHILD_SETUP_H
 #define RUNNER_CHILD_SETUP_H
 
@@ -21,32 +21,32 @@ enum setup_step {
     SETUP_OOM,
     SETUP_NICE,
     SETUP_LIMITS,
-    SETUP_DONE, /* what follows is to execute the program */
+    SETUP_DONE, /* only the exec remains */
 };
 
 struct setup {
     const struct child_spec *spec; /* borrowed */
     struct spawn_streams streams;
-    int report_fd;  /* takes the failure; not below first_free */
-    int first_free; /* above every target */
-    int *parked;    /* owned: room for a descriptor of each of spec->fds */
+    int report_fd;  /* a failure is written here; at least `first_free` */
+    int first_free; /* the first descriptor number above those that the child gets */
+    int *parked;    /* owned; temporary duplicates of the descriptors in spec->fds */
     pid_t parent;
     char oom[16];
 };
 
-/* Prepares a setup that a child of `parent` can run; without `report_fd`. */
+/* Prepares a setup that a child of `parent` can run. The caller must still set `report_fd`. */
 void setup_init(struct setup *self, const struct child_spec *spec,
                 const struct spawn_streams *streams, pid_t parent);
 void setup_fini(struct setup *self);
 
-/* Runs it. Returns SETUP_DONE, or the step that failed, with errno. */
+/* Runs the steps in the child. Returns SETUP_DONE, or the step that failed, with errno set. */
 enum setup_step setup_run(const struct setup *self);
 
 /* Tells the parent which step failed, with errno, and ends the process. */
 void __attribute__((noreturn)) setup_fail(const struct setup *self, enum setup_step step);
 
-/* Waits in the parent until the other end of the report is closed, which means that the child runs.
- * Errors: ERR_NOT_FOUND when there is no such program, ERR_IO. */
+/* Waits in the parent until the child closes its end of `report_fd`, which means that it runs, or
+ * reports a failure. Errors: ERR_NOT_FOUND if there is no such program, ERR_IO. */
 int setup_wait(int report_fd, const char *program, struct err *err) ERR_CHECKED;
 
 #endif

@@ -1,3 +1,4 @@
+/* Merges PEM certificates from files and folders into one bundle, without duplicates. */
 #include "runner/egress/authorities.h"
 
 #include "proto/base/dir.h"
@@ -8,7 +9,8 @@
 
 #define FILE_MAX_BYTES ((size_t)16 << 20)
 
-/* "TRUSTED CERTIFICATE" is a label, too. */
+/* Appends the file's new certificates, including "TRUSTED CERTIFICATE" blocks. Returns whether the
+ * file has any certificate. */
 static bool add_file(struct buf *bundle, const char *path)
 {
     static const char begin[] = "-----BEGIN ", label[] = "CERTIFICATE-----";

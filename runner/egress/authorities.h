@@ -1,5 +1,6 @@
-/* authorities: joins certificate authorities into one PEM bundle. uv, pip and libcurl take a
- * bundle instead of the machine's, but the operator's authorities are additional. Reads files. */
+/* authorities: joins the certificates of certificate authorities into one PEM bundle for outgoing
+ * TLS connections. A bundle given to uv, pip or libcurl replaces the machine's, so the operator's
+ * additional authorities must be merged with that. The functions read files and block. */
 #ifndef EGRESS_AUTHORITIES_H
 #define EGRESS_AUTHORITIES_H
 
@@ -11,7 +12,7 @@
  * a folder of such files. Returns false if it has no readable certificate. */
 bool authorities_add(struct buf *bundle, const char *path);
 
-/* The same for the machine's bundle, if there is one. */
+/* Appends the certificates of the machine's own bundle, if there is one. */
 void authorities_add_machine(struct buf *bundle);
 
 #endif

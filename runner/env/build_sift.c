@@ -1,4 +1,9 @@
-/* What of a list can be installed, where all of it cannot: sift.py says it, and is checked here. */
+/* Lets the build of an environment continue when some requirements cannot be installed.
+ *
+ * After a failed step, sift.py searches for a subset of the requirements and constraints that can
+ * be installed ("sifting"). This file writes the script's inputs, validates its report, and
+ * replaces the build's lists. If the project was prepared before, `spec.leave_out` names the lines
+ * that were dropped then, and this build must drop exactly the same. */
 #include "proto/base/clock.h"
 #include "proto/base/file.h"
 #include "proto/base/json.h"
@@ -10,7 +15,7 @@
 #include <string.h>
 
 #define ROUNDS_MAX                                                                                 \
-    4 /* a package more that fails to build needs another one; the last builds none */
+    4 /* each failed source build may need a round; the last round allows only wheels */
 #define ALL_PACKAGES ":all:"
 #define NOTES_MAX    200
 #define NOTE_MAX     600
@@ -37,7 +42,8 @@ int build_sift_prepare(struct build *self, const char *output, struct err *err)
     return rc == 0 ? file_replace(path, output, strlen(output), 0644, err) : rc;
 }
 
-/* A name for an option of the installer's. */
+/* Reads the packages that must not be built from source. Their names become options of the
+ * installer, so they are validated. */
 static int read_no_build(struct build *self, const json_t *names, struct err *err)
 {
     size_t i;
@@ -68,7 +74,8 @@ static void read_notes(struct build *self, const json_t *notes)
     }
 }
 
-/* The marker tells it too, for those who find this environment: helper.c. */
+/* Saves the omitted requirements in the work folder. helper.c copies them into the marker file of
+ * the finished environment, for its later users. */
 static int save_omitted(const struct build *self, struct err *err)
 {
     owned_mem char *path = mem_printf("%s/" BUILD_LEFT_OUT, self->spec.work);
@@ -81,7 +88,7 @@ static int save_omitted(const struct build *self, struct err *err)
     return file_replace(path, text.data, text.len, 0644, err);
 }
 
-/* From now on the build installs these lists. */
+/* Makes these the lists that the build installs, and records which requested lines they lack. */
 static int use_lists(struct build *self, char *requirements_owned, char *constraints_owned,
                      struct err *err)
 {

@@ -1,4 +1,9 @@
-/* The start of one step of a build: its tree, its limits and its sandbox. */
+/* Starts one step of the build of an environment; build.c chooses the order of the steps.
+ *
+ * A step first gets a fresh folder tree if it needs one. testmesh's own helpers then run directly.
+ * Other programs run in a sandbox ("jail"), or under weaker restrictions if the machine has none. A
+ * sandboxed installer reaches the network through the "gate", its connection to the node's outgoing
+ * proxy, if there is a proxy. */
 #include "proto/base/clock.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
@@ -9,11 +14,12 @@
 #include <fcntl.h>
 #include <stdio.h>
 
-#define PINS_MAX             (REQUIREMENTS_MAX_BYTES + ((size_t)512 << 10))
-#define FILE_MAX             ((uint64_t)2 << 30)
-#define PLUGINS_MAX          ((uint64_t)64 << 20) /* of their byte code */
+#define PINS_MAX (REQUIREMENTS_MAX_BYTES + ((size_t)512 << 10))
+#define FILE_MAX ((uint64_t)2 << 30)
+/* bytes of rewritten byte code of pytest plugins */
+#define PLUGINS_MAX          ((uint64_t)64 << 20)
 #define BUILD_NICE           5
-#define POST_INSTALL_WALL_MS 120000 /* of a step that works on what is installed */
+#define POST_INSTALL_WALL_MS 120000 /* the limit of a step that is no installer */
 
 static bool uses_proxy(const struct build *self)
 {
@@ -91,7 +97,7 @@ static int start_child(struct build *self, child_done_fn *done, struct err *err)
     return self->child != NULL ? 0 : (int)err->code;
 }
 
-/* Moves the tree of an attempt that was in vain out of the way, where there is one. */
+/* Moves the tree of an earlier step or attempt, if it exists, into the work folder. */
 static int discard_tree(struct build *self, const char *dir, struct err *err)
 {
     if (!file_exists(dir))
@@ -107,7 +113,7 @@ static int prepare_tree(struct build *self, struct err *err)
     const struct build_spec *spec = &self->spec;
     int rc = 0;
     switch (self->step) {
-    case BUILD_RESOLVE: /* strangers may write to this tree; it is not used for anything else */
+    case BUILD_RESOLVE: /* untrusted code may write to the scratch tree, so nothing else uses it */
     case BUILD_SIFT:
     case BUILD_PROBE:
         self->is_direct = false;
@@ -116,7 +122,7 @@ static int prepare_tree(struct build *self, struct err *err)
             rc = discard_tree(self, self->scratch, err);
         return rc == 0 ? build_tree_make(self, self->scratch, err) : rc;
     case BUILD_UNPACK:
-    case BUILD_BUILDS: /* nothing of the step before is left */
+    case BUILD_BUILDS: /* start without the files of the previous step */
         rc = discard_tree(self, spec->dir, err);
         return rc == 0 ? build_tree_make(self, spec->dir, err) : rc;
     case BUILD_WHEELS:

@@ -1,9 +1,9 @@
-"""Compares installed wheels with those of a caller. It reads only their metadata, and imports none of them.
+"""Compares the wheels that mirror.py has installed with those of the caller, the user of `pytest --mesh`.
 
-The result lists each wanted package once, and has a `reason` if the environment must not be used:
+It reads only their metadata, and imports none of them. The result lists each wanted package once, and has a `reason` if
+the environment must not be used:
 
-    {"equal": [name], "uncompared": [name], "different": [name], "missing": [name], "reason": "packages-differ"}
-"""
+    {"equal": [name], "uncompared": [name], "different": [name], "missing": [name], "reason": "packages-differ"}"""
 from __future__ import annotations
 
 import csv
@@ -30,8 +30,8 @@ def read_wheel(info: Path) -> Wheel:
 
 
 def judge(callers: Wheel, own: Wheel, machine: str) -> str:
-    """Other tags excuse another digest only if the platforms explain them. Otherwise a public namesake of a private
-    package would escape the comparison by its tags."""
+    """Returns "equal", "different" or "uncompared". Different wheel tags excuse a different digest only if the
+    platforms explain them. Otherwise a public namesake of a private package would escape the comparison by its tags."""
     if callers.digest is None:
         return "uncompared"
     if callers.digest == own.digest:

@@ -1,11 +1,10 @@
-"""Runs uv so that it chooses the packages of a date.
+"""Runs uv so that it chooses the package versions of a past date. Builds of environments use it as their resolver.
 
     python -I -S dated.py DATE LISTS TEMP COMMAND…
 
-COMMAND resolves requirements.txt and constraints.txt of the folder LISTS. It runs with --exclude-newer, and again with
-fewer limits for as long as a limit is the reason of its failure. The output and the exit code are those of the last
-run. The exit code is UNABLE if uv or the index does not support dates.
-"""
+COMMAND resolves requirements.txt and constraints.txt of the folder LISTS. It runs with --exclude-newer, and is repeated
+with relaxed limits for as long as a limit causes its failure. The output and the exit code are those of the last run.
+The exit code is UNABLE if uv or the index does not support dates."""
 import os
 import re
 import subprocess
@@ -44,7 +43,7 @@ class Limits:
     def __init__(self, date: str, lists: str, has_links: bool) -> None:
         self.date = date
         self.later: Dict[str, str] = {name: day for name, day in EARLIEST.items() if day > date}
-        self.year = int(date[:4])  # Its end is the limit of the packages that have no fitting release by `date`.
+        self.year = int(date[:4])  # Packages without a fitting release by `date` may be as new as the end of this year.
         self.exempt: Set[str] = set(PIN.findall(lists))
         self.hides_links = has_links  # uv takes the files of --find-links whatever their age.
 
@@ -75,7 +74,8 @@ class Limits:
         return is_new
 
     def postpone(self, output: str) -> bool:
-        """The limit moves by years: an early release fits the other packages best, and stays the same in future."""
+        """Moves the limit of packages that have no usable release yet, and returns whether there were any. It moves by
+        whole years: an early release fits the other packages best, and the choice stays the same in future."""
         late = {}
         for name, hint in FILTERED.findall(output):
             published, limit = PUBLISHED.search(hint), self.later.get(name, self.date)
@@ -83,7 +83,8 @@ class Limits:
                 raise DatesUnsupported("the package index does not say when the files of %s were uploaded" % name)
             if published.group(1) > limit:
                 late[name] = limit
-        for name in set(NO_WHEEL.findall(output)) - self.exempt:  # Its build has failed, and wheels may have come later.
+        # These packages failed to build, and may have got wheels at a later date.
+        for name in set(NO_WHEEL.findall(output)) - self.exempt:
             limit = self.later.get(name, self.date)
             if limit < time.strftime("%Y-%m-%d"):
                 late[name] = limit

@@ -1,4 +1,8 @@
-/* Checks environments against their manifests, in a helper process, and retires damaged ones. */
+/* Checks installed environments against their manifests (lists of checksums) in a helper process,
+ * and retires damaged ones.
+ *
+ * Several entries of the store may share one folder; `home` is the entry that owns it. A ticket is
+ * a request that waits for an environment. */
 #include "proto/base/json.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
@@ -9,7 +13,8 @@
 #define CHECK_NICE 5
 #define REPORT_MAX ((size_t)8 * ERR_TEXT_MAX) /* an error's text, escaped */
 
-/* Projects that hold the folder keep it; env_disk_evict() removes it after the last one. */
+/* Marks all entries that use the folder as damaged, and moves waiting requests to new entries.
+ * Projects that already use the folder keep it; env_disk_evict() removes it after the last one. */
 static void mark_damaged(struct env_store *self, struct entry *home, const char *damage)
 {
     log_warn("env_damaged", "%s", damage);
@@ -20,7 +25,8 @@ static void mark_damaged(struct env_store *self, struct entry *home, const char 
     env_ask_again(self, home);
 }
 
-/* A check without a result says nothing about the folder, so the next request repeats it. */
+/* Fails the requests that wait for a check that gave no result. The folder is not condemned, and
+ * the next request repeats the check. */
 static void fail_waiting_requests(struct env_store *self, struct entry *home, const char *why)
 {
     log_warn("env_not_checked", "key=%.12s %s", home->key, why);

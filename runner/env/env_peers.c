@@ -1,4 +1,6 @@
-/* What a store has for other nodes. */
+/* Offers this node's installed environments to other nodes. A peer asks for one by the hash from
+ * parcel_name(), and a helper process packs it into one file. Only "portable" environments, which
+ * were installed from wheels alone, are offered. */
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "runner/env/env_inner.h"
@@ -9,7 +11,7 @@
 #define PACK_NICE 5
 
 struct env_packing {
-    struct entry *entry; /* in use meanwhile, so that it stays */
+    struct entry *entry; /* counted as in use, so that it is not evicted */
     struct child *child;
     env_packed_fn *done;
     void *arg;

@@ -1,4 +1,6 @@
-/* The programs and paths of tests and installers, for probes of runner/jail/restrictions.h. */
+/* On a machine without a sandbox, finds out at start-up which weaker restrictions (separate user,
+ * seccomp filter, file rules) tests and installers can run under. This file lists the interpreters
+ * and paths that they need, and restrictions_probe() tries them. */
 #include "proto/base/mem.h"
 #include "runner/env/env_inner.h"
 #include "runner/jail/restrictions.h"

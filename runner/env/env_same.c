@@ -1,10 +1,13 @@
-/* Different lists that come to the same packages share one folder: that of the first one to be
- * built, their home. What was resolved names it, with the interpreter: `content`, which the marker
- * of a home tells, too. For each further list there is a small file,
+/* Lets requirement lists that resolve to the same packages share one installed environment.
  *
- *   data/envs/<key>.same
+ * Each list has an entry in the store. Once its packages are chosen, they are hashed with the
+ * interpreter into `content`. The first entry with that hash installs them and is the *home* of the
+ * later ones, which wait for it. If the home's build fails, they are queued again to build for
+ * themselves.
  *
- * It is not synced: without it, or if it differs from its manifest, the list is resolved anew. */
+ * A home stores the hash in its marker file. Each other entry stores it in a small alias file,
+ * data/envs/<key>.same. That file is not synced: if it is missing or damaged, the list is resolved
+ * again. */
 #include "proto/base/file.h"
 #include "proto/base/json.h"
 #include "proto/base/log.h"
@@ -59,7 +62,9 @@ static void hash_content(const struct env_store *self, struct entry *entry, cons
     hash_hex(&hash, entry->content);
 }
 
-/* Whoever met its failure does not wait for the same again: many that fail do so side by side. */
+/* Whether `entry` can use the folder of `home`. An entry that has already waited for this content
+ * without success (`in_vain`) does not wait again, so that failing builds run in parallel and not
+ * in turn. */
 static bool is_home_for(const struct entry *home, const struct entry *entry)
 {
     if (home == entry || home->home != NULL || home->env.is_damaged ||

@@ -1,12 +1,13 @@
-/* env_uv: the uv of a store of environments, for the sandboxes that run it. */
+/* env_uv: gives jobs access to uv, the package installer that the store of environments uses. */
 #ifndef ENV_ENV_UV_H
 #define ENV_ENV_UV_H
 
 #include "runner/env/env.h"
 
-#define ENV_UV "/opt/uv/uv" /* in a jail */
+#define ENV_UV "/opt/uv/uv" /* the path of uv inside a sandbox */
 
-/* Returns the program and its path for a job, borrowed. `source` is NULL if the store uses pip. */
+/* Returns uv's path on the host (`source`) and its path for a job, both borrowed. `source` is NULL
+ * if the store uses pip. */
 struct env_bind env_store_uv(const struct env_store *self);
 
 #endif

@@ -1,3 +1,5 @@
+/* Matches the package indexes that projects name against the operator's --allow-index list, and
+ * writes uv's configuration for them. */
 #include "runner/env/indexes.h"
 
 #include "proto/base/mem.h"
@@ -8,7 +10,8 @@
 #define URL_CHARS      "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._~+:/[]"
 #define FLAT_INDEX_EXT ".html"
 
-/* A URL whose text says where it leads: no user part, no escapes, no way up. */
+/* Whether the URL is safe to compare by prefix: it is http(s), and has no user, no escapes and no
+ * segment that starts with a dot. */
 static bool is_plain_url(const char *url)
 {
     size_t scheme = strncmp(url, "https://", 8) == 0 ? 8 : strncmp(url, "http://", 7) == 0 ? 7 : 0;
@@ -27,7 +30,8 @@ static size_t len_without_slashes(const char *url)
 int indexes_check(const struct opt_list *allowed, struct err *err)
 {
     for (size_t i = 0; allowed != NULL && i < allowed->count; i++)
-        if (!is_plain_url(allowed->items[i])) /* not shown: it may hold a password */
+        /* the message omits the URL: it may hold a password */
+        if (!is_plain_url(allowed->items[i]))
             return err_set(err, ERR_INVALID,
                            "--allow-index takes a URL such as https://HOST/PATH, without a user, "
                            "a password or a query");
@@ -64,7 +68,7 @@ void indexes_split(const struct opt_list *allowed, const char *text, struct buf 
     }
 }
 
-/* Only a file can tell uv to ask the next index after a 403. */
+/* The indexes go into uv.toml because only that file can make uv try the next index after a 403. */
 void indexes_put_uv(const char *urls, struct buf *out)
 {
     for (const char *at = urls; *(at += strspn(at, SPACES)) != '\0';) {

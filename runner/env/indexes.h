@@ -1,8 +1,8 @@
-/* indexes: the further package indexes that the operator allows (--allow-index). Pure.
+/* indexes: the additional package indexes that the operator allows with --allow-index. No I/O.
  *
- * A build uses such an index only if the project names it. Its URL travels as a line
- * "--index URL" among the requirements from list_policy.h to env_acquire(), which takes it out:
- * it becomes part of the environment's key, and reaches uv in a configuration file. */
+ * A build uses such an index only if the project names it. list_policy_apply() then adds a line
+ * "--index URL" to the requirements, and env_acquire() removes it again. The URL becomes part of
+ * the environment's cache key, and reaches uv in a configuration file. */
 #ifndef ENV_INDEXES_H
 #define ENV_INDEXES_H
 
@@ -16,7 +16,8 @@
 
 /* In all functions, `allowed` is the operator's list of URLs; NULL is an empty list. */
 
-/* Errors: ERR_INVALID for a URL that is not http(s), or has a user, a query or an escape. */
+/* Validates the operator's list. Errors: ERR_INVALID for a URL that is not http(s), or has a user,
+ * a query or a percent escape. */
 int indexes_check(const struct opt_list *allowed, struct err *err) ERR_CHECKED;
 
 /* Whether `url`, which may be any text, is an allowed one or lies below it. */

@@ -1,3 +1,6 @@
+/* Shares installed environments between the nodes of one machine, through hard links in a common
+ * folder. A tree is linked under a temporary name and then renamed, so it appears complete. Link
+ * counts show whether any node still uses it. */
 #include "runner/env/lend.h"
 
 #include "proto/base/dir.h"
@@ -19,8 +22,7 @@
 #define LOCK_EXT ".lock"
 #define TEMP_EXT ".new"
 
-/* A file that every environment has, and that is linked as all are: one link, and no node has it.
- */
+/* Every environment has this file. If the shared copy has only one link, no node uses the tree. */
 #define WITNESS "pyvenv.cfg"
 
 int lend_open(const char *shared, struct err *err)
@@ -42,7 +44,8 @@ static char *make_path(const struct lend_place *place, const char *ext)
     return mem_printf("%s/%s%s", place->shared, place->content, ext);
 }
 
-/* Returns -1 where it is held, and `how` says not to wait. */
+/* Applies the flock() `operation` to the tree's lock file. Returns the descriptor, or -1 on an
+ * error or if LOCK_NB finds the file locked. */
 static int lock_tree(const struct lend_place *place, int operation)
 {
     owned_mem char *path = make_path(place, LOCK_EXT);
@@ -60,12 +63,13 @@ int lend_begin(const struct lend_place *place)
 {
     owned_mem char *tree = make_path(place, "");
     int fd = file_exists(tree) ? -1 : lock_tree(place, LOCK_EX | LOCK_NB);
-    if (fd >= 0 && file_exists(tree)) /* since a moment ago */
+    if (fd >= 0 && file_exists(tree)) /* another node has just finished it */
         close(steal_fd(&fd));
     return fd;
 }
 
-/* The marker is each node's own: it has words about the list. */
+/* Links one entry. The marker file is skipped, because it describes each node's own requirement
+ * list. */
 static int link_entry(const char *from, const char *to, const FTSENT *entry, struct err *err)
 {
     owned_mem char *target = mem_printf("%s%s", to, entry->fts_path + strlen(from));
@@ -94,7 +98,8 @@ static char *make_temp_path(const struct lend_place *place)
     return mem_printf("%s/%s" TEMP_EXT "%d", place->shared, place->content, getpid());
 }
 
-/* The nodes that have taken the tree keep their own links. lend_trim() removes any remains. */
+/* Removes a shared tree. Nodes that have taken it keep their links, and lend_trim() removes any
+ * remains. */
 static void discard_tree(const struct lend_place *place, const char *tree)
 {
     owned_mem char *trash = make_temp_path(place);
@@ -125,7 +130,8 @@ int lend_publish(const struct lend_place *place, const char *dir, struct err *er
     int rc = link_tree(dir, temp_path, err);
     if (rc == 0 && rename(temp_path, tree) == 0)
         return cache_manifest_write(tree, UINT64_MAX, err);
-    if (rc == 0 && errno != EEXIST && errno != ENOTEMPTY) /* another one was faster */
+    /* these two mean that another node was faster */
+    if (rc == 0 && errno != EEXIST && errno != ENOTEMPTY)
         rc = err_set(err, ERR_IO, "rename %s: %m", temp_path);
     struct err remove_err = ERR_INIT;
     int removed = file_remove_tree(temp_path, &remove_err);
@@ -139,7 +145,8 @@ static bool is_used(const char *tree)
     return lstat(witness, &info) == 0 && info.st_nlink > 1;
 }
 
-/* `name` is a tree's, or begins with one's. With the lock, nobody reads it or works on it. */
+/* Removes an unused tree, or a leftover whose name starts with a tree's hash. The exclusive lock
+ * ensures that no node is reading or writing it. */
 static int trim_entry(const char *shared, const char *name, struct err *err)
 {
     struct hash ignored;

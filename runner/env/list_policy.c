@@ -1,3 +1,5 @@
+/* Decides whether each special line ("row") of a project's requirements, such as an index option or
+ * a git URL, is used, left out with a note, or refused. */
 #include "runner/env/list_policy.h"
 
 #include "proto/base/mem.h"
@@ -34,7 +36,7 @@ static bool is_same_index(const char *a, const char *b)
     return a_len == b_len && strncasecmp(left, right, a_len) == 0;
 }
 
-/* The public index, under its names and as others mirror it: the same packages, from elsewhere. */
+/* Whether the URL is PyPI or a well-known mirror of it. */
 static bool is_public(const char *url)
 {
     static const char *const urls[] = {
@@ -58,7 +60,8 @@ static bool is_public(const char *url)
     return false;
 }
 
-/* settings->index has "PIP_INDEX_URL=…" and its like, a line each. */
+/* Whether the node already installs from this index. settings->index has lines such as
+ * "PIP_INDEX_URL=…"; without that one, the node uses PyPI. */
 static bool is_configured(const struct env_settings *settings, const char *url)
 {
     bool has_index = false;
@@ -78,7 +81,8 @@ static int refuse_row(const struct describe_row *row, struct err *err)
     return err_refuse(err, ERR_UNPROCESSABLE, row->reason, "%s: %s", row->place, row->words);
 }
 
-/* Whether this index or its equal can be used; if so, appends the line that it needs. */
+/* Returns whether this index, or an equivalent one, can be used. For an additional index that the
+ * operator allows, appends an "--index" line to `text`. */
 static bool use_index(const struct list_policy *self, const char *url, struct buf *text)
 {
     if (is_configured(self->settings, url) || is_public(url))
@@ -89,7 +93,8 @@ static bool use_index(const struct list_policy *self, const char *url, struct bu
     return true;
 }
 
-/* Returns false if the row's requirement cannot be had. */
+/* Handles an index from a tool's settings, given as "URL" or "URL REQUIREMENT". Returns false if
+ * there is a requirement and its index cannot be used. */
 static bool apply_offer(const struct list_policy *self, const struct describe_row *row,
                         struct buf *text, struct buf *notes)
 {

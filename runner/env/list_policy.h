@@ -1,15 +1,16 @@
-/* list_policy: what this node makes of a list's lines that are no plain requirement. Pure.
+/* list_policy: decides, before an environment is built, what happens to the lines of a project's
+ * requirements that are not plain requirements. Each such line is a "row" of one of these kinds. No
+ * I/O.
  *
- *   index    -i, --extra-index-url: nothing, where it is the one in force; a line of indexes.h,
- *            where the operator allows it; a note, where it is the public one or a mirror of it;
- *            else refused
- *   offer    "URL" or "URL REQUIREMENT", an index in the settings of a tool: used in the same
- *            cases. Else the URL alone costs a note, and the requirement is treated as `source`
- *   url      name @ https://…: a requirement, where URLs are allowed; else as `source`
- *   source   git+…, file:, ./x, x.whl: a note; refused where the request is strict
- *   syntax   what is no requirement: the same
- *   spare    any, in what goes beyond the list that counts: the same
- *   wrong    other options: refused */
+ *   index   -i or --extra-index-url. Ignored if it is the node's own index, ignored with a note
+ *           if it is PyPI or a mirror, used if the operator allows it, and otherwise refused.
+ *   offer   "URL" or "URL REQUIREMENT": an index in a tool's settings. Accepted in the same cases.
+ *           Otherwise a URL alone gets a note, and a requirement is treated like `source`.
+ *   source  git+…, file:, ./x or x.whl. Left out with a note, or refused in strict mode.
+ *   url     name @ https://…. Treated like `source`.
+ *   syntax  A line that cannot be parsed. Treated like `source`.
+ *   spare   Any such line outside of the main list. Like `source`, unless it is an allowed index.
+ *   wrong   Any other option. Refused. */
 #ifndef ENV_LIST_POLICY_H
 #define ENV_LIST_POLICY_H
 
@@ -27,8 +28,8 @@ struct list_policy {
     bool is_strict;
 };
 
-/* Appends the list's requirements to `text`, and to `notes` a line for each row that came to
- * nothing. Errors: ERR_UNPROCESSABLE with the row's reason; the message has its file and line. */
+/* Appends the list's requirements to `text`, and a line for each dropped row to `notes`. Errors:
+ * ERR_UNPROCESSABLE for a refused row, with its reason, file and line. */
 int list_policy_apply(const struct list_policy *self, const struct describe_list *list,
                       struct buf *text, struct buf *notes, struct err *err) ERR_CHECKED;
 

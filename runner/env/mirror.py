@@ -1,16 +1,16 @@
-"""Installs exactly the wheels of a caller, and compares them with the caller's before any of their code can run.
+"""Installs the same wheels that the caller of `pytest --mesh` has, and compares them before their code can run.
 
     python -E -S IN/mirror.py TEMP ROOT COMMAND…
 
-IN has the lists, index-errors.txt, and mirror.json: {"wheels": {name: [tags, digest]}, "sent": [name]}. A requirement
-that is not among these wheels was added for Linux. Only such requirements get their dependencies, except the sent ones.
+The folder IN has requirements.txt, constraints.txt, index-errors.txt (phrases that show a failure of the index), and
+mirror.json: {"wheels": {name: [tags, digest]}, "sent": [name]}. A requirement that is not among these wheels was added
+for Linux. Only such requirements get their dependencies installed, except for packages that the caller has sent.
 COMMAND installs wheels into the environment ROOT, from the list TEMP/requirements.txt.
 
 The result of compare.py goes to ROOT/.compared, or to standard output with the exit code DIFFERS. After any other
-failure the exit code is 1, and blame.c reads the installer's words on standard error.
+failure the exit code is 1, and blame.c finds the cause in the installer's output on standard error.
 
-An installer starts the environment's Python, which runs .pth files. So all runs but the last one are dry runs.
-"""
+An installer starts the environment's Python, which runs .pth files. So all runs but the last one are dry runs."""
 from __future__ import annotations
 
 import json
@@ -22,9 +22,9 @@ from typing import Callable
 
 from compare import Wheel, compare, normalise
 
-DIFFERS = 98  # BUILD_EXIT_DIFFERS
+DIFFERS = 98  # the exit code that build_inner.h calls BUILD_EXIT_DIFFERS
 INPUTS = Path(__file__).parent
-# These are the words of uv and pip if the index has answered, and has no fitting wheel.
+# uv and pip print these phrases if the index has responded, but has no fitting wheel.
 NO_WHEEL = re.compile("No solution found|No matching distribution|ResolutionImpossible|requires a different Python")
 # The log names requests that succeeded on a retry, which blame.c would take for an outage.
 UV_LOG = re.compile(r"(?m)^DEBUG .*\n(  Caused by: .*\n)*")

@@ -1,3 +1,6 @@
+/* Computes which lines of a project's requirements were dropped as uninstallable, and drops the
+ * same lines again on another node. A suffix marks a line that was only stripped of its version, or
+ * that was a constraint. */
 #include "runner/env/omitted.h"
 
 #include "proto/base/array.h"
@@ -59,7 +62,8 @@ static char *format_line(const char *line, const char *suffix)
     return mem_printf("%.*s%s", (int)len, line, suffix);
 }
 
-/* Returns name, extras and marker, owned: as in_any_version() of sift.py. */
+/* Returns the requirement's name, extras and marker, owned. Must agree with strip_version() in
+ * sift.py. */
 static char *strip_version(const char *line)
 {
     const char *marker = strstr(line, " ; ");

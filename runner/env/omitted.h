@@ -1,13 +1,12 @@
-/* omitted: the requirements that an environment lacks, in a form that all nodes agree on.
+/* omitted: records which of a project's requirements could not be installed, so that other nodes
+ * can leave out the same ones. No I/O.
  *
- * The form depends only on the lists before and after sift.py, not on the installer's words. The
- * lines are sorted, have no hashes, and each ends with a line feed:
+ * The record depends only on the lists before and after sift.py has reduced them, not on the
+ * installer's messages. Its lines are sorted, have no hashes, and each ends with a line feed:
  *
- *   gone==1                   the package is left out
- *   old==1 # version          the package is installed in another version
- *   locked==2 # constraint    the constraint is ignored
- *
- * Pure. */
+ *     gone==1                   the package is left out
+ *     old==1 # version          the package is installed in another version
+ *     locked==2 # constraint    the constraint is ignored */
 #ifndef ENV_OMITTED_H
 #define ENV_OMITTED_H
 
@@ -20,12 +19,12 @@
 /* After this time a node checks again whether the omitted packages can be installed. */
 #define OMITTED_LIFE_MS ((uint64_t)15 * 60 * 1000)
 
-/* All zero: nothing is omitted. */
+/* A zeroed struct means that nothing is omitted. */
 struct omitted {
-    struct buf lines;   /* as above */
+    struct buf lines;   /* in the format above */
     struct buf notes;   /* for users, with the reasons; one per line */
     bool is_from_index; /* the index lacks at least one of the packages or versions */
-    uint64_t found_ms;  /* wall clock */
+    uint64_t found_ms;  /* when the omission was found, by the wall clock */
 };
 
 /* Both lists have passed requirements_check(). */
@@ -37,19 +36,21 @@ struct omitted_lists {
 /* Appends to `lines` the lines of `wanted` that `kept` lacks. */
 void omitted_find(struct omitted_lists wanted, struct omitted_lists kept, struct buf *lines);
 
-/* The reverse: appends the rest of `wanted` to `requirements` and `constraints`, and a note for
- * each dropped line to `notes`. `lines` may be any text; unknown lines have no effect. */
+/* Applies a record: appends the lines of `wanted` that remain to `requirements` and `constraints`,
+ * and a note for each dropped line to `notes`. `lines` may be any text; unknown lines have no
+ * effect. */
 void omitted_apply(struct omitted_lists wanted, const char *lines, struct buf *requirements,
                    struct buf *constraints, struct buf *notes);
 
-/* False if nothing is omitted. True if the clock was set back to before `found_ms`. */
+/* Whether the record has reached the age OMITTED_LIFE_MS, or the clock was set back to before
+ * `found_ms`. An empty record never expires. */
 bool omitted_is_expired(const struct omitted *self, uint64_t now_ms);
 
 /* Writes the fields into an open JSON object. */
 void omitted_put(const struct omitted *self, struct json_out *out);
 
-/* Reads these fields into an empty `self`; `object` may be NULL. An object that has only notes is
- * expired, and its `lines` equal those of no list. */
+/* Reads the fields of omitted_put() into an empty `self`; `object` may be NULL. An object with
+ * notes but no lines gives an expired record that matches no list. */
 void omitted_read(struct omitted *self, const json_t *object);
 
 /* Replaces the content of `self`. */

@@ -1,3 +1,4 @@
+/* Lists an environment's packages from the names of its .dist-info folders. */
 #include "runner/env/packages.h"
 
 #include "proto/base/mem.h"
@@ -8,10 +9,12 @@
 
 static const char ending[] = ".dist-info";
 
-/* As the index allows them: whoever installs the list again takes no other word from it. */
+/* The characters that an index allows in names and versions. With any other, a folder's name could
+ * smuggle more text into a list that is installed later. */
 static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._+!-";
 
-/* "typing_extensions-4.12.2.dist-info": no version has a hyphen. */
+/* The last hyphen of "typing_extensions-4.12.2.dist-info" ends the name, since versions have
+ * none. */
 void packages_put(const char *folder, struct buf *out)
 {
     size_t len = strlen(folder);

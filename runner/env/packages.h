@@ -1,19 +1,20 @@
-/* packages: what an environment holds, as a list that installs the same again. */
+/* packages: lists the packages of an installed environment, as requirements that would install the
+ * same versions again. */
 #ifndef ENV_PACKAGES_H
 #define ENV_PACKAGES_H
 
 #include "proto/base/buf.h"
 #include "runner/env/env.h"
 
-/* Appends "name==version" lines in order of names, below a comment with the version of Python.
- * Reads one folder; nothing where that fails. */
+/* Appends a comment with the Python version, and then "name==version" lines sorted by name. Appends
+ * nothing if site-packages cannot be read. */
 void packages_list(const struct env *env, struct buf *out);
 
-/* The same in the plain form of requirements.h, without the comment. */
+/* Like packages_list(), but with normalised lines (requirements.h) and without the comment. */
 void packages_list_pins(const struct env *env, struct buf *out);
 
-/* Appends the line of a package whose metadata are in a folder of this name; nothing for any other
- * name. Pure. */
+/* Appends "name==version" for a folder name such as "six-1.16.0.dist-info", and nothing for any
+ * other name. No I/O. */
 void packages_put(const char *folder, struct buf *out);
 
 #endif

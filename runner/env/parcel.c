@@ -1,3 +1,5 @@
+/* Packs and unpacks parcels: installed environments on their way to another node. A parcel is a
+ * compressed tar file, in the same "bundle" format as a project. */
 #include "runner/env/parcel.h"
 
 #include "proto/base/mem.h"
@@ -35,7 +37,8 @@ static int pack_content(struct bundle_writer *writer, const char *path, uint64_t
     return rc;
 }
 
-/* The marker is each node's own. Wheels hold no links, and an empty environment has the others. */
+/* Each node writes its own marker file. Symbolic links are skipped because wheels contain none, and
+ * the receiver's empty environment already has the others. */
 static bool is_left_out(const FTSENT *entry)
 {
     return entry->fts_info == FTS_DP || entry->fts_info == FTS_SL ||

@@ -1,9 +1,8 @@
-"""Rewrites the asserts of the pytest plugins in an environment: ROOT.
+"""Rewrites the asserts of the pytest plugins in an environment, as a step of its build. Argument: its root folder.
 
-pytest does that for every file of a package that has a plugin, and keeps the result beside the file. Environments are
-read-only, so it would do it again in each process. This prints {path: byte code} as marshal writes it, for
-runner/harness/rewritten.py. The byte code is None for a file without asserts: its ordinary byte code serves.
-"""
+pytest rewrites every file of a package that has a plugin, and caches the result beside the file. Environments are
+read-only, so it would repeat the work in each process. This script prints {path: byte code} in the format of marshal,
+for runner/harness/rewritten.py. The value is None for a file without asserts, whose ordinary byte code can be used."""
 from __future__ import annotations
 
 import ast
@@ -18,7 +17,8 @@ SOURCES_MAX = 4 << 20  # bytes that are rewritten, some seconds of work; the res
 
 
 def list_plugin_files(folders: list[str]) -> list[pathlib.Path]:
-    """Without the packages' own tests; those near the top first, as they are the most likely to be imported."""
+    """Lists the Python files of packages with a plugin, except their tests. Files near the top come first, because they
+    are the most likely to be imported."""
     files = [pathlib.Path(file.locate()) for package in importlib.metadata.distributions(path=folders)
              if any(point.group == "pytest11" for point in package.entry_points)
              for file in package.files or () if file.suffix == ".py" and not {"..", "tests"} & set(file.parts)]
@@ -49,7 +49,7 @@ def main(root: str) -> None:
                 bytes_left -= len(source)
                 codes[str(path)] = rewrite(source, str(path))
         except (OSError, SyntaxError, ValueError, Warning, RecursionError):
-            pass  # pytest says so where the file is imported
+            pass  # pytest reports the problem if the file is imported
     marshal.dump(codes, sys.stdout.buffer)
 
 

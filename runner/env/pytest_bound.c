@@ -1,3 +1,5 @@
+/* Searches requirements or an installer's output for a demand for pytest PYTEST_BOUND_MAJOR or
+ * later, which testmesh is not tested with. */
 #include "runner/env/pytest_bound.h"
 
 #include <ctype.h>
@@ -7,7 +9,8 @@
 #define NAME    "pytest"
 #define LETTERS "abcdefghijklmnopqrstuvwxyz0123456789"
 
-/* `at` follows the name of the package. pip writes " and " before the last specifier. */
+/* Whether the version specifiers at `at`, just after the package's name, demand at least the bound.
+ * pip writes " and " before the last specifier. */
 static bool has_high_minimum(const char *at)
 {
     if (*at == '[')

@@ -1,5 +1,6 @@
-/* pytest_bound: keeps installers below the first major version of pytest that the harness is not
- * tested with. The bound is no part of an environment's lists or key. Pure. */
+/* pytest_bound: the first major version of pytest that testmesh is not tested with. Builds of
+ * environments stay below it unless a project requires more. The bound is not part of an
+ * environment's requirement lists or cache key. No I/O. */
 #ifndef ENV_PYTEST_BOUND_H
 #define ENV_PYTEST_BOUND_H
 

@@ -1,3 +1,9 @@
+/* Finds the machine's Python interpreters at start-up, one for each minor version.
+ *
+ * Candidates come from PATH, uv and pyenv, and are grouped by the version in their names. One
+ * thread for each version tries them until one works. An interpreter's folders ("binds") are
+ * mounted into every sandbox, so it is rejected if they contain private files, or lie where a
+ * sandbox mounts its own folders. */
 #include "runner/env/python_installed.h"
 
 #include "proto/base/mem.h"
@@ -16,9 +22,9 @@
 
 /* The search for one minor version. */
 struct minor_search {
-    struct buf programs; /* candidates, best first, each with its NUL */
+    struct buf programs; /* NUL-terminated paths of the candidates, best first */
     const struct python_private *paths;
-    struct python found; /* zeros: none */
+    struct python found; /* zeroed if no candidate works */
     struct buf skipped;
     pthread_t thread;
     bool has_thread;
@@ -92,8 +98,9 @@ static size_t parse_minor(const char *name)
     return version != NULL ? strtoul(version + 2, NULL, 10) : 0;
 }
 
-/* Adds `folder`/NAME`rest` for each NAME that matches, the newest first. Scripts are the shims of a
- * version manager: they are slow, and fail for versions that are not selected. */
+/* Adds the candidate `folder`/NAME`suffix` for each NAME that matches, newest first. Scripts are
+ * skipped: they are the shims of a version manager, which are slow and fail for versions that are
+ * not selected. */
 static void scan_folder(struct minor_search *minors, const char *folder, const char *pattern,
                         const char *suffix)
 {
@@ -113,7 +120,7 @@ static void scan_folder(struct minor_search *minors, const char *folder, const c
     free(entries);
 }
 
-/* Returns $`variable` followed by `rest`, owned; NULL if the variable is not set. */
+/* Returns $`variable` followed by `suffix`, owned; NULL if the variable is unset or empty. */
 static char *path_from_env(const char *variable, const char *suffix)
 {
     const char *value = getenv(variable);
@@ -193,7 +200,8 @@ static bool has_minor(const struct python *all, size_t count, size_t minor)
     return false;
 }
 
-/* Moves what a search found to the end of `all`, which has room for it. */
+/* Moves the interpreter that a search found to the end of `all`, which must have space for it, and
+ * frees the search. */
 static void collect_result(struct minor_search *from, struct python *all, size_t *count,
                            struct buf *skipped)
 {

@@ -1,20 +1,22 @@
-"""Finds what of a requirement list can be installed together, by asking the installer: no list is judged by its words.
+"""Finds a subset of a project's requirements that can be installed, after the whole list has failed.
 
     python -I -S sift.py IN TEMP COMMAND…
 
-IN has the lists, requirements.txt and constraints.txt, and failed.txt with what a build said that failed. COMMAND
-resolves lists of the same names in TEMP, and says why when it cannot. The answer is JSON:
+The script runs the installer's resolver, drops or unpins a line that the error names, and repeats until the rest
+resolves. If an error names no line, it bisects the list. Only the installer decides whether lines are compatible.
+
+The folder IN has requirements.txt, constraints.txt, and the output of the failed build in failed.txt. COMMAND resolves
+lists of the same names in TEMP. The result is printed as JSON, for build_sift.c:
 
     {"requirements": text, "constraints": text,
-     "pins": text,           what COMMAND chose for them; "" where that says nothing
-     "no_build": [name],     what has no wheel, and failed to build
+     "pins": text,           the versions that COMMAND chose for these lists, or ""
+     "no_build": [name],     packages that have no wheel and failed to build
      "from_index": bool,     whether the index lacks a package or a version that is in "left_out"
-     "left_out": [text]}     a line for each requirement that is not in the list any more, or in another version
+     "left_out": [text]}     a note for each requirement that was dropped or unpinned
 
-Whatever COMMAND said when it failed is on standard error: an index that cannot be reached is no reason to leave
-anything out, and who reads it can tell. Ends with 1 where nothing can be installed at all, and as soon as COMMAND
-itself, and not a build script, prints one of the phrases in IN/index-errors.txt.
-"""
+The output of failed runs goes to standard error, so that the node can recognise an unreachable index, which is no
+reason to drop anything. The exit code is 1 if nothing can be installed at all, or as soon as COMMAND itself, and not a
+build script, prints one of the phrases in IN/index-errors.txt."""
 import json
 import os
 import re
@@ -24,7 +26,7 @@ import textwrap
 from typing import Callable, Dict, List, NamedTuple, Optional, Tuple
 
 RUNS_MAX = 300
-# What is said before anything is built for good: of the same lists an installer would say it again.
+# These errors arise during resolution, so resolving the same lists again would only repeat them.
 UNSOLVED = ("No solution found when resolving", "ERROR: No matching distribution found", "ERROR: ResolutionImpossible",
             "Getting requirements to build wheel: finished with status 'error'",
             "Preparing metadata (pyproject.toml): finished with status 'error'",
@@ -55,14 +57,14 @@ Resolver = Callable[[List[Line]], str]
 
 
 class Sift:
-    """`ask` says "" for lines that go together, else why they do not."""
+    """The search. `resolve` returns "" for lines that can be installed together, and otherwise the error."""
 
     def __init__(self, resolve: Resolver) -> None:
         self.resolve = resolve
-        self.why: Dict[Line, str] = {}  # of lines that are not kept
+        self.why: Dict[Line, str] = {}  # the error for which each line was dropped
 
     def fit(self, lines: List[Line]) -> List[Line]:
-        """Those of `lines` that go together, or others in their place. The first ones have the most weight."""
+        """Returns the lines that can be installed together, some perhaps unpinned. Earlier lines take priority."""
         kept, conflicts = lines, {}
         error = self.resolve(kept)
         while error:
@@ -77,7 +79,7 @@ class Sift:
             kept = [one for found in kept for one in (instead if found == line else [found])]
             error = self.resolve(kept)
         others = [other for other in map(strip_version, lines) if other]
-        for line in lines + others:  # what one was left out for may have gone after it
+        for line in lines + others:  # Restore lines whose conflicting lines were dropped later.
             if line in map(strip_version, kept):
                 continue
             rest = [found for found in kept if found != strip_version(line)]
@@ -86,7 +88,7 @@ class Sift:
         return kept
 
     def fit_by_halves(self, lines: List[Line]) -> List[Line]:
-        """The same with an installer whose words name no line."""
+        """Like fit(), but by bisection, for errors that name no line."""
         error = self.resolve([])
         if error:
             raise ValueError(error)
@@ -95,7 +97,7 @@ class Sift:
         return self.put_back(kept, [other for other in others if other])
 
     def put_back(self, kept: List[Line], suspects: List[Line]) -> List[Line]:
-        """`kept` and what goes with it."""
+        """Returns `kept` plus the `suspects` that are compatible with it."""
         more = kept + suspects
         error = self.resolve(more) if suspects else ""
         if not error:
@@ -108,7 +110,7 @@ class Sift:
 
 
 def expand_rows(error: str, rows: List[str]) -> str:
-    """pip names what it was asked for by its row."""
+    """Replaces pip's references "-r FILE (line N)" by the text of that line."""
     def row(found: "re.Match[str]") -> str:
         number = int(found.group(1))
         return rows[number - 1] if 0 < number <= len(rows) else found.group()
@@ -116,7 +118,7 @@ def expand_rows(error: str, rows: List[str]) -> str:
 
 
 def without_log(error: str) -> str:
-    """uv's log names packages that have nothing to do with the failure."""
+    """Removes uv's log, which names packages that have nothing to do with the failure."""
     return re.sub(r"(?m)^(?:DEBUG|WARN) .*\n(?:  Caused by: .*\n)*", "", error)
 
 
@@ -129,8 +131,8 @@ def script_reason(block: str) -> str:
 
 
 def without_scripts(error: str) -> Tuple[str, Dict[str, str]]:
-    """The installer's own words, and the reason of each failed build script by its package. pip does not name a package
-    whose metadata fails; its key is ""."""
+    """Returns the installer's own output, and a map from package to the error of its failed build script. pip does not
+    name a package whose metadata fails; its key is ""."""
     reasons = {}
 
     def cut_quote(found: "re.Match[str]") -> str:
@@ -154,7 +156,7 @@ def names_in(text: str) -> List[str]:
 
 
 def find_blamed(error: str, lines: List[Line]) -> List[Line]:
-    """The lines that a resolver's reason is about."""
+    """Returns the lines that a resolver's error names."""
     until, _, fault = error.partition(PIP_BUILD_FAILED)
     origins = re.findall(r"(?m)^(?:Collecting|Processing) .* \(from (?:.*->)?(.*)\)$", until) if fault else []
     if origins:
@@ -168,7 +170,7 @@ def find_blamed(error: str, lines: List[Line]) -> List[Line]:
 
 
 def strip_version(line: Line) -> Optional[Line]:
-    """None where a line has no version; one with hashes is that file or none."""
+    """Returns the line without its version. Returns None if it has no version, has hashes, or is a constraint."""
     found = re.match(r"([a-z0-9-]+(?:\[[^\]]*\])?)[<>=!~][^ ]*( ; (?:(?! --hash=).)*)?$", line.text)
     return Line(found.group(1) + (found.group(2) or ""), False) if found and not line.is_constraint else None
 
@@ -205,7 +207,7 @@ def to_lists(lines: List[Line]) -> Lists:
 
 
 class Installer:
-    """Asks it, by lists in a folder."""
+    """Runs the resolver on lists that it writes into `folder`, and caches the results."""
 
     def __init__(self, folder: str, command: List[str], no_build: List[str], index_errors: List[str]) -> None:
         self.folder = folder
@@ -214,7 +216,7 @@ class Installer:
         self.head = "".join("--only-binary %s\n" % name for name in no_build)
         self.errors: Dict[Lists, str] = {}
         self.chosen: Dict[Lists, str] = {}
-        self.scripts: Dict[str, Dict[str, str]] = {}  # the reasons of build scripts, by the words that ask() returned
+        self.scripts: Dict[str, Dict[str, str]] = {}  # the errors of build scripts, by the result of resolve()
 
     def write(self, name: str, text: str) -> None:
         with open(os.path.join(self.folder, name), "w", encoding="utf-8") as file:
@@ -252,10 +254,11 @@ def sift(inputs: str, folder: str, command: List[str]) -> Dict[str, object]:
     installer = Installer(folder, command, no_build, read(inputs, "index-errors.txt").splitlines())
     is_same_head = installer.head == "".join(row + "\n" for row in rows if row.startswith("--"))
     if is_same_head and any(phrase in error for phrase in UNSOLVED):
-        installer.errors[to_lists(lines)] = error  # by a resolver, of the same lists
+        installer.errors[to_lists(lines)] = error  # The failed build has already tried these lists.
         installer.scripts[error] = scripts
     search = Sift(installer.resolve)
-    # A resolver would evade such a constraint with ancient versions of the packages that need its package.
+    # Drop pinned constraints on packages that failed to build. A resolver would evade them by choosing ancient versions
+    # of the packages that depend on those.
     search.why.update((line, error) for line in lines
                       if line.is_constraint and "==" in line.text and line.name in failed_builds(error))
     kept = search.fit([line for line in lines if line not in search.why])
@@ -283,7 +286,7 @@ def sift(inputs: str, folder: str, command: List[str]) -> Dict[str, object]:
 def main() -> int:
     try:
         print(json.dumps(sift(sys.argv[1], sys.argv[2], sys.argv[3:])))
-    except ValueError:  # its words have been said
+    except ValueError:  # The installer's output is already on standard error.
         return 1
     return 0
 

@@ -1,3 +1,5 @@
+/* Splits the output of uv or pip into the installer's lines and the quoted lines of build scripts.
+ * A known heading opens a quoted block, and the first line with less indentation ends it. */
 #include "runner/env/transcript.h"
 
 #include "proto/base/mem.h"
@@ -8,7 +10,7 @@
 #define PIP_INDENT 4 /* of a block, relative to its heading */
 
 struct reader {
-    size_t block_indent; /* the indentation of the open block; 0: none is open */
+    size_t block_indent; /* the indentation of the open block; 0 if none is open */
     bool is_after_gap;   /* the next line has lost its beginning */
     bool quotes_pip;     /* pip's next block is the output of another pip */
     bool has_error;      /* the reason so far names an error */

@@ -1,4 +1,5 @@
-/* ascii: what a byte is, whatever the locale: bytes of other characters are none of it. */
+/* ascii: character classes for parsing git URLs. Unlike <ctype.h> they ignore the locale, so a byte
+ * above 0x7f is never a letter or a digit. */
 #ifndef GIT_ASCII_H
 #define GIT_ASCII_H
 

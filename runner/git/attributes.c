@@ -1,3 +1,4 @@
+/* Scans a .gitattributes for attributes that make git convert files on checkout. */
 #include "runner/git/attributes.h"
 
 #include "proto/base/mem.h"
@@ -6,7 +7,7 @@
 
 #define SPACES " \t\r"
 
-/* Cuts `attribute` at its "=". */
+/* Returns the name of the conversion that an attribute enables, or NULL. Overwrites its "=". */
 static const char *read_conversion(char *attribute)
 {
     const char *name = strsep(&attribute, "="), *value = attribute;

@@ -1,5 +1,6 @@
-/* attributes: finds the settings in a .gitattributes with which a checkout on Linux differs from
- * the stored files (gitattributes(5)). Pure. */
+/* attributes: finds the settings in a .gitattributes that make git convert files when it checks
+ * them out on Linux (gitattributes(5)). With these, a user's files differ from the stored files
+ * that a node fetches. No I/O. */
 #ifndef GIT_ATTRIBUTES_H
 #define GIT_ATTRIBUTES_H
 

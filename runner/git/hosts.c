@@ -1,3 +1,4 @@
+/* Parses the names of git hosts, and matches them against the hosts that a node may fetch from. */
 #include "runner/git/hosts.h"
 
 #include "proto/base/mem.h"

@@ -1,3 +1,5 @@
+/* Validates, escapes and unescapes the branch, tag and folder names in repository URLs. The rules
+ * for branches are those of git-check-ref-format(1). */
 #include "runner/git/names.h"
 
 #include "proto/base/mem.h"

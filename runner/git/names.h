@@ -1,4 +1,5 @@
-/* names: of branches, tags and folders, and how URLs have them. Pure. */
+/* names: validates the branch, tag and folder names in repository URLs, and converts their percent
+ * escapes. No I/O. */
 #ifndef GIT_NAMES_H
 #define GIT_NAMES_H
 
@@ -12,19 +13,22 @@
 /* Whether this is a branch's name that git allows (git-check-ref-format(1)). */
 bool git_branch_is_valid(const char *name);
 
-/* Whether it is "a/b": no part is empty, "." or "..", and no character is a control. "" is one. */
+/* Whether `path` is empty or a relative path such as "a/b", without control characters and without
+ * segments that are empty, "." or "..". */
 bool git_folder_is_valid(const char *path);
 
-/* Whether it may be a branch with a folder behind it: its first part can begin a branch's name. */
+/* Whether `name` can be a branch followed by a folder, as in "main/hw1": it is a valid path, and
+ * its first segment is a valid branch name. */
 bool git_name_is_valid(const char *name);
 
-/* Undoes percent escapes. False where one is none, or stands for NUL, or there is no room. */
+/* Decodes percent escapes into `out`. Returns false if an escape is malformed or stands for NUL, or
+ * if the result does not fit into `size` bytes. */
 bool git_name_unescape(const char *text, size_t len, char *out, size_t size);
 
-/* Appends it with escapes. */
+/* Appends `text` with the percent escapes that the path of a URL needs. */
 void git_name_put_escaped(const char *text, struct buf *out);
 
-/* How many hex digits it begins with. */
+/* Returns the number of hexadecimal digits at the start of `text`. */
 size_t git_count_hex(const char *text);
 
 #endif

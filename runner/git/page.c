@@ -1,21 +1,24 @@
+/* Recognises the web pages of git hosts by a table of path prefixes, and extracts the branch, tag
+ * or commit that a page shows. The first matching row wins. */
 #include "runner/git/page.h"
 
 #include "proto/base/mem.h"
 
 #include <string.h>
 
-/* Which bytes of the URL are the version's name. */
+/* How much of the text after a prefix is the version's name. */
 enum extent {
     NAME_REST,
     NAME_SEGMENT, /* up to the next slash */
-    NAME_COMMIT,  /* the same */
-    NAME_NUMBER,  /* the same, where it is one; a word behind it says which of its pages is seen */
-    NAME_ARCHIVE, /* all but what makes it the name of an archive */
+    NAME_COMMIT,  /* up to the next slash, and it names a commit */
+    NAME_NUMBER,  /* the number of a pull request, perhaps followed by a tab's name */
+    NAME_ARCHIVE, /* everything but the archive's extension or file name */
 };
 
-/* Where paths may have many parts, as on GitLab, a word may be one of them. GitLab lets no project
- * be called tree, blob, raw, blame, edit or commits, and has "-/" before its pages; and nobody has
- * a group "src/branch". So these are pages ANYWHERE; others are where it is certain. */
+/* Where a prefix counts as a page. On hosts with nested groups, such as GitLab, it could also be
+ * part of a repository's path. Prefixes that GitLab reserves (tree, blob, raw, blame, edit,
+ * commits) or that are implausible as groups ("src/branch") count ANYWHERE. AFTER_DASH needs
+ * GitLab's "-/". WHERE_CERTAIN needs either that or a host without nested groups. */
 enum context { ANYWHERE, AFTER_DASH, WHERE_CERTAIN };
 
 static const struct row {
@@ -54,8 +57,8 @@ static const struct row {
     {"branch/", WHERE_CERTAIN, NAME_REST, "", ""},
 };
 
-/* "main.zip" is "main", and of GitLab's "main/name-main.zip" the last part is the file's name. 0
- * where it is no archive. */
+/* Returns the length of the version in an archive's path: "main" in "main.zip" and in GitLab's
+ * "main/name-main.zip". Returns 0 if the path is no archive. */
 static size_t archive_len(const char *text, bool has_dash)
 {
     static const char *const ends[] = {".zip", ".tar.gz", ".tar.bz2", ".tar", ".bundle"};
@@ -70,7 +73,8 @@ static size_t archive_len(const char *text, bool has_dash)
     return 0;
 }
 
-/* "3", "3/files"; but "3/commits/…" is of one commit, which need not be the last. */
+/* Returns the length of the number in "3" or "3/files". Returns 0 for "3/commits/…", which shows
+ * one commit that need not be the last. */
 static size_t number_len(const char *text)
 {
     size_t len = strspn(text, "0123456789");

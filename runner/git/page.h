@@ -1,7 +1,8 @@
-/* page: which version of a repository a page of its host shows. Pure.
+/* page: finds the branch, tag or commit in the URL of a repository's web page, so that users can
+ * paste an address from their browser. url.c calls it. No I/O.
  *
- * Every host has pages of its own, and one table holds them all: "tree/main/hw1", GitLab's
- * "-/blob/main/a.py", Gitea's "src/branch/main", "releases/tag/v1", "pull/3". */
+ * One table covers the pages of all hosts: "tree/main/hw1", GitLab's "-/blob/main/a.py", Gitea's
+ * "src/branch/main", "releases/tag/v1", "pull/3". */
 #ifndef GIT_PAGE_H
 #define GIT_PAGE_H
 
@@ -9,13 +10,14 @@
 #include <stddef.h>
 
 enum git_page_kind {
-    GIT_PAGE_NONE,    /* no page: a part of the repository's path */
-    GIT_PAGE_VERSION, /* of a branch, a tag or a commit, and maybe of what is in it */
-    GIT_PAGE_COMMIT,  /* of a commit */
-    GIT_PAGE_OTHER,   /* of the repository, and of no version of it */
+    GIT_PAGE_NONE,    /* the text is still part of the repository's path */
+    GIT_PAGE_VERSION, /* shows a branch, tag or commit, or a path in it */
+    GIT_PAGE_COMMIT,  /* shows one commit */
+    GIT_PAGE_OTHER,   /* a page of the repository that names no version */
 };
 
-/* The version's name is `before`, `len` bytes of `name` as they are in the URL, and `after`. */
+/* The version's full name is the concatenation of `before`, `len` bytes of `name` (still
+ * percent-encoded) and `after`, as in "refs/pull/" "3" "/head". */
 struct git_page {
     enum git_page_kind kind;
     const char *name; /* borrowed from the text */
@@ -24,8 +26,8 @@ struct git_page {
     const char *after;
 };
 
-/* Reads what follows "owner/name/", or more parts of a path. `is_pair`: paths have two parts on
- * this host, so that whatever follows is a page. */
+/* Parses `text`, the rest of a URL's path after two or more segments. `is_pair` means that
+ * repositories on this host are always "owner/name", so that the rest must be a page. */
 void git_page_read(struct git_page *self, const char *text, bool is_pair);
 
 #endif

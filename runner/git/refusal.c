@@ -1,3 +1,5 @@
+/* Reads the rate limit headers and the reason from a git host's error response. The body is shown
+ * to users and might echo the access token, so every piece of the token in it is masked. */
 #include "runner/git/refusal.h"
 
 #include "proto/base/mem.h"
@@ -8,7 +10,7 @@
 #include <string.h>
 #include <time.h>
 
-#define PIECE_BYTES 8 /* of a secret; shorter matches may be chance */
+#define PIECE_BYTES 8 /* the shortest piece of a secret that is masked; less may be chance */
 
 static const char *find_header_value(const char *line, const char *name)
 {
@@ -18,14 +20,15 @@ static const char *find_header_value(const char *line, const char *name)
     return line + len + 1 + strspn(line + len + 1, " \t");
 }
 
-/* At least a second, because 0 stands for no header. */
+/* Returns the wait until `then_s`. It is at least a second, because 0 stands for a missing
+ * header. */
 static uint32_t seconds_until(uint64_t then_s, uint64_t now_s)
 {
     uint64_t seconds = then_s > now_s ? then_s - now_s : 1;
     return seconds < REFUSAL_WAIT_MAX_S ? (uint32_t)seconds : REFUSAL_WAIT_MAX_S;
 }
 
-/* Seconds or a date (RFC 9110, 10.2.3). */
+/* Parses Retry-After, which is a number of seconds or a date (RFC 9110, 10.2.3). */
 static uint32_t read_retry_after(const char *value, uint64_t now_s)
 {
     struct tm date = {0};

@@ -1,4 +1,5 @@
-/* refusal: reads why a git host has refused a clone or a status, and for how long. Pure. */
+/* refusal: interprets the HTTP response with which a git host refuses a clone or a commit status.
+ * It finds the reason to show to the user, and how long to wait after a rate limit. No I/O. */
 #ifndef GIT_REFUSAL_H
 #define GIT_REFUSAL_H
 
@@ -13,9 +14,9 @@
 /* One HTTP response. Starts zeroed. */
 struct refusal {
     uint32_t retry_after_s;
-    uint32_t reset_s;  /* until the host's count of requests starts again */
-    bool is_exhausted; /* that count allows no more requests */
-    char body[4096];   /* its beginning, terminated; control characters are spaces */
+    uint32_t reset_s;  /* seconds until the host's rate limit is reset */
+    bool is_exhausted; /* the rate limit allows no more requests */
+    char body[4096];   /* the start of the body, NUL-terminated, with whitespace collapsed */
     size_t body_len;
 };
 

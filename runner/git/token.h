@@ -1,12 +1,14 @@
-/* token: what a user may send to be let in: "TOKEN", or "USER:TOKEN" where the host wants the name
- * that the token was made for (deploy tokens of GitLab, app passwords of Bitbucket). Pure. */
+/* token: splits a user's credential for a git host into the user name and password of HTTP basic
+ * authentication. It is "TOKEN", or "USER:TOKEN" if the host needs the name for which the token was
+ * made (deploy tokens of GitLab, app passwords of Bitbucket). */
 #ifndef GIT_TOKEN_H
 #define GIT_TOKEN_H
 
-/* Returns owned; a name that hosts take with any token where there is none. */
+/* Returns USER, or else "x-access-token", which hosts accept with any token. The caller frees
+ * it. */
 char *token_user(const char *token);
 
-/* Borrowed. */
+/* Returns TOKEN, as a pointer into `token`. */
 const char *token_secret(const char *token);
 
 #endif

@@ -1,3 +1,6 @@
+/* Collects, sorts and deduplicates the entries of an uploaded archive. Problems are attached to
+ * single entries as faults, so that they fail one project and not the upload. Strings live in 64
+ * KiB blocks that are freed with the archive. */
 #include "runner/intake/archive_list.h"
 
 #include "proto/base/array.h"
@@ -44,7 +47,8 @@ const struct archive_fault *archive_keep_fault(struct archive *self, const char 
     *fault = (struct archive_fault){reason, archive_keep(self, why), false};
     self->blocks =
         mem_grow(self->blocks, &self->block_capacity, self->block_count + 1, sizeof *self->blocks);
-    self->blocks[self->block_count] = self->blocks[self->block_count - 1]; /* texts go on there */
+    /* keep the text block last */
+    self->blocks[self->block_count] = self->blocks[self->block_count - 1];
     self->blocks[self->block_count - 1] = (char *)fault;
     self->block_count++;
     return fault;
@@ -64,7 +68,8 @@ void archive_note(struct archive *self, const char *path, const char *why, bool 
         (struct archive_note){archive_keep(self, path), archive_keep(self, why), is_left_out});
 }
 
-/* The kind that the name gives, and whether the two can be. */
+/* Makes an entry a folder if its name ends in a slash. Sets a fault if its kind or size contradicts
+ * that. */
 static void reconcile_kind(struct archive_entry *entry, bool is_named_folder)
 {
     const struct archive_fault *fault = NULL;
@@ -77,7 +82,8 @@ static void reconcile_kind(struct archive_entry *entry, bool is_named_folder)
     entry->fault = entry->fault ? entry->fault : fault;
 }
 
-/* Returns the name where it is not the path; NULL where nothing differs. */
+/* Returns the name as the archive spells it, or NULL if that equals the normalised path. For an
+ * entry with a fault, returns a printable form of the name. */
 static const char *keep_original_name(struct archive *self, const struct archive_entry *entry,
                                       const uint8_t *raw, size_t len, struct name_reading how)
 {
@@ -140,7 +146,8 @@ static bool has_same_path(const struct archive_entry *a, const struct archive_en
     return a->path_len == b->path_len && memcmp(a->path, b->path, a->path_len) == 0;
 }
 
-/* Gives entries that are one only since their accents were composed their own names back. */
+/* Gives entries that collide only through Unicode normalisation their original names back. Returns
+ * whether any path has changed. */
 static bool restore_colliding_names(struct archive *self)
 {
     bool is_changed = false;
@@ -176,7 +183,8 @@ static void set_fault(struct archive_entry *entry, const struct archive_fault *f
         entry->fault = fault;
 }
 
-/* Whether `entry` goes into the one before it. What is below a file comes directly behind it. */
+/* Merges `entry` into its predecessor and returns true if both have the same path. Also detects a
+ * file that is used as a folder, since the paths below it sort directly after it. */
 static bool merge_duplicate(struct archive_entry *before, const struct archive_entry *entry)
 {
     bool is_folder = before->kind == ARCHIVE_FOLDER;
@@ -210,7 +218,7 @@ void archive_sort_unique(struct archive *self)
     self->count = kept;
     for (size_t i = 0; i < kept; i++)
         if (!self->entries[i].fault)
-            self->entries[i].spelled = NULL; /* all that could be parted is */
+            self->entries[i].spelled = NULL; /* only error messages still need it */
 }
 
 int archive_check_readable(const struct archive *self, struct err *err)

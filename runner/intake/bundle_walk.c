@@ -1,3 +1,4 @@
+/* Streams the items of a bundle, the compressed tar file of one project, to a visitor. */
 #include "runner/intake/bundle_walk.h"
 
 #include <unistd.h>

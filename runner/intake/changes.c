@@ -1,3 +1,6 @@
+/* Merges the entries of an incremental upload with those of the project's earlier version, the
+ * base. The base is scanned backwards, so that a folder comes after its content and can be dropped
+ * if none of that is kept. */
 #include "runner/intake/changes.h"
 
 #include "proto/base/mem.h"
@@ -7,7 +10,8 @@
 
 #include <string.h>
 
-/* Was it sent anew, or has a file taken the place of a folder, or a folder that of a file? */
+/* Whether the upload replaces an old entry: it has the same path, a file in place of a parent
+ * folder, or a folder in place of the file. */
 static bool is_replaced(const struct archive *sent, const struct archive_entry *old)
 {
     const char *path = old->path;
@@ -25,8 +29,8 @@ static bool is_replaced(const struct archive *sent, const struct archive_entry *
                : archive_folder_begin(sent, path, strlen(path)) < sent->count;
 }
 
-/* Adds a removed path, and the name that intake has given it (name.h) unless `base` has it as it
- * is written. A link of that name may be one of spelling.h. */
+/* Adds a removed path, and its normalised form too unless `base` has the path as written. A link
+ * does not count, because it may be a generated alias of the normalised name (spelling.h). */
 static void add_removed(struct opt_list *out, const struct archive *base, const char *path)
 {
     const struct name_reading how = {.depth_max = UINT32_MAX, .is_flagged = true};
@@ -61,7 +65,7 @@ void changes_apply(struct archive *self, const struct archive *base, const char 
     for (size_t i = 0; i < removed_count; i++)
         add_removed(&removed_paths, base, removed[i]);
     size_t count = 0;
-    const char *next = ""; /* the entry behind this one that is kept: a folder's first, if any */
+    const char *next = ""; /* the next kept path, which is inside a folder unless that is empty */
     for (size_t i = base->count; i > 0; i--) {
         const struct archive_entry *entry = &base->entries[i - 1];
         if (is_replaced(self, entry) || is_removed(entry->path, &removed_paths) ||

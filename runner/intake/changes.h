@@ -1,14 +1,14 @@
-/* changes: a tree of which only what changed was sent. Together with its earlier state, a bundle,
- * it is what the whole tree would have been. */
+/* changes: completes an incremental upload. The client sends only new and changed files and a list
+ * of removed paths; the other entries come from the stored earlier version, the base. */
 #ifndef INTAKE_CHANGES_H
 #define INTAKE_CHANGES_H
 
 #include "runner/intake/archive.h"
 
-/* Adds to `self`, the files that are new or changed, those of `base` that they do not replace and
- * that are in none of `removed`, which are files or folders. Folders in which nothing is left go.
- * A removed path may be spelled as in the earlier upload, or as in `base`.
- * Paths are borrowed from `base`, which has to live as long. */
+/* Adds to `self`, the uploaded entries, each entry of `base` that is neither replaced nor in or
+ * below a path of `removed`. Folders that are left empty are dropped. A removed path may be spelled
+ * as in the earlier upload, or as in `base`. Paths are borrowed from `base`, which must outlive
+ * `self`. */
 void changes_apply(struct archive *self, const struct archive *base, const char *const *removed,
                    size_t removed_count);
 

@@ -1,3 +1,8 @@
+/* Finds the instructor's files that replace or shadow a student's files.
+ *
+ * Both bundles (compressed tar files) are read into lists of paths and content hashes. An import of
+ * "a.b" can reach any file whose path ends in "a/b.py", so the lists are sorted by their reversed
+ * paths. One binary search then finds all files with a given ending. */
 #include "runner/intake/clashes.h"
 
 #include "proto/base/array.h"
@@ -14,7 +19,7 @@
 
 struct file {
     char *path;
-    char *key; /* the path; of a Python file without ".py" or "/__init__.py" */
+    char *key; /* the path, without a final ".py" or "/__init__.py" */
     bool is_python;
     struct hash content;
 };
@@ -23,7 +28,7 @@ struct file_list {
     struct hash_state hashing;
     struct file *files; /* in the order of by_ending() */
     size_t count, capacity;
-    const struct placement *placement; /* of a project; or NULL */
+    const struct placement *placement; /* the rules that move a project's files; or NULL */
 };
 
 static bool cut_ending(char *text, const char *ending)
@@ -82,7 +87,7 @@ static int compare_ending(const char *text, const char *ending)
     return k > 0 ? -1 : 0;
 }
 
-/* Keys with a common ending are neighbours. */
+/* Orders files by their reversed keys, so that keys with a common ending are neighbours. */
 static int by_ending(const void *a, const void *b)
 {
     const char *left = ((const struct file *)a)->key, *right = ((const struct file *)b)->key;
@@ -156,7 +161,8 @@ static size_t tests_folder_len(const char *path)
     return path[top.len] == '/' && layout_is_tests(&top) ? top.len : 0;
 }
 
-/* `roots` has a line for each folder with a test module, with a newline in front. */
+/* Whether the first `len` bytes of `key` are a folder that tests import from: the top folder of
+ * tests, or one in `roots`. That lists the folders with a test module, each between newlines. */
 static bool is_import_root(const char *roots, const char *key, size_t len)
 {
     owned_mem char *line = mem_printf("\n%.*s\n", (int)len, key);
@@ -267,7 +273,7 @@ static bool has_folder(const struct file_list *self, const char *path, size_t le
 static void put_lost_tests(struct json_out *json, const struct file_list *project,
                            const struct file_list *tests)
 {
-    const char *last_folder = ""; /* the folder that was looked for last */
+    const char *last_folder = ""; /* a path in the folder that was checked last */
     for (size_t i = 0; i < project->count; i++) {
         const struct file *file = &project->files[i], *same = find_same_path(tests, file);
         size_t len = tests_folder_len(file->path);

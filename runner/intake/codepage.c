@@ -1,10 +1,14 @@
+/* Guesses the code page of file names. Each non-ASCII byte is decoded in every page and scored by
+ * its neighbours. A letter gains points, unless it is a second accented Latin letter in a row or a
+ * capital after a small letter. Symbols beside letters and mixed alphabets lose points. */
 #include "runner/intake/codepage.h"
 
 #include <string.h>
 
 #include <utf8proc.h>
 
-/* The upper halves. What a page leaves out is U+FFFD. */
+/* The code points of the bytes 0x80 to 0xff, for the pages 437, 850, 1252, 866 and 1251. Unassigned
+ * bytes are U+FFFD. */
 static const uint16_t pages[CODEPAGE_COUNT][128] = {
     {0x00c7, 0x00fc, 0x00e9, 0x00e2, 0x00e4, 0x00e0, 0x00e5, 0x00e7, 0x00ea, 0x00eb, 0x00e8, 0x00ef,
      0x00ee, 0x00ec, 0x00c4, 0x00c5, 0x00c9, 0x00e6, 0x00c6, 0x00f4, 0x00f6, 0x00f2, 0x00fb, 0x00f9,
@@ -89,11 +93,11 @@ static struct letter letter_at(enum codepage page, const uint8_t *name, size_t l
 
 static bool is_vowel(uint8_t c) { return c && strchr("aeiouAEIOU", c); }
 
-/* How well the byte at `at` goes with its neighbours. */
+/* Scores how plausible the byte at `at` is between its neighbours, from -2 to 3. */
 static int score_byte(enum codepage page, const uint8_t *name, size_t len, size_t at)
 {
     struct letter here = letter_at(page, name, len, at);
-    struct letter before = letter_at(page, name, len, at - 1); /* wraps: there is none */
+    struct letter before = letter_at(page, name, len, at - 1); /* at 0 it wraps, giving NO_LETTER */
     struct letter after = letter_at(page, name, len, at + 1);
     if (!here.script)
         return -(before.script != NO_LETTER) - (after.script != NO_LETTER);
@@ -101,7 +105,7 @@ static int score_byte(enum codepage page, const uint8_t *name, size_t len, size_
         (after.script && after.script != here.script))
         return -2;
     bool is_sharp_s = codepage_character(page, name[at]) == 0xdf;
-    if (is_sharp_s) /* where another page has an a with an accent */
+    if (is_sharp_s) /* the same byte is "á" in page 1252, and "ß" follows a vowel */
         return at > 0 && is_vowel(name[at - 1]) ? 3 : 0;
     bool follows_accent = here.script == LATIN && before.script && name[at - 1] >= 0x80;
     bool is_upper_after_lower = here.is_upper && before.script && !before.is_upper;

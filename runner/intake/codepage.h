@@ -1,5 +1,6 @@
-/* codepage: which code page the names of an old archive are in. Nothing says it: the page is taken
- * whose letters make words, over all names together. */
+/* codepage: guesses the encoding of file names in an archive that does not use UTF-8. Archives do
+ * not record it. The reader passes all names to codepage_vote(), and then chooses the code page in
+ * which they look most like words. */
 #ifndef INTAKE_CODEPAGE_H
 #define INTAKE_CODEPAGE_H
 
@@ -8,8 +9,8 @@
 #include <stdint.h>
 
 enum codepage {
-    CODEPAGE_437, /* DOS in the USA: what zip means unless a flag says UTF-8 (APPNOTE appendix D) */
-    CODEPAGE_850, /* DOS in western Europe, and Windows' own zips there */
+    CODEPAGE_437,  /* DOS in the USA; the default of zip (APPNOTE appendix D) */
+    CODEPAGE_850,  /* DOS in western Europe, and Windows' own zips there */
     CODEPAGE_1252, /* Windows in western Europe */
     CODEPAGE_866,  /* DOS in Cyrillic */
     CODEPAGE_1251, /* Windows in Cyrillic */
@@ -20,14 +21,14 @@ struct codepage_votes {
     int64_t scores[CODEPAGE_COUNT];
 };
 
-/* Counts a name that is no UTF-8. */
+/* Adds the scores of one name that is not valid UTF-8. `self` starts zeroed. */
 void codepage_vote(struct codepage_votes *self, const uint8_t *name, size_t len);
 
-/* Among equals a name from DOS or Windows (`is_dos`) is in page 850, as unzip has it, others in
- * 437. */
+/* Returns the page with the best score. A tie goes to 850 for an archive from DOS or Windows
+ * (`is_dos`), as in unzip, and otherwise to 437. */
 enum codepage codepage_choose(const struct codepage_votes *self, bool is_dos);
 
-/* Returns the character of a byte above 0x7f: below U+10000, no control character. */
+/* Returns the code point of a byte above 0x7f. It is below U+10000 and no control character. */
 uint32_t codepage_character(enum codepage page, uint8_t byte);
 
 #endif

@@ -1,3 +1,8 @@
+/* A streaming decoder for Deflate64, the variant of Deflate (RFC 1951) in large zips from Windows.
+ *
+ * Input is pulled through a callback, so decoding only has to pause between output bytes. A "run"
+ * is the match or stored block that is being copied. Huffman codes are decoded bit by bit from the
+ * number of codes of each length, without lookup tables. */
 #include "runner/intake/deflate64.h"
 
 #include "proto/base/mem.h"
@@ -8,7 +13,7 @@
 #include <string.h>
 
 #define WINDOW_BYTES 65536u
-#define BITS_MAX     15 /* of a Huffman code */
+#define BITS_MAX     15 /* the length of the longest Huffman code */
 #define LITERALS     288
 #define DISTANCES    32
 #define END_OF_BLOCK 256u
@@ -16,7 +21,7 @@
 
 /* A canonical Huffman code. */
 struct code {
-    uint16_t counts[BITS_MAX + 1]; /* of the codes of each length */
+    uint16_t counts[BITS_MAX + 1]; /* the number of codes of each length */
     uint16_t symbols[LITERALS];    /* in the order of their codes */
 };
 
@@ -26,11 +31,11 @@ struct deflate64 {
     uint8_t in[4096];
     size_t in_at;
     size_t in_len;
-    uint32_t bits; /* read and not yet used, the next one lowest */
+    uint32_t bits; /* buffered input bits; the lowest is next */
     unsigned bit_count;
-    bool is_bad; /* checked between symbols: until then, missing input reads as zeros */
+    bool is_bad; /* the stream is invalid; until this is checked, missing input reads as zeros */
     bool is_last_block;
-    bool is_in_codes; /* of a compressed block */
+    bool is_in_codes; /* a compressed block is being decoded */
     struct code literals;
     struct code distances;
     uint32_t run_bytes;    /* left of a match or of a stored block */
@@ -60,7 +65,7 @@ static uint8_t read_byte(struct deflate64 *self)
     return self->in[self->in_at++];
 }
 
-/* At most 16. Fewer than 8 bits stay in `bits`. */
+/* Reads `count` bits, at most 16. Fewer than 8 stay in the buffer. */
 static inline uint32_t read_bits(struct deflate64 *self, unsigned count)
 {
     for (; self->bit_count < count; self->bit_count += 8)
@@ -86,7 +91,8 @@ static uint32_t read_symbol(struct deflate64 *self, const struct code *code)
     return 0;
 }
 
-/* An incomplete code is accepted; take_symbol() fails where one of its gaps is used. */
+/* Builds a Huffman code from the code length of each symbol. An incomplete code is accepted;
+ * read_symbol() fails if the input uses one of its gaps. */
 static void make_code(struct deflate64 *self, struct code *code, const uint8_t *lengths,
                       size_t count)
 {
@@ -115,7 +121,7 @@ static void use_fixed_codes(struct deflate64 *self)
     make_code(self, &self->distances, lengths, DISTANCES);
 }
 
-/* RFC 1951, 3.2.7. */
+/* Reads the two Huffman codes at the start of a dynamic block (RFC 1951, 3.2.7). */
 static void read_dynamic_codes(struct deflate64 *self)
 {
     static const uint8_t order[] = {16, 17, 18, 0, 8,  7, 9,  6, 10, 5,

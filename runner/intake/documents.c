@@ -1,3 +1,4 @@
+/* Recognises PDF, office and image files, to detect submissions that contain nothing else. */
 #include "runner/intake/documents.h"
 
 #include "proto/base/mem.h"

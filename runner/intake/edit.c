@@ -1,3 +1,6 @@
+/* Stores an incremental upload as a patch. The listings (paths and hashes) of the kept and the
+ * uploaded files are merged and compared with the listing of the base version. Patches always refer
+ * to the base, so they never form a chain. */
 #include "runner/intake/edit.h"
 
 #include "proto/base/mem.h"

@@ -1,3 +1,5 @@
+/* Reads tar, 7z and rar uploads with libarchive, and translates its errors into reasons for users.
+ * In this file, struct archive and struct archive_entry are libarchive's types. */
 #include "runner/intake/foreign.h"
 
 #include "proto/base/mem.h"
@@ -14,11 +16,11 @@
 struct foreign {
     const struct archive_source *source;
     uint64_t at;
-    struct err source_err; /* what the source said */
+    struct err source_err; /* set if reading the source has failed */
     struct archive *reader;
     bool is_open;
-    bool has_format;        /* as an archive */
-    bool has_lost_position; /* its position in the content is unknown */
+    bool has_format;        /* libarchive has recognised the format */
+    bool has_lost_position; /* a skip has failed, so no more content can be read */
     char buffer[BUFFER_BYTES];
 };
 
@@ -94,7 +96,8 @@ static la_int64_t on_skip(struct archive *reader, void *arg, la_int64_t len)
     return (la_int64_t)step;
 }
 
-/* Each kind by name: "all" has some that start other programs. */
+/* Formats and filters are enabled one by one, because libarchive's "all" includes some that start
+ * other programs. */
 struct foreign *foreign_open(const struct archive_source *source)
 {
     struct foreign *self = mem_new(sizeof *self);
@@ -130,8 +133,8 @@ static int explain_failure(struct foreign *self, struct err *err)
         *err = self->source_err;
         return err->code;
     }
-    /* Of archives whose names are encrypted, too, only the words say it. The library does not bear
-     * to be asked before it has chosen a format. */
+    /* If the names are encrypted too, only the error message reveals the encryption. libarchive
+     * must not be asked about encrypted entries before it has chosen a format. */
     const char *message = archive_error_string(self->reader);
     if ((self->has_format && archive_read_has_encrypted_entries(self->reader) > 0) ||
         (message && strstr(message, "ncrypt")))
@@ -162,7 +165,7 @@ static enum foreign_kind kind_of(struct archive_entry *entry)
     }
 }
 
-/* 7z and rar have Unicode, a tar whatever its writer had. */
+/* Prefers the UTF-8 form of a name. 7z and rar store Unicode, but a tar may have any encoding. */
 static const char *utf8_or_raw(const char *text, const char *raw)
 {
     return text ? text : raw ? raw : "";

@@ -1,3 +1,8 @@
+/* Finds the test modules and settings among the "given" tests, which an instructor sends.
+ *
+ * One pass over their bundle (compressed tar file) collects the Python files and the settings. The
+ * modules are chosen afterwards, because `python_files` may come later in the bundle. This runs in
+ * a helper process; the last section passes the result to the node, which validates it. */
 #include "runner/intake/given.h"
 
 #include "proto/base/array.h"
@@ -31,7 +36,7 @@ static bool has_default_test_name(const char *base)
            strcasecmp(base, "test.py") == 0;
 }
 
-/* What pytest goes into no folder of, unless it is told to. */
+/* Whether the path is in a folder that pytest does not search by default. */
 static bool is_in_skipped_folder(const char *path)
 {
     for (const char *slash; (slash = strchr(path, '/')) != NULL; path = slash + 1) {
@@ -62,7 +67,7 @@ bool given_is_module(const char *path, const char *patterns)
 
 #define SEPARATORS " \t,\"'[]"
 
-/* Appends the words of one line; returns whether a list of TOML ended in it. */
+/* Appends the patterns in one line. Returns whether the line closes a TOML list. */
 static bool put_words(const char *line, size_t len, struct buf *out)
 {
     bool is_closed = memchr(line, ']', len) != NULL;
@@ -94,7 +99,7 @@ void given_patterns(const char *text, struct buf *out)
         bool is_list = *at == '[';
         size_t len = strcspn(at, "\n");
         bool is_closed = put_words(at, len, out) && is_list;
-        for (at += len; !is_closed && *at == '\n'; at += len) { /* a list goes on further in */
+        for (at += len; !is_closed && *at == '\n'; at += len) { /* continuation lines */
             at++;
             len = strcspn(at, "\n");
             if (!is_list && *at != ' ' && *at != '\t')
@@ -105,7 +110,8 @@ void given_patterns(const char *text, struct buf *out)
     }
 }
 
-/* What makes a file one with settings of pytest; "" for the name alone. */
+/* A file configures pytest if it has one of these names and contains the section header. With "",
+ * the name is enough. */
 static const struct {
     const char *name;
     const char *section;
@@ -136,17 +142,17 @@ bool given_is_settings(const char *path)
 
 struct reading {
     struct given *given;
-    bool is_settings; /* the file at hand */
-    struct buf bytes; /* of it, then */
+    bool is_settings; /* the current file may hold settings */
+    struct buf bytes; /* its content, if so */
     struct buf patterns;
-    struct buf toml_patterns; /* of pytest.toml, which `patterns` and `has_pytest` leave out */
+    struct buf toml_patterns; /* from pytest.toml, which `patterns` and `has_pytest` ignore */
     bool has_toml;
     char **files; /* Python files */
     size_t file_count;
     size_t file_capacity;
 };
 
-/* Settings lie at the top, or directly in the folder of tests. */
+/* Settings count only at the top of the tests, or one folder below. */
 static bool is_near_top(const char *path)
 {
     const char *slash = strchr(path, '/');

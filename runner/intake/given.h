@@ -1,9 +1,11 @@
-/* given: what the tests that an instructor sends along hold: which of their files are test modules,
- * and what they say of themselves.
+/* given: describes the "given" tests, which an instructor sends to be run in every project: which
+ * files are test modules, and which settings come with them. The intake helper reads this from
+ * their bundle (compressed tar file) and passes it to the node as JSON.
  *
- * A file is a test module when pytest would take it (test_*.py, *_test.py, or what `python_files`
- * of settings that came along says), and also where its name means one on other systems or under
- * unittest: Test_x.py, TestCalc.py, tests.py. Who sends a file of that name wants it to run. */
+ * A file is a test module if pytest would collect it: test_*.py, *_test.py, or a match of
+ * `python_files` in the settings. Without that setting, names that work on other systems or under
+ * unittest count too (Test_x.py, TestCalc.py, tests.py), since their sender clearly wants them to
+ * run. */
 #ifndef INTAKE_GIVEN_H
 #define INTAKE_GIVEN_H
 
@@ -17,17 +19,17 @@
 #define GIVEN_MODULES_MAX  4096
 #define GIVEN_SETTINGS_MAX 65536 /* bytes of a file with settings */
 
-/* For refusals of inherited settings (inherit.h). */
+/* Parts of error messages about settings that were inherited from earlier tests. */
 #define GIVEN_INHERITED   "in the settings inherited from the previous testmesh.ini"
 #define GIVEN_SEND_HIDDEN "send a testmesh.ini that has a section [hidden]"
 
-/* The solution that the settings name (solution.h); zero if they name none. */
+/* The model solution that testmesh.ini names; zeroed if it names none. */
 struct given_solution {
     struct hash bundle, tree;
     uint64_t source_bytes;
     uint32_t file_count;
-    bool has_only_documents; /* documents.h */
-    char *problem;           /* why it cannot be used, as the words behind the key; or NULL */
+    bool has_only_documents; /* it has only PDF, office or image files */
+    char *problem; /* why it is unusable, to follow the key's name in a message; or NULL */
 };
 
 struct given {
@@ -35,12 +37,13 @@ struct given {
     size_t module_count;
     char **files; /* the other Python files, in byte order; at most GIVEN_MODULES_MAX */
     size_t file_count;
-    char *settings;      /* the text of their testmesh.ini, as saved_text() gives it, or NULL */
-    char *settings_path; /* set with it */
-    bool has_pytest;     /* pytest's settings came along */
-    /* If they have a pytest.toml: `modules`, `files` and `has_pytest` without it; else NULL. */
+    char *settings;      /* the text of testmesh.ini, decoded to UTF-8; or NULL */
+    char *settings_path; /* the path of that file; or NULL */
+    bool has_pytest;     /* the tests include a configuration for pytest */
+    /* If the tests have a pytest.toml: `modules`, `files` and `has_pytest` as they would be without
+     * that file. Otherwise NULL. */
     struct given *without_toml;
-    unsigned inherited_line; /* `settings` are inherited (inherit.h) from this line on; or 0 */
+    unsigned inherited_line; /* the first line of `settings` that comes from earlier tests; or 0 */
     struct given_solution solution;
     json_t *survey; /* the report of given_take_survey(), owned; or NULL */
 };
@@ -49,32 +52,33 @@ struct given {
  * ERR_CORRUPT, ERR_IO; ERR_UNPROCESSABLE "archive-too-large" for more than GIVEN_MODULES_MAX. */
 struct given *given_read(int fd, struct err *err);
 
-/* For the earlier rules of marking, which do not know pytest.toml. Call it before the survey. */
+/* Switches to `without_toml`, for earlier rules of marking that do not know pytest.toml. Call it
+ * before given_take_survey(). */
 void given_ignore_toml(struct given *self);
 
-/* NULL is fine. */
+/* Accepts NULL. */
 void given_free(struct given *self_owned);
 
-/* As a member "given" of the object at hand, and back; NULL where there is none, or nonsense. The
- * writer has read strangers' bytes: the reader checks everything. */
+/* given_write() adds the field "given" to the open JSON object. given_from_json() reads it back,
+ * and returns an owned value, or NULL if the field is missing or invalid. It validates everything,
+ * because the writing process has parsed untrusted data. */
 void given_write(struct json_out *json, const struct given *self);
 struct given *given_from_json(const json_t *project);
 
-/* Keeps the report of runner/formats/_survey.py. If that names formats, its lists of modules and
- * files replace those of `self`. Errors: ERR_UNPROCESSABLE "tests-refused" with the report's
- * refusal, or if the lists are too long or have invalid paths; "bad-settings" with its
- * `bad_settings`; ERR_INTERNAL with its fault, or if it is no JSON. */
+/* Stores the report of the survey (runner/formats/_survey.py), which recognises tests written for
+ * other graders. If it names such formats, its lists of modules and files replace those of `self`.
+ * Errors: ERR_UNPROCESSABLE "tests-refused" if it refuses the tests or its lists are invalid or too
+ * long, or "bad-settings"; ERR_INTERNAL if the survey failed or the report is no JSON. */
 int given_take_survey(struct given *self, const char *report, struct err *err) ERR_CHECKED;
 
-/* Says whether pytest would take a file of this name, or another system or unittest. `patterns` are
- * those of `python_files`, separated by blanks; NULL for the usual ones. */
+/* Whether `path` is a test module. `patterns` are those of `python_files`, separated by spaces, or
+ * NULL for the default names. */
 bool given_is_module(const char *path, const char *patterns);
 
-/* Says whether a file has the name of pytest's settings or ours, or is a conftest.py. */
+/* Whether a file is named like a configuration of pytest, testmesh.ini or conftest.py. */
 bool given_is_settings(const char *path);
 
-/* Appends the patterns of `python_files` in pytest's settings, of an ini or a TOML file, separated
- * by blanks; nothing where it has none. */
+/* Appends the patterns of `python_files` in an INI or TOML text, if any, separated by spaces. */
 void given_patterns(const char *text, struct buf *out);
 
 #endif

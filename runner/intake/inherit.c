@@ -1,3 +1,6 @@
+/* Carries settings over from an assignment's previous tests to the new ones. It composes the new
+ * testmesh.ini, checks that no inherited line names a file that has disappeared, and copies the
+ * bundle (compressed tar file) with that testmesh.ini at its sorted position. */
 #include "runner/intake/inherit.h"
 
 #include "proto/base/ini.h"
@@ -18,7 +21,7 @@
 /* ---- the text -------------------------------------------------------------------------------- */
 
 struct hiding {
-    struct buf conceal, hidden; /* lines */
+    struct buf conceal, hidden; /* the lines of the key `conceal` and of the section [hidden] */
 };
 
 static int copy_row(void *arg, const struct ini_row *row, struct err *err)
@@ -63,17 +66,19 @@ unsigned inherit_text(const char *own, const char *previous, struct buf *out)
 /* ---- the files that values name -------------------------------------------------------------- */
 
 struct inheritance {
-    json_t *missing_files; /* keys: the names of the files that only the previous tests have */
+    json_t *missing_files; /* a set of the file names that only the previous tests have */
     const char *previous_path;
-    bool has_folder; /* of `previous_path`, in the new tests */
+    bool has_folder; /* the new tests have the folder of `previous_path` */
     struct buf text;
-    unsigned line; /* of inherit_text() */
+    unsigned line; /* the first inherited line of `text` */
     struct tar_item item;
     struct bundle_writer *writer;
     bool has_own_settings, is_written, is_copying;
 };
 
-/* Folders are ignored, because formats move files. A name without a dot may be any word. */
+/* Records a file name of the previous tests. Its folder is ignored, because the support for other
+ * graders' formats moves files. Names without a dot are skipped, since they could be any word of a
+ * setting. */
 static int list_previous(void *arg, const struct tar_item *item, struct err *err)
 {
     struct inheritance *self = arg;
@@ -92,8 +97,9 @@ static int list_new(void *arg, const struct tar_item *item, struct err *err)
     return 0;
 }
 
-/* A value may also name a student's file, so only a file of the previous tests can be missing.
- * The node checks the keys, which name modules, and the solution. */
+/* Refuses an inherited setting that names a file which only the previous tests have. Other unknown
+ * names may be students' files. The node itself checks the keys that name modules, and the
+ * solution. */
 static int check_row(void *arg, const struct ini_row *row, struct err *err)
 {
     const struct inheritance *self = arg;

@@ -1,3 +1,6 @@
+/* Converts the testmesh.ini files of an unpacked project to JSON, with notes about their mistakes,
+ * for the script that works out how to set the project up. `is_given` marks the instructor's
+ * files. */
 #include "runner/intake/ini_files.h"
 
 #include "proto/base/file.h"

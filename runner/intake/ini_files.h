@@ -1,6 +1,7 @@
-/* ini_files: the testmesh.ini files of a tree, parsed for runner/describe/describe_settings.py.
+/* ini_files: parses the testmesh.ini files of an unpacked project for describe.py, the script that
+ * works out how to set the project up.
  *
- * Only the description knows which folder is the project, so the helper that unpacks the tree
+ * Only that script knows which folder is the project's root, so the helper that unpacks the tree
  * parses every such file. The result is a JSON list, in which a later file replaces an earlier one
  * with the same path:
  *
@@ -17,13 +18,13 @@
 #define INI_FILES_FORMAT "settings-3"
 
 #define INI_FILES_NAME ".testmesh-settings.json"
-/* The argument of describe.py, if that file is at the top of the tree. */
+/* The argument that points describe.py to INI_FILES_NAME at the top of the tree. */
 #define INI_FILES_FLAG "--settings=" INI_FILES_NAME
 
-#define INI_FILES_BYTES_MAX ((size_t)1 << 20) /* of all files of one bundle */
-#define INI_FILES_NOTES_MAX 40                /* of one file */
+#define INI_FILES_BYTES_MAX ((size_t)1 << 20) /* the total that one ini_files_read() reads */
+#define INI_FILES_NOTES_MAX 40                /* per file */
 
-/* Adds one file to the open list. `bytes` are in any encoding of proto/base/saved.h. Pure. */
+/* Adds one file to the open JSON list. The text encoding of `bytes` is detected. No I/O. */
 void ini_files_put(struct json_out *json, const char *path, bool is_given, const void *bytes,
                    size_t len);
 

@@ -1,4 +1,10 @@
-/* Which files and folders beside a project's code are its data. */
+/* Decides whether a file or folder beside a project's code folder is data that belongs to the
+ * project.
+ *
+ * A neighbour belongs to it if the code mentions its name as part of a path. A folder with a name
+ * such as "data" also does if the code folder has only Python files (`is_bare`), or has settings or
+ * requirements and runs its own tests (`is_home`). No neighbour does if the code folder has no
+ * Python, or has settings and runs an instructor's tests (`is_root`). */
 #include "proto/base/mem.h"
 #include "runner/intake/layout_internal.h"
 
@@ -8,7 +14,7 @@
 #define FILES_READ      64
 #define HOME_FILES_READ 1024
 #define BYTES_READ      ((size_t)64 << 10) /* of each file */
-#define NEIGHBOURS_MAX  256                /* whose names are looked for in the code */
+#define NEIGHBOURS_MAX  256                /* the most names that are searched for in the code */
 
 static void read_sources(struct layout_data *self)
 {
@@ -30,7 +36,8 @@ static void read_sources(struct layout_data *self)
 
 static bool is_one_of(char c, const char *set) { return c != '\0' && strchr(set, c); }
 
-/* "../data/w.txt" and parent / "data" are paths; row["data"] and {"data": 1} are not. */
+/* Whether the name at `at` is used as part of a path. "../data/w.txt" and parent / "data" are
+ * paths; row["data"] and {"data": 1} are not. */
 static bool is_path_part(const char *text, const char *at, size_t len)
 {
     if (at - text < 2 || !is_one_of(at[-1], "\"'/\\") || !is_one_of(at[len], "\"'/\\"))
@@ -69,7 +76,8 @@ void layout_data_init(struct layout_data *self, const struct archive *archive,
 
 void layout_data_fini(struct layout_data *self) { buf_fini(&self->sources); }
 
-/* Files that describe.py reads above a project's folder. */
+/* Whether this is a configuration file that counts for a project even from above its folder
+ * (describe.py reads it there). */
 static bool is_outer_config(const char *name)
 {
     static const char *const patterns[] = {".env",    ".env.*",         "env.example",   "*.env",

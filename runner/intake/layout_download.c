@@ -1,5 +1,9 @@
-/* Undoes what a course platform does to names when all submissions are downloaded: what belongs to
- * one student lies in one folder again, and files have their own names. */
+/* Turns a course platform's download of all submissions into one folder for each student.
+ *
+ * Moodle, Canvas and others encode the student in each name, as in "silvaana_10231_884411_calc.py".
+ * This file descends through wrapping folders, parses the names, and checks that enough of them
+ * follow one platform's scheme. It then groups them by student, keeps each student's last attempt,
+ * and renames the entries to "silvaana/calc.py". Only the list of entries changes. */
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/u64.h"
@@ -10,25 +14,26 @@
 #include <string.h>
 #include <strings.h>
 
-/* A file or folder that a platform named. */
+/* A file or folder that a platform has named. It covers the archive's entries [begin, end). */
 struct item {
     struct platform_name name;
-    const char *base; /* what `name` counts from */
+    const char *base; /* its base name, to which the offsets in `name` refer */
     size_t begin;
     size_t end;
-    uint16_t path_len; /* of the item itself */
+    uint16_t path_len; /* the length of the item's own path */
     bool is_folder;
     bool is_dropped;
 };
 
+/* The classified children of one folder. */
 struct scan {
     struct item *items;
     size_t count;
     size_t capacity;
-    size_t other_code_count; /* Python files, and folders with some, of other names */
+    size_t other_code_count; /* children with Python that the platform has not named */
     size_t work_count;       /* items that can be a project: Python, notebooks, archives, folders */
     struct layout_folder folder;
-    struct layout_folder inner; /* the only other folder */
+    struct layout_folder inner; /* the last subfolder that is neither an item nor for tests */
     size_t inner_count;
 };
 
@@ -89,8 +94,8 @@ static int compare_parts(const struct item *a, struct platform_part left, const 
     return order ? order : (int)left.len - (int)right.len;
 }
 
-/* The length of a file's name up to its ending, without the suffix that Canvas puts there when the
- * same name is handed in again. */
+/* Returns the length of a file's name without its extension and without the suffix that Canvas adds
+ * to a repeated upload. Sets `*end` to the offset of the extension. */
 static size_t plain_stem_len(const struct item *item, size_t *end)
 {
     const char *name = item->base + item->name.file.at;
@@ -101,7 +106,8 @@ static size_t plain_stem_len(const struct item *item, size_t *end)
     return item->name.platform == PLATFORM_CANVAS ? platform_canvas_stem(name, stem) : stem;
 }
 
-/* Files of one student that would have one name without such a number lie beside each other. */
+/* Orders files by their original names, ignoring Canvas's suffix, so that repeated uploads are
+ * neighbours. */
 static int compare_files(const struct item *a, const struct item *b)
 {
     size_t a_end, b_end;
@@ -132,8 +138,8 @@ static int by_student(const void *a, const void *b)
     return order ? order : u64_compare(left->begin, right->begin);
 }
 
-/* Blackboard writes the assignment in front of the student, and both can have underscores: what all
- * have in common is the assignment. */
+/* Removes the assignment's title, which Blackboard puts before each student's name. Both may
+ * contain underscores, so the title is taken to be the prefix that all names share. */
 static void cut_assignment(struct scan *self)
 {
     const struct item *first = &self->items[0];
@@ -149,7 +155,7 @@ static void cut_assignment(struct scan *self)
     }
     while (common > 0 && (first->base[common - 1] != '_' || common == shortest))
         common--;
-    for (size_t i = 0; i < self->count; i++) /* never a hidden folder */
+    for (size_t i = 0; i < self->count; i++) /* no folder name may start with a dot */
         common = self->items[i].base[common] == '.' ? 0 : common;
     for (size_t i = 0; i < self->count; i++) {
         self->items[i].name.who.at = (uint8_t)common;
@@ -157,8 +163,9 @@ static void cut_assignment(struct scan *self)
     }
 }
 
-/* Whether a name has all that Canvas writes: letters without blanks, then two numbers, of which the
- * file's is long. Few people call a file so, and nobody all of them. */
+/* Whether a name has Canvas's full form: lower-case letters, the student's number, and a file
+ * number of at least five digits. People rarely name a file like this, and never all their
+ * files. */
 static bool is_surely_canvas(const struct item *item)
 {
     static const char letters[] = "abcdefghijklmnopqrstuvwxyz";
@@ -172,8 +179,9 @@ static bool is_surely_canvas(const struct item *item)
     return name->id.len > 0 && name->file.at >= second + 6;
 }
 
-/* Whether the names are a platform's: nearly all that could be code has them. Canvas marks its
- * files with numbers alone, so there it takes two students, or names that are nothing else. */
+/* Whether the folder is a platform's download: nearly everything that could be code has the
+ * platform's names, or a majority if the upload is known to be a class. Canvas's names have no
+ * keyword, so they need two different students, or must all have the full form. */
 static bool is_download(const struct scan *self, bool is_class)
 {
     if (self->work_count == 0)
@@ -201,7 +209,8 @@ static void drop_item(struct layout_download *self, const struct archive *archiv
         layout_note_add(&self->left_out, archive->entries[item->begin].path, item->path_len, why);
 }
 
-/* Of several attempts the last one counts; a receipt is of use only where nothing else came. */
+/* Drops all but the last attempt among one student's items. The platform's receipt is kept only if
+ * there is nothing else. */
 static void keep_last_attempt(struct layout_download *self, const struct archive *archive,
                               struct item *items, size_t count)
 {
@@ -221,7 +230,7 @@ static void keep_last_attempt(struct layout_download *self, const struct archive
 }
 
 struct writer {
-    char *at; /* room for all that is written: no name becomes longer */
+    char *at; /* the write position; the block is large enough because no path grows */
     const struct layout_folder *folder;
 };
 
@@ -245,7 +254,8 @@ static void put_file_name(struct writer *self, const struct item *item, bool kee
     put_text(self, name + end, item->name.file.len - end);
 }
 
-/* Gives what an item holds its new paths. */
+/* Moves the entries of an item into the student's folder. The folder's name includes the id if
+ * another student has the same name. A file keeps Canvas's suffix if it would otherwise collide. */
 static void rename_item(struct writer *self, struct archive *archive, const struct item *item,
                         bool has_namesake, bool keeps_suffix)
 {
@@ -284,7 +294,7 @@ void layout_download_add(struct layout_download *self, char *folder_owned, char 
     to->facts = student_facts_copy(&all);
 }
 
-/* Keeps what the platform says of a student, whose first item is `item`. Blackboard knows students
+/* Records the name and id of the student whose first item is `item`. Blackboard identifies students
  * by their user names, and Moodle gives no number to some groups. */
 static void add_student(struct layout_download *self, const struct item *item, bool has_namesake,
                         bool is_late)
@@ -318,7 +328,7 @@ static int by_folder(const void *a, const void *b)
                   ((const struct layout_student *)b)->folder);
 }
 
-/* Memory that the archive frees. What is left of its last block is given up. */
+/* Allocates memory that is freed with the archive. The rest of its last block stays unused. */
 static char *allocate_block(struct archive *archive, size_t size)
 {
     archive->blocks = mem_grow(archive->blocks, &archive->block_capacity, archive->block_count + 1,
@@ -362,7 +372,7 @@ static void rename_items(struct layout_download *self, struct scan *scan, struct
     assert(writer.at <= end);
 }
 
-/* Of two entries that have one path now the later one comes first. */
+/* Orders entries by path. Of two with the same path, the later one in the archive comes first. */
 static int by_path(const void *a, const void *b)
 {
     const struct archive_entry *left = a;
@@ -391,7 +401,7 @@ static void note_duplicate(struct layout_download *self, const struct archive_en
                         "another file has the same name now");
 }
 
-/* Puts the entries in tree order again, without those that were dropped. */
+/* Sorts the renamed entries, and removes dropped items and entries whose paths now collide. */
 static void sort_entries(struct layout_download *self, struct archive *archive,
                          const struct scan *scan)
 {

@@ -1,11 +1,12 @@
-/* An export of Gradescope: each submission has a numbered folder, and a file names the students. */
+/* Recognises an upload that is an export from Gradescope, and reads its students. Each submission
+ * has a numbered folder, and submission_metadata.yml says who submitted it. */
 #include "proto/base/mem.h"
 #include "runner/intake/layout_internal.h"
 #include "runner/intake/submitters.h"
 
 #include <string.h>
 
-#define METADATA_BYTES_MAX ((size_t)128 << 20) /* that are read; it has every test's output */
+#define METADATA_BYTES_MAX ((size_t)128 << 20) /* the file includes every test's output */
 
 static bool has_submission(const struct archive *archive, const struct layout_folder *folder)
 {
@@ -41,7 +42,7 @@ void layout_read_gradescope(struct layout_download *self, const struct archive *
     size_t size = file->size_bytes < METADATA_BYTES_MAX ? file->size_bytes : METADATA_BYTES_MAX;
     owned_mem char *text = mem_new(size + 1);
     size_t len = archive->peek ? archive->peek(archive->peek_arg, file, text, size) : 0;
-    while (len > 0 && len < file->size_bytes && text[len - 1] != '\n') /* never half a name */
+    while (len > 0 && len < file->size_bytes && text[len - 1] != '\n') /* drop a truncated line */
         len--;
     text[len] = '\0';
     submitters_read(text, add_student, self);

@@ -1,5 +1,6 @@
-/* Whether folders are parts of one program: the Python in one of them, or beside them, imports
- * another by its name. */
+/* Decides whether sibling folders of an upload are one program or separate projects. They are one
+ * ("joined") if a Python file in or beside them imports another of the folders by name. The search
+ * scans lines for `import` and `from`, and does not parse Python. */
 #include "runner/intake/layout_internal.h"
 
 #include <stdio.h>
@@ -7,8 +8,8 @@
 
 #include "proto/base/path.h"
 
-#define FILES_MAX  1000 /* of an upload; the program of several folders says so soon */
-#define BYTES_READ 8192 /* imports stand at the top */
+#define FILES_MAX  1000 /* the most files to read; such an import usually shows up early */
+#define BYTES_READ 8192 /* per file; imports are at the top */
 
 static bool is_identifier_char(char c)
 {
@@ -16,7 +17,7 @@ static bool is_identifier_char(char c)
            (unsigned char)c >= 0x80;
 }
 
-/* Returns what stands behind a keyword, NULL where the text does not begin with it. */
+/* Returns the text after `keyword` and whitespace, or NULL if it does not start with these. */
 static const char *skip_keyword(const char *text, const char *keyword)
 {
     size_t len = strlen(keyword);
@@ -24,8 +25,9 @@ static const char *skip_keyword(const char *text, const char *keyword)
     return spaces > 0 ? text + len + spaces : NULL;
 }
 
-/* Returns the next name that a text imports, NULL at its end. Of "import a.b as c, d" it is a, and
- * then, since `text` is left at the comma, d. */
+/* Returns the next imported top-level name and sets `*len`, or returns NULL at the end. For "import
+ * a.b as c, d" it returns "a" and leaves `*text` at the comma, so that the next call returns
+ * "d". */
 static const char *next_import(const char **text, size_t *len)
 {
     while (**text) {
@@ -57,13 +59,13 @@ static bool has_module(const struct archive *archive, const char *folder, size_t
     return archive_find(archive, path) != NULL;
 }
 
-/* Whether a name is that of a folder directly in `folder`, and of nothing nearer to the file that
- * imports it. */
+/* Whether `name`, imported by `file`, refers to another subfolder of `folder` that has Python code,
+ * and not to a module nearer to the file. */
 static bool is_neighbour(const struct archive *archive, const struct layout_folder *folder,
                          const struct archive_entry *file, const char *name, size_t len)
 {
     size_t top = folder->len + (folder->len > 0);
-    size_t own_folder_len = strcspn(file->path + top, "/"); /* the folder that the file lies in */
+    size_t own_folder_len = strcspn(file->path + top, "/");
     if (own_folder_len == len && strncmp(file->path + top, name, len) == 0)
         return false;
     for (size_t at = file->path_len; at > top; at--)

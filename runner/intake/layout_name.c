@@ -1,4 +1,5 @@
-/* What projects are called: plain names, each once. */
+/* Derives the names of projects from the names in an upload. A name has only safe characters and a
+ * limited length, and duplicates get a suffix such as "-2". */
 #include "proto/base/mem.h"
 #include "runner/intake/fold.h"
 #include "runner/intake/layout_internal.h"
@@ -17,7 +18,7 @@ void layout_name_clean(const char *raw, char out[LAYOUT_NAME_MAX + 1])
                      (c >= 'A' && c <= 'Z') || strchr(" ._-+@(),=", c);
         out[len++] = plain ? *raw : '_';
     }
-    if ((*raw & 0xc0) == 0x80) { /* never half a character */
+    if ((*raw & 0xc0) == 0x80) { /* do not cut inside a UTF-8 character */
         while (len > 0 && (out[len - 1] & 0xc0) == 0x80)
             len--;
         len -= len > 0;
@@ -41,7 +42,8 @@ void layout_name_number(const char *clean, unsigned number, char out[LAYOUT_NAME
     snprintf(out, LAYOUT_NAME_MAX + 1, "%.*s%s", (int)len, clean, tail);
 }
 
-/* `taken` has, for each folded name, the next number to try behind it. */
+/* Returns an unused name, owned, and records it. `taken` maps each used name, case-folded, to the
+ * next suffix number to try. */
 char *layout_name_take(json_t *taken, const char *raw)
 {
     char clean[LAYOUT_NAME_MAX + 1];

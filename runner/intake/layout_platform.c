@@ -1,3 +1,10 @@
+/* Parses the names that course platforms give to submitted files into the student (`who`), an id,
+ * the time (`when`) and the original file name:
+ *
+ *     Moodle       Ana Silva_41234_assignsubmission_file_calc.py
+ *     Canvas       silvaana_LATE_10231_884411_calc.py
+ *     Blackboard   TP1_asilva_attempt_2026-11-02-10-11-12_calc.py
+ *     Brightspace  12345-6789 - Ana Silva - Oct 3, 2025 1105 AM - calc.py */
 #include "runner/intake/layout_platform.h"
 
 #include "proto/base/mem.h"
@@ -37,7 +44,8 @@ static bool read_moodle(const char *name, struct platform_name *out)
     return true;
 }
 
-/* Returns what is behind digits and the mark, NULL when it is something else. */
+/* Returns the text after at least `digits_min` digits and an underscore, or NULL if there is
+ * none. */
 static const char *skip_number(const char *at, size_t digits_min)
 {
     size_t len = strspn(at, DIGITS);
@@ -123,7 +131,8 @@ static bool read_blackboard(const char *name, struct platform_name *out)
     return true;
 }
 
-/* "Oct 3, 2025 1105 AM", or the same in another language, which only has its year in common. */
+/* Parses a date such as "Oct 3, 2025 1105 AM". A date in another language is recognised by its year
+ * alone, and leaves `when` unchanged. */
 static bool read_date(const char *text, size_t len, uint64_t *when)
 {
     char copy[64];
@@ -181,14 +190,15 @@ static const struct {
     [PLATFORM_GRADESCOPE] = {"Gradescope", "gradescope", NULL},
 };
 
-/* What becomes a part of a path must not be one that leads elsewhere, nor a hidden one. */
+/* The student and the file name become path segments. Neither may be "." or "..", and the student's
+ * folder must not be hidden. */
 static bool is_safe_in_path(const char *name, const struct platform_name *read)
 {
     return read->who.len > 0 && name[read->who.at] != '.' &&
            strcmp(name + read->file.at, ".") != 0 && strcmp(name + read->file.at, "..") != 0;
 }
 
-/* Canvas marks least, so it comes last. */
+/* Canvas's names are the least distinctive, so it is tried last. */
 bool platform_read(const char *name, struct platform_name *out)
 {
     static const uint8_t order[] = {PLATFORM_MOODLE, PLATFORM_BLACKBOARD, PLATFORM_BRIGHTSPACE,

@@ -1,4 +1,6 @@
-/* layout_platform: the names that course platforms give to what students hand in. */
+/* layout_platform: parses the file names in a course platform's download of submissions, which
+ * encode the student, the time and the original file name. layout_download.c uses it to sort such
+ * files into students' folders. No I/O. */
 #ifndef INTAKE_LAYOUT_PLATFORM_H
 #define INTAKE_LAYOUT_PLATFORM_H
 
@@ -15,6 +17,7 @@ enum platform {
     PLATFORM_GRADESCOPE,  /* submission_9001; a file beside the folders names the students */
 };
 
+/* A substring of the parsed name, as offset and length in bytes. */
 struct platform_part {
     uint8_t at;
     uint8_t len;
@@ -22,28 +25,30 @@ struct platform_part {
 
 struct platform_name {
     uint8_t platform;
-    struct platform_part who;  /* for people; Blackboard's has the assignment in front */
-    struct platform_part id;   /* keeps two of one name apart; can be empty */
-    struct platform_part file; /* its own name; empty for a folder and a receipt */
-    uint64_t when;             /* the larger the later; 0 where it is not said */
-    bool is_late;              /* Canvas says so */
+    struct platform_part who;  /* the student's name; Blackboard puts the assignment before it */
+    struct platform_part id;   /* distinguishes students of the same name; may be empty */
+    struct platform_part file; /* the original file name; empty for a folder or a receipt */
+    uint64_t when;             /* orders attempts by time; 0 if the name has no date */
+    bool is_late;              /* Canvas has marked the submission as late */
 };
 
-/* Reads the name of a file or folder, at most 255 bytes. Returns whether a platform gave it. */
+/* Parses the name of a file or folder. Returns false if it fits no platform or exceeds 255
+ * bytes. */
 bool platform_read(const char *name, struct platform_name *out);
 
-/* The part of `read->id` that is the student's alone: Brightspace adds the assignment's number. */
+/* Returns the student's id: `read->id` without the assignment's number that Brightspace adds. */
 struct platform_part platform_user(const char *name, const struct platform_name *read);
 
 /* Canvas appends "-1" to "-7", and then "-" and a UUID, to a file name that a user has uploaded
  * before. Returns the length of `stem` (`len` bytes, no extension) without such a suffix. */
 size_t platform_canvas_stem(const char *stem, size_t len);
 
-/* "Moodle" for people, and "moodle" as in struct student_facts; static. */
+/* Return the platform's name for messages ("Moodle") and for stored data ("moodle"). Both are
+ * static. */
 const char *platform_title(enum platform platform);
 const char *platform_key(enum platform platform);
 
-/* PLATFORM_NONE for a key that is not known. */
+/* The inverse of platform_key(). Returns PLATFORM_NONE for an unknown key. */
 enum platform platform_of_key(const char *key);
 
 #endif

@@ -1,4 +1,6 @@
-/* What the names of files and folders say to a person who looks for Python projects. */
+/* Classifies files and folders by their names, in several languages and any letter case. The search
+ * for the projects in an upload uses this to tell a student's folder from a folder of tests, data
+ * or code. */
 #include "runner/intake/layout_internal.h"
 
 #include <string.h>
@@ -59,6 +61,7 @@ unsigned layout_python(const char *base, size_t len)
     return LAYOUT_PYTHON | (is_test ? LAYOUT_TESTS : LAYOUT_CODE);
 }
 
+/* Whether the name is that of a standard subfolder of a Python project. */
 bool layout_is_part(const struct layout_folder *child)
 {
     const char *base;
@@ -67,7 +70,7 @@ bool layout_is_part(const struct layout_folder *child)
            is_named(base, len, "src");
 }
 
-/* Words are kept as one text, a blank at both ends of each. */
+/* Whether `word` is in `words`, a list with a space before and after each word. */
 static bool is_listed(const char *word, size_t len, const char *words)
 {
     for (const char *at = words + 1; *at; at += strcspn(at, " ") + 1)
@@ -76,9 +79,8 @@ static bool is_listed(const char *word, size_t len, const char *words)
     return false;
 }
 
-/* Whether a name has one of the words at least, and nothing else but those and what goes with them:
- * test-ana and testimonials are no folders of tests. Numbers go with anything where `with` says so.
- */
+/* Whether the name has at least one of `words`, and otherwise only words from `with`. So
+ * "unit_tests" is a folder of tests, but "test-ana" and "testimonials" are not. */
 static bool is_made_of(const struct layout_folder *child, const char *words, const char *with)
 {
     const char *base;
@@ -108,6 +110,7 @@ bool layout_is_tests(const struct layout_folder *child)
         "caso casos suite e2e de py python ");
 }
 
+/* Whether the name suggests a component of one project, and not a student. */
 bool layout_is_piece(const struct layout_folder *child)
 {
     return is_made_of(
@@ -139,6 +142,7 @@ bool layout_is_data(const struct layout_folder *child)
                       " files ficheiros sample samples raw de 1 2 3 ");
 }
 
+/* Whether the name suggests a folder that holds several students' submissions. */
 bool layout_is_shelf(const struct layout_folder *child)
 {
     return is_made_of(child,

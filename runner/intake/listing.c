@@ -1,3 +1,6 @@
+/* Encodes, compares and merges listings: the sorted paths and hashes of a project's files. A patch
+ * is a listing of the differences from a base version. Every operation on two listings is one merge
+ * pass, in which next_pair() yields both rows of each path. */
 #include "runner/intake/listing.h"
 
 #include "proto/base/array.h"
@@ -9,7 +12,7 @@
 
 #define AT_SIZE       1
 #define AT_PATH       (LISTING_AT_HASH + HASH_BYTES)
-#define FILE_MAX      (UINT64_C(8) << 30) /* as in tar.h */
+#define FILE_MAX      (UINT64_C(8) << 30) /* the size limit of a file in a tar header */
 #define PATCH_DIVISOR 10
 
 void listing_fini(struct listing *self)

@@ -1,7 +1,9 @@
-/* listing: the paths of a tree, with the hash of each file. Pure.
+/* listing: the paths of a project, with the hash of each file. A listing is stored with the
+ * project's bundle (compressed tar file), so that two versions can be compared without reading
+ * their files. A *patch* lists the differences from an earlier version, the *base*. No I/O.
  *
  * An encoded row is its kind (1 byte), size (8 bytes, little-endian), hash (32 bytes) and path with
- * a terminating zero. Rows are in tree order, and a folder has a row before its content. */
+ * a terminating zero. Rows are sorted by path, with each folder directly before its content. */
 #ifndef INTAKE_LISTING_H
 #define INTAKE_LISTING_H
 
@@ -9,7 +11,7 @@
 #include "proto/base/hash.h"
 #include "runner/intake/tar.h"
 
-#define LISTING_AT_HASH 9 /* bytes into an encoded row */
+#define LISTING_AT_HASH 9 /* the offset of the hash in an encoded row */
 
 enum listing_kind {
     LISTING_FILE = 'f',
@@ -22,12 +24,13 @@ enum listing_kind {
 struct listing_row {
     const char *path;    /* borrowed */
     struct hash hash;    /* of a file's content or a link's target; else zero */
-    uint64_t size_bytes; /* likewise */
+    uint64_t size_bytes; /* of the content or target; else zero */
     enum listing_kind kind;
     unsigned layer; /* the bundle that has the content (patch.h); not encoded */
 };
 
-/* Zero is empty. Each `out` below must be empty, and borrows the paths of the inputs. */
+/* A zeroed listing is empty. Each `out` below must be empty, and borrows the paths of the
+ * inputs. */
 struct listing {
     struct listing_row *rows;
     size_t count, capacity;
@@ -41,15 +44,16 @@ void listing_add(struct listing *self, const struct listing_row *row);
 /* Returns NULL if no row has this path. */
 const struct listing_row *listing_find(const struct listing *self, const char *path);
 
-/* The row of an item, except for the hash of a file. Borrows the path. */
+/* Returns the row for a tar item, borrowing its path. The caller must add the hash of a file. */
 struct listing_row listing_row_of(const struct tar_item *item);
 
 /* Compares everything but the layers. */
 bool listing_row_equals(const struct listing_row *a, const struct listing_row *b);
 
+/* Appends the encoded row. */
 void listing_put_row(struct buf *out, const struct listing_row *row);
 
-/* Errors: ERR_CORRUPT. */
+/* Decodes and validates rows, and gives each the layer `layer`. Errors: ERR_CORRUPT. */
 int listing_read(struct listing *out, const char *bytes, size_t len, unsigned layer,
                  struct err *err) ERR_CHECKED;
 

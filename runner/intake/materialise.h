@@ -1,5 +1,6 @@
-/* materialise: from a bundle, and perhaps one laid over it, to a tree on disk. Runs in a helper
- * child, as intake does (intake.h). */
+/* materialise: unpacks a project's bundle (compressed tar file) into a folder when a node prepares
+ * the project. A second bundle with the instructor's tests, the *overlay*, may be unpacked over it.
+ * The work runs in a helper process. */
 #ifndef INTAKE_MATERIALISE_H
 #define INTAKE_MATERIALISE_H
 
@@ -7,32 +8,33 @@
 
 struct materialise_spec {
     const char *bundle_path;
-    struct hash bundle; /* checked while reading */
+    struct hash bundle; /* the expected hash, verified while reading */
     /* If not NULL, the bundle is a patch (patch.h) to this one, which is unpacked in `base_dir`.
      * The new tree shares the unchanged files with that folder, and has no overlay. */
     const char *base_path;
     const char *base_dir;
-    const char *overlay_path; /* laid over it, files replace; NULL for none */
+    const char *overlay_path; /* its files replace the project's; NULL for no overlay */
     struct hash overlay;
-    bool replaces_tests; /* a folder of tests at the overlay's top takes the place of the one there,
-                            whatever the case of its name */
-    bool reserves;       /* reserved.h applies; needs an overlay */
-    const char *placement; /* the rules of placement.h; NULL for none */
-    /* If not NULL, and the overlay clashes with the project, this file gets a JSON object that says
-     * how (clashes.h). Its key "notes" has the notes of placement.h and reserved.h. */
+    /* A test folder at the top of the overlay replaces the project's whole folder of that name, in
+     * any letter case. */
+    bool replaces_tests;
+    bool reserves; /* clear the folders that testmesh trusts (reserved.h); needs an overlay */
+    const char *placement; /* rules that move the project's files (placement.h); or NULL */
+    /* If not NULL, this file gets a JSON report when the overlay replaces or shadows files of the
+     * project (clashes.h). Its key "notes" has the notes on renamed files and reserved folders. */
     const char *clashes_path;
-    /* If not NULL, and the tree has a testmesh.ini, this folder is made before `out_dir` appears,
-     * with the file of ini_files.h in it. Both folders have the same parent. */
+    /* If not NULL, and the tree has a testmesh.ini, the parsed settings (ini_files.h) are written
+     * into this new folder before `out_dir` appears. Both folders have the same parent. */
     const char *settings_dir;
-    const char *out_dir; /* appears whole, by a rename; one that exists already is a success */
-    bool limits_set;     /* use those of `limits` for a project, not the default ones */
+    const char *out_dir; /* created atomically; it is a success if the folder already exists */
+    bool limits_set;     /* apply the project limits in `limits` instead of the defaults */
     struct archive_limits limits;
     uint32_t timeout_ms; /* 0 for 120 s */
-    const char *program; /* as above */
+    const char *program; /* the program that runs the helper; NULL for /proc/self/exe */
 };
 
-/* Called once, on the loop, never from within materialise_start(). `err` is NULL when the tree is
- * there, else ERR_CORRUPT (the bundle is not what its name says), ERR_IO, ERR_TIMEOUT, ... */
+/* Called once from the event loop, never from within materialise_start(). `err` is NULL on success.
+ * Errors include ERR_CORRUPT if the bundle does not match its hash, ERR_IO and ERR_TIMEOUT. */
 typedef void materialise_done_fn(void *arg, const struct err *err);
 
 struct materialise;

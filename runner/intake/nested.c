@@ -1,3 +1,7 @@
+/* Chooses the archives inside an upload that hold students' projects, and splices their entries
+ * into the upload's list. An archive beside Python code is taken for test data and stays closed.
+ * The search descends through folders that only wrap another (LAYOUT_WRAPPER) to a project or a
+ * folder of students (LAYOUT_SHELF). */
 #include "runner/intake/nested.h"
 
 #include "proto/base/array.h"
@@ -26,9 +30,10 @@ size_t nested_stem(const char *name, size_t len)
     return 0;
 }
 
-/* ---- which ----------------------------------------------------------------------------------- */
+/* ---- choosing the archives ------------------------------------------------------------------- */
 
-/* A notebook beside an archive may be the report on the code in it. */
+/* Whether the folder has Python files. Notebooks do not count, because one may be the report on the
+ * code in an archive beside it. */
 static bool has_python(const struct archive *archive, const struct layout_folder *folder)
 {
     return (layout_python_below(archive, folder) & ~(unsigned)LAYOUT_NOTEBOOK) != 0;
@@ -40,7 +45,7 @@ bool nested_has_python(const struct archive *inner)
     return layout_python_below(inner, &top) != 0;
 }
 
-/* The name without an ending; the whole of one that has none. */
+/* Returns the length of the name without its archive extension, if it has one. */
 static size_t stem_len(const char *base, size_t len)
 {
     size_t stem = nested_stem(base, len);
@@ -49,7 +54,7 @@ static size_t stem_len(const char *base, size_t len)
 
 static void mark_same_stems(const struct archive *archive, struct nested *items, size_t count)
 {
-    owned_json *first_by_stem = json_object(); /* by stem, in lower case */
+    owned_json *first_by_stem = json_object(); /* lower-case stem to index */
     for (size_t i = 0; i < count; i++) {
         const char *base = archive->entries[items[i].entry].path + items[i].folder_len;
         owned_mem char *stem = mem_strndup(base, stem_len(base, strlen(base)));
@@ -63,7 +68,8 @@ static void mark_same_stems(const struct archive *archive, struct nested *items,
     }
 }
 
-/* Takes the archives that lie directly in a folder. Returns how many there are by name. */
+/* Adds the archives directly in a folder, and files without an extension, which may be archives
+ * too. Returns the number that have an archive's extension. */
 static size_t add_archives(struct nested_list *self, const struct archive *archive,
                            const struct layout_folder *folder)
 {
@@ -91,7 +97,7 @@ static size_t add_archives(struct nested_list *self, const struct archive *archi
     return named;
 }
 
-/* Takes the archives that are projects of their own. */
+/* Adds the archives directly in a folder, each as a project of its own. */
 static void add_project_archives(struct nested_list *self, const struct archive *archive,
                                  const struct layout_folder *folder)
 {
@@ -103,8 +109,8 @@ static void add_project_archives(struct nested_list *self, const struct archive 
     }
 }
 
-/* Takes what lies directly in the folders of a folder, of those without Python. `spared` is looked
- * at later; NULL for none. */
+/* Adds the archives in each student's folder that has no Python. The folder `excluded`, which may
+ * be NULL, is skipped because the caller visits it later. */
 static void add_student_archives(struct nested_list *self, const struct archive *archive,
                                  const struct layout_folder *class_folder,
                                  const struct layout_folder *excluded)
@@ -116,8 +122,9 @@ static void add_student_archives(struct nested_list *self, const struct archive 
             add_archives(self, archive, &child);
 }
 
-/* Several folders with nothing but archives are students beside one who sent the code itself,
- * though by the code alone it is one project. */
+/* If one student sent plain code and the others archives, the upload looks like a single project.
+ * So the archives in neighbouring folders are added as guesses, which count only if they contain
+ * Python. */
 static void guess_students(struct nested_list *self, const struct archive *archive,
                            const struct layout_folder *folder, const struct layout_folder *excluded)
 {
@@ -128,7 +135,7 @@ static void guess_students(struct nested_list *self, const struct archive *archi
         self->items[i].is_guess = true;
 }
 
-/* Goes the way that layout_find() will go, and takes what lies beside it. */
+/* Descends through wrapping folders as layout_find() will, and adds the archives on the way. */
 static void find_by_shape(struct nested_list *self, const struct archive *archive,
                           bool is_one_project)
 {
@@ -139,7 +146,7 @@ static void find_by_shape(struct nested_list *self, const struct archive *archiv
         size_t first = self->count;
         size_t named = has_python(archive, &at) ? 0 : add_archives(self, archive, &at);
         if (named == 1 || (named > 0 && is_one_project))
-            return; /* the project */
+            return; /* these archives are the one project */
         for (size_t i = first; i < self->count; i++)
             self->items[i].is_project = true;
         shape = layout_judge(archive, &at, &inner);
@@ -173,7 +180,7 @@ void nested_fini(struct nested_list *self)
     *self = (struct nested_list){0};
 }
 
-/* ---- where to -------------------------------------------------------------------------------- */
+/* ---- placing their content ------------------------------------------------------------------- */
 
 /* Whether there is something of this name in the folder that the archive lies in. */
 static bool is_taken(const struct archive *archive, const struct nested *nested, const char *name,
@@ -185,8 +192,8 @@ static bool is_taken(const struct archive *archive, const struct nested *nested,
     return archive_folder_begin(archive, path, path_len) < archive->count;
 }
 
-/* Whether something at the top of `inner` has a name that is taken; `only` is told the length of
- * the one name that is there, 0 for several. */
+/* Whether a top-level name of `inner` already exists beside the archive. Sets `*single_len` to the
+ * length of the only top-level name, or to 0 if there are several. */
 static bool has_collision(const struct archive *archive, const struct nested *nested,
                           const struct archive *inner, size_t *single_len)
 {
@@ -202,7 +209,7 @@ static bool has_collision(const struct archive *archive, const struct nested *ne
     return found;
 }
 
-/* Writes the folder that the archive becomes, with a slash behind it where it is not the top. */
+/* Writes the folder that receives the archive's content, with a final slash, or "" for the top. */
 static void choose_folder(const struct archive *archive, const struct nested *nested,
                           const struct archive *inner, char out[2 * ARCHIVE_PATH_MAX])
 {
@@ -217,13 +224,13 @@ static void choose_folder(const struct archive *archive, const struct nested *ne
         snprintf(out, (size_t)2 * ARCHIVE_PATH_MAX, "%.*s", (int)nested->folder_len, path);
         return;
     }
-    bool is_dots = strspn(name, ".") >= stem; /* as in "...zip": no name for a folder */
+    bool is_dots = strspn(name, ".") >= stem; /* "...zip" would give the folder ".." */
     bool keeps_extension = is_dots || nested->has_twin || is_taken(archive, nested, name, stem);
     snprintf(out, (size_t)2 * ARCHIVE_PATH_MAX, "%.*s%.*s/", (int)nested->folder_len, path,
              (int)(keeps_extension ? strlen(name) : stem), name);
 }
 
-/* Drops the archive file itself when the archive is settled. */
+/* Marks the archive's own entry for removal by archive_sort_unique(). */
 static void drop_file(struct archive *archive, const struct nested *nested)
 {
     archive->entries[nested->entry].path_len = 0;
@@ -282,7 +289,7 @@ int nested_fail(struct archive *archive, size_t count, const struct nested *nest
     return archive_add(archive, file, (const uint8_t *)path, strlen(path), &how, err);
 }
 
-/* Why an archive stayed a file, NULL where nobody would ask. */
+/* Returns why an archive was not unpacked, or NULL if the entry needs no note. */
 static const char *explain_unopened(const struct layout_project *project,
                                     const struct archive_entry *entry, bool is_beside_python)
 {

@@ -1,3 +1,6 @@
+/* Unpacks the archives inside an upload. Each is copied to a temporary file (a spool) for random
+ * access, and unpacked into the upload's spool. Exceeding a project's limit fails that project;
+ * exceeding the limit of the whole upload fails the upload. */
 #include "runner/intake/nested_open.h"
 
 #include "proto/base/mem.h"
@@ -17,12 +20,12 @@ struct opener {
     struct archive *archive;
     const struct nested_spec *spec;
     size_t count;        /* entries before anything was opened */
-    struct spool packed; /* the archive at hand */
-    uint64_t bytes_left; /* bytes that may still come out for its project */
+    struct spool packed; /* a copy of the current archive */
+    uint64_t bytes_left; /* that the current project may still unpack */
     char buffer[BUFFER_BYTES];
 };
 
-/* Copies an archive's own bytes to where they can be read in any order. */
+/* Copies the upload's entry number `at` into `self->packed`. */
 static int copy_archive(struct opener *self, size_t at, struct err *err)
 {
     const struct archive_entry *entry = &self->archive->entries[at];
@@ -42,7 +45,7 @@ static int copy_archive(struct opener *self, size_t at, struct err *err)
     return (int)rc;
 }
 
-/* Unpacks what was copied out. Nothing is left in the spool on failure. */
+/* Unpacks `self->packed` into `inner`. On failure, its content is removed from the spool again. */
 static int unpack_copy(struct opener *self, bool is_zip, struct archive *inner, struct err *err)
 {
     const struct archive_limits *limits = &self->spec->layout->limits;
@@ -69,11 +72,11 @@ static int unpack_copy(struct opener *self, bool is_zip, struct archive *inner, 
         *err = cut;
         return err->code;
     }
-    /* Not this archive's fault alone, so not its project's. */
+    /* The limit of the whole upload is not the fault of this one project. */
     return is_upload_limit ? err_set(err, ERR_TOO_LARGE, "all archives together") : rc;
 }
 
-/* One student must not use up what the whole upload may have. */
+/* Limits the memory for one archive's names, so that one student cannot use up the upload's. */
 static int check_names(const struct archive *inner, const struct archive_limits *limits,
                        struct err *err)
 {
@@ -84,7 +87,7 @@ static int check_names(const struct archive *inner, const struct archive_limits 
                          (unsigned long long)max_bytes >> MIB_SHIFT);
 }
 
-/* Puts what came out, or the fault, in its place. */
+/* Replaces the archive's entry by its content, or handles the error `rc` of unpacking it. */
 static int place_result(struct opener *self, const struct nested *nested,
                         const struct archive *inner, int rc, const struct err *cause,
                         struct err *err)
@@ -116,7 +119,7 @@ static int open_archive(struct opener *self, const struct nested *nested, struct
     if (!rc)
         rc = foreign_guess(&self->packed.source, &guess, &cause);
     if (!rc && guess == FOREIGN_UNKNOWN && !nested->is_named)
-        return 0; /* a file like any other */
+        return 0; /* it is no archive */
     if (!rc)
         rc = unpack_copy(self, guess == FOREIGN_ZIP, &inner, &cause);
     if (!rc)
@@ -128,7 +131,7 @@ static int open_archive(struct opener *self, const struct nested *nested, struct
     return rc;
 }
 
-/* A student's archives are one project together. */
+/* Archives in the same student's folder form one project, and share its size limit. */
 static bool is_same_folder(const struct archive *archive, const struct nested *a,
                            const struct nested *b)
 {

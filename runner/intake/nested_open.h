@@ -1,4 +1,5 @@
-/* nested_open: opens the archives of nested.h, in the place of folders. */
+/* nested_open: unpacks the archives inside an upload that hold students' projects. The intake
+ * helper calls it before it divides the upload into projects. */
 #ifndef INTAKE_NESTED_OPEN_H
 #define INTAKE_NESTED_OPEN_H
 
@@ -7,15 +8,15 @@
 #include "runner/intake/spool.h"
 
 struct nested_spec {
-    const struct layout_spec *layout; /* what is known of the upload, and its limits */
-    struct inflate_sources from;      /* of the upload's own entries */
-    struct spool *spool;              /* what comes out is added to it */
-    int dir_fd;                       /* a folder for another such file */
+    const struct layout_spec *layout; /* the upload's known layout and its limits */
+    struct inflate_sources from;      /* where the upload's own entries are read from */
+    struct spool *spool;              /* the temporary file that receives the unpacked content */
+    int dir_fd;                       /* the folder for a second temporary file */
 };
 
-/* Replaces the entries of those archives by what they hold. One that cannot be opened is a fault of
- * its project. Errors: ERR_UNPROCESSABLE with archive-too-large when all of them together hold too
- * much, ERR_UNAVAILABLE (disk-full), ERR_IO. */
+/* Replaces the entry of each such archive by its content. An archive that cannot be opened fails
+ * only its project. Errors: ERR_UNPROCESSABLE if all together are too large or have too many
+ * entries; ERR_UNAVAILABLE "disk-full"; ERR_IO. */
 int nested_open(struct archive *archive, const struct nested_spec *spec,
                 struct err *err) ERR_CHECKED;
 

@@ -1,3 +1,7 @@
+/* Reads a project whose files are spread over layers: a base bundle (compressed tar file), a patch,
+ * and perhaps a new upload. Each row of a listing names the layer with its content. Rows and
+ * bundles have the same order, so a walk keeps one reader per layer and only skips forward. Every
+ * file is verified against its row. */
 #include "runner/intake/patch.h"
 
 #include "proto/base/mem.h"
@@ -45,7 +49,7 @@ struct walk {
     const struct patched *tree;
     const struct bundle_visitor *visitor;
     void *arg;
-    const struct listing_row *row; /* the wanted one */
+    const struct listing_row *row; /* the row whose item is being searched for */
     bool is_found;
 };
 

@@ -1,7 +1,9 @@
-/* patch: reads a tree that is stored as listed bundles (bundle.h): a base, and perhaps a patch.
+/* patch: reads and writes a project that is stored as a base version plus an optional patch.
  *
- * A patch has the files that differ from the base, and its listing also names the removed paths.
- * A base is never a patch. The hash of the tree is that of the merged listing. All calls block. */
+ * Each of these layers is a bundle (compressed tar file) with a listing of its paths and hashes. A
+ * patch has the files that differ from the base, and its listing also names the removed paths. A
+ * base is never a patch. The hash of the whole tree is that of the merged listing. All calls
+ * block. */
 #ifndef INTAKE_PATCH_H
 #define INTAKE_PATCH_H
 
@@ -16,9 +18,9 @@ enum patched_layer {
 };
 
 struct patched {
-    struct listing own[PATCHED_LAYERS]; /* empty for an absent layer */
-    struct listing merged;              /* of the base and the patch */
-    struct buf bytes[PATCHED_LAYERS];   /* `own`, encoded */
+    struct listing own[PATCHED_LAYERS]; /* the listing of each layer; empty if it is absent */
+    struct listing merged;              /* the base's listing with the patch applied */
+    struct buf bytes[PATCHED_LAYERS];   /* the encoded listings, into which the rows point */
     int fds[PATCHED_LAYERS];
 };
 
@@ -28,7 +30,7 @@ int patched_open(struct patched *self, int base_fd, int patch_fd, struct err *er
 void patched_fini(struct patched *self);
 #define owned_patched __attribute__((cleanup(patched_fini))) struct patched
 
-/* Sets or replaces one layer, with the same errors. `merged` is invalid after a replacement. */
+/* Sets or replaces one layer; a replacement invalidates `merged`. Errors: ERR_CORRUPT, ERR_IO. */
 int patched_set(struct patched *self, enum patched_layer layer, int fd,
                 struct err *err) ERR_CHECKED;
 
@@ -43,8 +45,8 @@ int patched_walk(const struct patched *self, const struct listing *rows,
 int patched_write(const struct patched *self, const struct listing *rows, bool is_listed, int fd,
                   struct bundle_facts *out, struct err *err) ERR_CHECKED;
 
-/* Writes the tree as a plain bundle to a file without a name in `dir_fd`. Returns its owned
- * descriptor, or the same errors. */
+/* Writes the merged tree as a bundle without a listing to an unnamed file in `dir_fd`, and sets
+ * `*bytes` to its size. Returns the owned descriptor, or an error of patched_write(). */
 int patched_flatten(const struct patched *self, int dir_fd, uint64_t *bytes,
                     struct err *err) ERR_CHECKED;
 

@@ -1,3 +1,9 @@
+/* Applies an instructor's rules for placing a student's files. "submission" names the folder that
+ * they move into, "accept" a file name that similar names are corrected to, and "starter" a file of
+ * the instructor's that must not replace the student's.
+ *
+ * A first pass over the project finds how much of the folder's path it already has, and the
+ * candidates for each accepted name. After that, placement_path() maps each path on its own. */
 #include "runner/intake/placement.h"
 
 #include "proto/base/mem.h"
@@ -17,24 +23,24 @@
 /* A name of `accept`, and the project's files that could be meant by it. */
 struct accepted {
     char *name;
-    char *folded; /* as fold_path() gives it */
+    char *folded; /* the name, case-folded for comparisons */
     bool is_present;
     size_t candidate_count;
     char *candidates[2]; /* the paths of the first two */
 };
 
 struct placement {
-    char *folder; /* "" for none; placement_decide() cuts it to `lacking_len` */
+    char *folder; /* the submission folder or ""; placement_decide() cuts it to `lacking_len` */
     bool is_in_tests;
-    size_t lacking_len; /* of the front of `folder` that the project lacks */
+    size_t lacking_len; /* the length of the prefix of `folder` that the project lacks */
     struct accepted accepted[ACCEPTED_MAX];
     size_t accepted_count;
-    char *starters; /* a line each, with a newline in front */
+    char *starters; /* the starter paths, each between newlines */
 };
 
 /* ---- rules ----------------------------------------------------------------------------------- */
 
-/* Writes the usual form of a relative path; "" is the top. */
+/* Validates and normalises a relative path. The project's root becomes "". */
 static bool read_path(const char *text, size_t len, uint32_t depth, char out[ARCHIVE_PATH_MAX + 1])
 {
     bool is_folder = false;
@@ -117,7 +123,8 @@ static bool cut_canvas_suffix(char *text)
     return stem < len;
 }
 
-/* Whether `base` is the accepted name with what browsers, editors and file managers add to it. */
+/* Whether `base` is the accepted name plus suffixes that browsers, editors and file managers
+ * add. */
 static bool is_similar(const struct accepted *self, const char *base)
 {
     char name[ARCHIVE_PATH_MAX + 1];
@@ -202,7 +209,7 @@ void placement_free(struct placement *self)
 static void match_folder(struct placement *self, const char *path)
 {
     size_t len = strlen(path), folder_len = strlen(self->folder);
-    if (len > folder_len || begins_with_tests(path)) /* that is the project's own tests */
+    if (len > folder_len || begins_with_tests(path)) /* ignore the project's own tests */
         return;
     size_t front = folder_len - len;
     if (strcmp(self->folder + front, path) != 0 || (front > 0 && self->folder[front - 1] != '/'))
@@ -218,7 +225,7 @@ void placement_scan_item(struct placement *self, const struct tar_item *item)
     if (item->kind == ARCHIVE_FOLDER)
         match_folder(self, item->path);
     if (item->path[0] == '.' || strstr(item->path, "/."))
-        return; /* such as an editor's copies */
+        return; /* ignore hidden files, such as an editor's backups */
     for (size_t i = 0; i < self->accepted_count; i++)
         if (strcmp(self->accepted[i].name, base) == 0)
             is_taken = self->accepted[i].is_present = true;

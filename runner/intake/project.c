@@ -1,3 +1,6 @@
+/* Copies one project from an uploaded archive into its bundle (compressed tar file), in sorted
+ * order. It inserts the folders that the archive does not list, and "spellings": links from the
+ * decomposed Unicode form of a name to the stored, composed form. */
 #include "runner/intake/project.h"
 
 #include "proto/base/mem.h"
@@ -13,11 +16,12 @@ struct writing {
     struct bundle_writer *writer;
     struct inflate *inflate;
     struct tar_item item;
-    char previous_path[ARCHIVE_PATH_MAX + 1]; /* the path of the last entry */
+    char previous_path[ARCHIVE_PATH_MAX + 1];
     char buffer[READ_BYTES];
 };
 
-/* Reads a link's target. Returns its length, or -1 with the project failed when it is none. */
+/* Reads a link's target into `self->item`. Returns 1 if it is complete, 0 if it is too long or
+ * contains a NUL, or a negative error. */
 static int read_target(struct writing *self, const struct archive_entry *entry, struct err *err)
 {
     char *target = self->item.target;
@@ -29,7 +33,6 @@ static int read_target(struct writing *self, const struct archive_entry *entry, 
         len += (size_t)got < space ? (size_t)got : space;
     }
     target[len] = '\0';
-    /* One that is too long or has a NUL was not copied whole, and is told by that. */
     return got < 0 ? (int)got : strlen(target) == entry->size_bytes;
 }
 
@@ -59,8 +62,8 @@ static int add_file(struct writing *self, const struct archive_entry *entry, str
     return rc;
 }
 
-/* Adds the folders on the way to `path` that the item before it was not in. Archives need not name
- * them, and a bundle always does. */
+/* Adds the parent folders of `path` that have not been written yet. An archive need not list
+ * folders, but a bundle always does. */
 static int add_folders(struct writing *self, const char *path, struct err *err)
 {
     for (const char *slash = path; (slash = strchr(slash, '/')) != NULL; slash++) {
@@ -78,7 +81,7 @@ static int add_folders(struct writing *self, const char *path, struct err *err)
     return 0;
 }
 
-/* Adds the links that come before `path` in tree order; all that are left for NULL. */
+/* Adds the spelling links that sort before `path`, or all remaining ones if `path` is NULL. */
 static int add_spellings(struct writing *self, struct spelling_list *spellings, const char *path,
                          struct err *err)
 {

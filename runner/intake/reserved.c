@@ -1,3 +1,5 @@
+/* Removes the folders that the test harness trusts from a student's project, and writes
+ * .testmesh/given: the hashed paths of the instructor's files. */
 #include "runner/intake/reserved.h"
 
 #include "proto/base/file.h"

@@ -1,8 +1,10 @@
-/* reserved: the folders at the top of a tree whose content the harness trusts.
+/* reserved: protects .testmesh and .testmesh-formats, the folders at the top of an unpacked project
+ * whose content the test harness trusts.
  *
- * Under an instructor's tests no upload may fill them. .testmesh/given tells the instructor's files
- * from the project's (runner/harness/own_plugins.py). Each of its lines is the hash of a path, in
- * hexadecimal, so that the file does not name hidden modules. */
+ * When an instructor's tests are laid over a project, the student must not be able to fill these
+ * folders. The file .testmesh/given lists the instructor's files, for
+ * runner/harness/own_plugins.py. Each line is the hexadecimal hash of a path, so that the list does
+ * not reveal hidden modules. */
 #ifndef INTAKE_RESERVED_H
 #define INTAKE_RESERVED_H
 
@@ -17,7 +19,8 @@ int reserved_clear(const char *root, struct opt_list *notes, struct err *err) ER
 /* Appends the line for a file of the instructor's, if it can be code, settings or requirements. */
 void reserved_add_given(struct buf *lines, const char *path);
 
-/* Replaces .testmesh by a folder that has only the list. Blocks. Errors: ERR_IO. */
+/* Replaces .testmesh by a folder with only the file "given", which gets `lines`. Blocks. Errors:
+ * ERR_IO. */
 int reserved_write_given(const char *root, const struct buf *lines, struct err *err) ERR_CHECKED;
 
 #endif

@@ -1,3 +1,6 @@
+/* Splits the model solution off an instructor's tests. The key `solution` in testmesh.ini lists its
+ * files and folders, called roots here. The tests' bundle (compressed tar file) is copied twice:
+ * once without the roots, and once with only the roots, moved to the top of a new project. */
 #include "runner/intake/solution.h"
 
 #include "proto/base/ini.h"
@@ -15,26 +18,28 @@
 #define REST_FILE "rest.zst.tmp"
 
 struct splitter {
-    struct documents documents; /* of the solution */
+    struct documents documents; /* whether the solution has only PDF, office or image files */
     const struct given *given;
-    struct opt_list written, roots; /* each entry as it is written, and as a path in the bundle */
+    /* each root as the settings spell it, and as a path in the bundle */
+    struct opt_list written, roots;
     bool is_found[OPT_LIST_MAX];
-    bool is_project; /* the only place is the project's top */
+    bool is_project; /* the content of the only root becomes the top of the project */
     struct bundle_writer *writer;
-    bool writes_solution; /* else the rest */
-    bool is_copying;      /* the item at hand */
+    bool writes_solution; /* false while the remaining tests are written */
+    bool is_copying;      /* the current item belongs in the output */
     struct given_solution solution;
     struct tar_item moved;
 };
 
 /* ---- the key --------------------------------------------------------------------------------- */
 
-/* Resolves "." and "..", and takes a backslash for a slash. Returns owned; "" for a place outside.
- */
+/* Resolves a path relative to the settings file, with "." and "..", and with backslashes as
+ * slashes. Returns owned; "" if the path leads outside of the tests. */
 static char *resolve_path(const char *settings_path, const char *written)
 {
     size_t len = (size_t)(path_base_name(settings_path) - settings_path);
-    char *root = mem_printf("%.*s%s/", (int)len, settings_path, written); /* it only gets shorter */
+    /* a large enough buffer */
+    char *root = mem_printf("%.*s%s/", (int)len, settings_path, written);
     for (const char *at = written; *at; at += strspn(at, "/\\")) {
         size_t part = strcspn(at, "/\\");
         bool is_up = part == 2 && memcmp(at, "..", 2) == 0;
@@ -81,7 +86,7 @@ static int read_solution_row(void *arg, const struct ini_row *row, struct err *e
     return 0;
 }
 
-/* Returns the index of the place that holds `path`; the number of places if none does. */
+/* Returns the index of the root that contains `path`, or the number of roots if none does. */
 static size_t find_root(const struct splitter *self, const char *path)
 {
     size_t at = 0;
@@ -161,7 +166,8 @@ static bool is_package(const struct given *given, const char *root)
     return false;
 }
 
-/* Fills `rest`, with its `given`. */
+/* Writes both bundles, replaces `name` by the tests without the solution, and describes these in
+ * `rest`. */
 static int split_bundle(struct splitter *self, int dir_fd, const char *name,
                         struct bundle_facts *rest, struct err *err)
 {

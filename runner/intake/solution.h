@@ -9,11 +9,12 @@
 #include "runner/intake/bundle.h"
 #include "runner/intake/given.h"
 
-#define SOLUTION_FILE "solution.zst" /* the bundle's name, beside that of the tests */
+#define SOLUTION_FILE "solution.zst" /* the solution's bundle, written beside that of the tests */
 
-/* `name` in the folder `dir_fd` is the bundle of the tests, and `facts` describes it, with its
- * `given`. If that names a solution, both are replaced by the tests without it, and
- * `facts->given->solution` says what became of it. Errors: ERR_CORRUPT, ERR_IO, ERR_UNAVAILABLE. */
+/* `name` in the folder `dir_fd` is the bundle (compressed tar file) of the tests, and `facts`
+ * describes it. If their settings name a solution, moves it into SOLUTION_FILE and updates the
+ * bundle and `facts`. `facts->given->solution` then describes the solution, or why it is unusable.
+ * Errors: ERR_CORRUPT, ERR_IO, ERR_UNAVAILABLE. */
 int solution_take_out(int dir_fd, const char *name, struct bundle_writer *writer,
                       struct bundle_facts *facts, struct err *err) ERR_CHECKED;
 

@@ -1,4 +1,5 @@
-/* source: bytes that can be read anywhere: an upload, or what came out of one. */
+/* source: random access to bytes, through which the readers of archives read an upload or a
+ * temporary file with unpacked content. */
 #ifndef INTAKE_SOURCE_H
 #define INTAKE_SOURCE_H
 
@@ -7,8 +8,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Where the bytes are. `read_at` fills all of `len` bytes or fails with ERR_IO; it is never asked
- * for a byte at or behind `size`. */
+/* `read_at` reads exactly `len` bytes or fails with ERR_IO. Callers never read beyond `size`
+ * bytes. */
 struct archive_source {
     int (*read_at)(void *arg, uint64_t offset, void *out, size_t len, struct err *err);
     void *arg;

@@ -1,3 +1,6 @@
+/* Finds file names that a project's code spells in decomposed Unicode (NFD), which works on macOS
+ * and needs a link on Linux. It lists the path segments that have a different decomposed form,
+ * searches the Python files for these forms, and keeps those that occur. */
 #include "runner/intake/spelling.h"
 
 #include "proto/base/array.h"
@@ -9,8 +12,8 @@
 
 #include <utf8proc.h>
 
-#define SOURCE_MAX       ((size_t)1 << 20)   /* no person writes names in a longer one */
-#define SEARCH_BYTES_MAX (UINT64_C(1) << 31) /* bytes to look through, each name by itself */
+#define SOURCE_MAX       ((size_t)1 << 20)   /* larger files are not handwritten, and are skipped */
+#define SEARCH_BYTES_MAX (UINT64_C(1) << 31) /* the limit of source bytes times names */
 
 static bool is_python(const struct archive_entry *entry)
 {
@@ -26,7 +29,8 @@ static bool has_python(const struct archive *archive, size_t from, size_t end)
     return false;
 }
 
-/* Adds the part [start, end) of an entry's path, which comes up with that entry first. */
+/* Adds the segment [start, end) of the path of entry `at` as a candidate, if it can have a link.
+ * That entry must be the first with this segment. */
 static void add_part(struct spelling_list *self, const struct layout_project *project,
                      const struct archive *archive, size_t at, size_t start, size_t end)
 {
@@ -46,7 +50,7 @@ static void add_part(struct spelling_list *self, const struct layout_project *pr
     free(decomposed);
 }
 
-/* Finds the parts of names that have another spelling, each once. */
+/* Lists each path segment that has a different decomposed form, once. */
 static void find_parts(struct spelling_list *self, const struct layout_project *project,
                        const struct archive *archive)
 {

@@ -1,9 +1,10 @@
-/* spelling: names that a project's own Python files spell with their accents taken apart.
+/* spelling: finds the file names that a project's code spells in decomposed Unicode (NFD), with
+ * accents as separate characters.
  *
- * A file of such a name is found on macOS, where both spellings are one. Here the tree has the
- * composed name, and a link from the other one for each name that is written so in a Python file of
- * the project: not for all, since whoever lists a folder would see each file twice. Python files,
- * and folders with some, have none: they are imported, and Python composes what it imports. */
+ * macOS treats both forms as one name, but Linux does not, and projects are stored with composed
+ * names. So project.c adds a link from the decomposed name, if a Python file contains it. Links for
+ * all names would show each file twice in a listing. Python files and their folders get no link,
+ * because Python composes the names that it imports. */
 #ifndef INTAKE_SPELLING_H
 #define INTAKE_SPELLING_H
 
@@ -11,8 +12,8 @@
 #include "runner/intake/layout.h"
 
 struct spelling {
-    char *path; /* within the project, its last part taken apart */
-    char *name; /* the composed name of that part */
+    char *path; /* the link's path in the project, with its last segment decomposed */
+    char *name; /* the link's target: that segment, composed */
     bool is_used;
 };
 
@@ -20,10 +21,11 @@ struct spelling_list {
     struct spelling *items; /* in tree order */
     size_t count;
     size_t capacity;
-    size_t next; /* the caller's */
+    size_t next; /* a cursor for the caller's use */
 };
 
-/* Errors: those of inflate.h. */
+/* Fills `self` with the links that the project needs. Errors: those of reading entries
+ * (inflate.h). */
 int spelling_find(struct spelling_list *self, const struct layout_project *project,
                   const struct archive *archive, struct inflate_sources from,
                   struct err *err) ERR_CHECKED;

@@ -1,3 +1,4 @@
+/* An unnamed temporary file that is written by appending and read at any offset. */
 #include "runner/intake/spool.h"
 
 #include "proto/base/file.h"
@@ -25,7 +26,7 @@ static int read_at(void *arg, uint64_t offset, void *out, size_t len, struct err
 
 int spool_open(struct spool *self, int dir_fd, struct err *err)
 {
-    static const char name[] = "unpacked.tmp"; /* where a file needs one for a moment */
+    static const char name[] = "unpacked.tmp"; /* used briefly if O_TMPFILE fails */
     *self = (struct spool){.fd = openat(dir_fd, ".", O_TMPFILE | O_RDWR | O_CLOEXEC, 0600)};
     if (self->fd < 0) {
         self->fd = openat(dir_fd, name, O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);

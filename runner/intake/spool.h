@@ -1,22 +1,24 @@
-/* spool: an unnamed file that is written at its end and read anywhere, gone with the process. */
+/* spool: an unnamed temporary file for content unpacked from an upload. It is written by appending
+ * and read at any offset, and disappears when it is closed. */
 #ifndef INTAKE_SPOOL_H
 #define INTAKE_SPOOL_H
 
 #include "runner/intake/source.h"
 
 struct spool {
-    int fd;                       /* -1: bytes are only counted */
-    struct archive_source source; /* of all that was written */
+    int fd;                       /* if -1, writes are only counted */
+    struct archive_source source; /* reads the bytes written so far */
 };
 
-/* Begins in a folder. Errors: ERR_IO. `self` stays where it is until spool_close(). */
+/* Creates the file in the folder `dir_fd`. `self` must not move until spool_close(). Errors:
+ * ERR_IO. */
 int spool_open(struct spool *self, int dir_fd, struct err *err) ERR_CHECKED;
 void spool_close(struct spool *self);
 
-/* Errors: ERR_UNAVAILABLE (disk-full), ERR_IO. */
+/* Appends bytes. Errors: ERR_UNAVAILABLE "disk-full", ERR_IO. */
 int spool_write(struct spool *self, const void *bytes, size_t len, struct err *err) ERR_CHECKED;
 
-/* Forgets what was written from `size` on. */
+/* Truncates the file to `size` bytes. Errors: ERR_IO. */
 int spool_cut(struct spool *self, uint64_t size, struct err *err) ERR_CHECKED;
 
 #endif

@@ -1,3 +1,9 @@
+/* Reads the students of each submission from Gradescope's submission_metadata.yml.
+ *
+ * The parser knows only the block style that Gradescope writes. A pair extends over all following
+ * lines with deeper indentation, so unwanted keys are skipped without parsing their values. The
+ * nesting is: submission folder, "submitters", and a list of students with "name", "sid" and
+ * "email". */
 #include "runner/intake/submitters.h"
 
 #include "proto/base/mem.h"
@@ -10,14 +16,14 @@
 
 #include <utf8proc.h>
 
-#define MEMBERS_MAX 64   /* of a group; their names do not fit into a fact long before that */
+#define MEMBERS_MAX 64   /* per group; the joined names are truncated long before that */
 #define VALUE_MAX   2048 /* bytes of a value that are read */
 
 /* ---- YAML ------------------------------------------------------------------------------------ */
 
 /* One "key: value" of a mapping. */
 struct pair {
-    size_t indent; /* of the key, behind the dash of a list */
+    size_t indent; /* the key's column, after any dash of a list */
     bool is_item;  /* it begins an item of a list */
     const char *key;
     size_t key_len;    /* 0: the line has no key */
@@ -39,7 +45,7 @@ static void read_line(const char *line, struct pair *out)
     if (out->is_item)
         key += 1 + strspn(key + 1, " ");
     out->indent = (size_t)(key - line);
-    out->key = key + (*key == ':'); /* a symbol of Ruby */
+    out->key = key + (*key == ':'); /* Ruby writes symbols as ":name" */
     const char *colon = *key == '#' ? NULL : memchr(out->key, ':', (size_t)(end - out->key));
     out->key_len = colon ? (size_t)(colon - out->key) : 0;
     out->value = colon ? colon + 1 : end;
@@ -69,7 +75,7 @@ static bool has_key(const struct pair *pair, const char *key)
     return pair->key_len == strlen(key) && strncasecmp(pair->key, key, pair->key_len) == 0;
 }
 
-/* `at` is behind a backslash. Returns the end of the escape sequence. */
+/* Decodes the escape sequence whose backslash precedes `at`, and returns its end. */
 static const char *put_escaped(const char *at, struct buf *out)
 {
     size_t digits = *at == 'x' ? 2 : *at == 'u' ? 4 : *at == 'U' ? 8 : 0;
@@ -171,7 +177,7 @@ static bool has_all(char *const *texts, size_t count)
     return count > 0;
 }
 
-/* Returns owned. */
+/* Joins the texts with commas, cut to STUDENT_FACT_MAX bytes. The caller frees the result. */
 static char *join_texts(char *const *texts, size_t count)
 {
     owned_buf whole = BUF_INIT;

@@ -1,3 +1,10 @@
+/* Unpacks a whole archive into a temporary file, the spool. The `header_offset` of an unpacked
+ * entry is the offset of its content there.
+ *
+ * A zip has a directory, so unwanted entries are dropped before anything is decompressed. Other
+ * formats ("foreign") are read in sequence with libarchive, and their names are decoded at the end,
+ * when all can be used to guess the encoding. If that pass meets unreadable data, a second pass
+ * only lists the names, and a third reads the wanted files. */
 #include "runner/intake/unpack.h"
 
 #include "proto/base/mem.h"
@@ -17,7 +24,7 @@
 
 #define BUFFER_BYTES    ((size_t)64 << 10)
 #define TRY_SECONDS     15
-#define FAILURES_MAX    32 /* after each one, an archive is read again from its start */
+#define FAILURES_MAX    32 /* each failure restarts reading from the archive's beginning */
 #define MIB_SHIFT       20
 #define REFUSED(r, ...) err_refuse(err, ERR_UNPROCESSABLE, (r), __VA_ARGS__)
 
@@ -33,8 +40,8 @@ static const struct archive_fault fault_unread = {
 struct unpack {
     struct archive *out;
     const struct unpack_spec *spec;
-    uint64_t bytes;  /* that came out */
-    bool is_listing; /* files get the fault is_unread, and their number as header_offset */
+    uint64_t bytes;  /* unpacked so far */
+    bool is_listing; /* only list files: each gets fault_unread, and its index as header_offset */
     char buffer[BUFFER_BYTES];
 };
 
@@ -48,8 +55,8 @@ static int count_bytes(struct unpack *self, uint64_t bytes, struct err *err)
                    (unsigned long long)self->spec->bytes_named >> MIB_SHIFT);
 }
 
-/* Leaves out what never belongs to a project: environments and caches are most of what students
- * send, and nothing of them has to be unpacked. */
+/* Drops the entries that never belong to a project. Virtual environments and caches are most of the
+ * data that students send, and need not be unpacked. */
 static int drop_skipped(struct unpack *self, struct err *err)
 {
     struct layout_notes notes = {0};
@@ -100,7 +107,7 @@ static int unpack_zip(struct unpack *self, const struct archive_source *source, 
         rc = drop_skipped(self, err);
     if (rc)
         return rc;
-    for (size_t i = 0; i < out->count; i++) /* too large to be unpacked at all */
+    for (size_t i = 0; i < out->count; i++) /* skip oversized files by marking them as done */
         out->entries[i].is_unpacked = out->entries[i].size_bytes > self->spec->limits->file_bytes;
     struct inflate *inflate =
         inflate_new(out, 0, out->count, (struct inflate_sources){.packed = source}, err);
@@ -117,11 +124,11 @@ static int unpack_zip(struct unpack *self, const struct archive_source *source, 
 
 /* ---- other archives -------------------------------------------------------------------------- */
 
-/* What was read of an entry. Its place is known when all names are. */
+/* An entry whose name is not yet decoded. */
 struct raw_entry {
     struct archive_entry entry;
     char *name;
-    char *link_target; /* the name of the file whose content it has, NULL for none */
+    char *link_target; /* for a hard link, the name of its target; else NULL */
 };
 
 struct raw_list {
@@ -132,8 +139,8 @@ struct raw_list {
     uint64_t name_bytes;
 };
 
-/* Writes an item's content into the spool, unless it is too large for any project. An archive may
- * still be opened, and is no file of a project then. */
+/* Writes an item's content into the spool, or only measures it if it is too large. A nested archive
+ * may be opened later, so it gets the size limit of a project instead of a file. */
 static int spool_content(struct unpack *self, struct foreign *foreign, const char *name,
                          struct archive_entry *entry, struct err *err)
 {
@@ -196,7 +203,7 @@ static int add_item(struct unpack *self, struct raw_list *list, struct foreign *
     if (item->kind == FOREIGN_FILE && self->is_listing) {
         raw->entry.fault = &fault_unread;
         raw->entry.header_offset = list->count - 1;
-        int rc = count_bytes(self, item->size_bytes, err); /* skipping may decode them */
+        int rc = count_bytes(self, item->size_bytes, err); /* skipping may decompress, too */
         if (!rc)
             foreign_skip(foreign);
         return rc;
@@ -220,7 +227,7 @@ static int read_items(struct unpack *self, struct raw_list *list,
     return rc;
 }
 
-/* Gives files that are one on the writer's disk the content of the first, which they share. */
+/* Points each hard link to the content of its target. */
 static void resolve_hard_links(struct archive *out, const struct raw_list *list,
                                const struct name_reading *how)
 {
@@ -288,7 +295,7 @@ struct cursor {
     uint64_t count;
 };
 
-/* Reads a listed file that lies behind the cursor. Leaves `entry` as it is on failure. */
+/* Advances the cursor to a listed file and unpacks it. Leaves `entry` unchanged on failure. */
 static int read_listed(struct unpack *self, struct cursor *cursor, struct archive_entry *entry,
                        struct err *err)
 {
@@ -320,8 +327,8 @@ static int by_number(const void *a, const void *b)
     return (left > right) - (left < right);
 }
 
-/* Reads the listed files that were not left out. A reader is of no use after a failure, which may
- * be that of a file on the way, so only the failure of a new reader counts. */
+/* Unpacks the listed files that were not dropped. A reader is unusable after a failure, whose cause
+ * may be an earlier file. So a file is given up only if it fails with a fresh reader. */
 static int read_kept(struct unpack *self, const struct archive_source *source, struct err *err)
 {
     owned_mem struct archive_entry **kept = mem_new_array(self->out->count, sizeof(void *));

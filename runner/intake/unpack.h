@@ -1,5 +1,5 @@
-/* unpack: reads an archive of any kind in one go. What is kept of it becomes entries as those of
- * archive_walk(), whose content lies unpacked in a spool. */
+/* unpack: unpacks a whole archive of any format into a temporary file (a spool), and lists its
+ * entries. It is used for uploads that are not zips, and for archives inside an upload. */
 #ifndef INTAKE_UNPACK_H
 #define INTAKE_UNPACK_H
 
@@ -8,23 +8,23 @@
 
 struct unpack_spec {
     const struct archive_limits *limits;
-    struct spool *spool; /* what comes out is added to it */
-    uint64_t bytes_max;  /* of all that comes out, being what is left of `bytes_named` */
+    struct spool *spool; /* the unpacked content is appended here */
+    uint64_t bytes_max;  /* the bytes that may still be unpacked; messages name `bytes_named` */
     uint64_t bytes_named;
-    uint32_t count_max; /* of all that is kept */
-    bool is_exact;      /* as in intake_spec */
+    uint32_t count_max; /* the most entries that may be kept */
+    bool is_exact;      /* keep all entries, and do not normalise their names */
 };
 
-/* Fills `out`. What never belongs to a project is left out and noted. A file that cannot be read is
- * an entry with a fault, if the archive can be listed without it. On failure `out` is empty,
- * and what was added to the spool is of no use. Errors: ERR_UNPROCESSABLE with a reason of
- * archive.h, which is the archive's own fault; ERR_UNAVAILABLE (disk-full), ERR_IO. */
+/* Fills `out`. Files that never belong to a project, such as caches, are left out with a note. An
+ * unreadable file becomes an entry with a fault, if the archive can be listed without it. On
+ * failure `out` is empty, and the bytes added to the spool are useless. Errors: ERR_UNPROCESSABLE
+ * if the archive is bad; ERR_UNAVAILABLE "disk-full"; ERR_IO. */
 int unpack(struct archive *out, const struct archive_source *source, const struct unpack_spec *spec,
            struct err *err) ERR_CHECKED;
 
-/* Runs unpack() in a process of its own and keeps nothing. An archive that crashes libarchive, or
- * keeps it busy for more than a few seconds, is refused with archive-bad-data and costs nothing
- * else. Other faults are left to unpack(). Errors: that one, ERR_IO. */
+/* Tries unpack() in a child process and discards the result, so that a bad archive cannot take the
+ * caller down. Errors: ERR_UNPROCESSABLE "archive-bad-data" if the child crashes or exceeds its CPU
+ * time; ERR_IO. Other problems are left for unpack() to report. */
 int unpack_try(const struct archive_source *source, const struct unpack_spec *spec,
                struct err *err) ERR_CHECKED;
 

@@ -1,3 +1,6 @@
+/* Parses and cross-checks the central and local headers of a zip entry. The offsets are those of
+ * PKWARE's APPNOTE, 4.3.7 and 4.3.12. A problem is returned as a static "fault", whose text follows
+ * the entry's name in a message. */
 #include "runner/intake/zip_header.h"
 
 #include "proto/base/utf8.h"
@@ -49,8 +52,9 @@ static const uint8_t *find_field(const uint8_t *head, unsigned kind, size_t *len
     return NULL;
 }
 
-/* Takes the wide values from the Zip64 field, in its fixed order, for those that are full. A file
- * of exactly 4 GiB less one byte needs no field, and is too large in any case. */
+/* Replaces each value that is 0xffffffff by its 64-bit value from the Zip64 field, which has them
+ * in a fixed order. A file of exactly that size needs no such field, but is too large in any
+ * case. */
 static const struct archive_fault *read_zip64_values(struct zip_central *self, const uint8_t *head)
 {
     bool size = self->size == UINT32_MAX;
@@ -69,7 +73,8 @@ static const struct archive_fault *read_zip64_values(struct zip_central *self, c
     return NULL;
 }
 
-/* What this program can and will inflate. */
+/* Checks that the entry is unencrypted, uses method 0 (stored), 8 (Deflate) or 9 (Deflate64), and
+ * has plausible sizes. */
 static const struct archive_fault *check_content(const struct zip_central *self, unsigned flags)
 {
     if (flags & (FLAG_ENCRYPTED | FLAG_STRONG | FLAG_MASKED))
@@ -96,7 +101,7 @@ static void read_mode(struct zip_central *self, const uint8_t *head)
                                                 : ARCHIVE_SPECIAL;
 }
 
-/* CRC-32 as zips have it; of names only, so no table is worth it. */
+/* Computes zip's CRC-32 bit by bit. It is used only for names, so a table is not worthwhile. */
 static uint32_t compute_crc(const uint8_t *bytes, size_t len)
 {
     uint32_t crc = UINT32_MAX;
@@ -108,7 +113,7 @@ static uint32_t compute_crc(const uint8_t *bytes, size_t len)
     return ~crc;
 }
 
-/* Takes the name in UTF-8 that a tool may put beside the old one, where it belongs to that. */
+/* Uses the name in the Unicode Path extra field, if its checksum matches the standard name. */
 static void read_unicode_name(struct zip_central *self, const uint8_t *head)
 {
     size_t len;
@@ -146,8 +151,8 @@ struct zip_central zip_central_read(const uint8_t *head)
     return self;
 }
 
-/* With a descriptor behind the data the local header may leave a value at zero; one that goes into
- * the Zip64 field is full. */
+/* Whether a local size agrees with the central one. It may be 0xffffffff for Zip64, or zero if a
+ * data descriptor follows the data. */
 static bool is_same_size(uint32_t local, uint64_t central, bool descriptor)
 {
     return local == central || (local == UINT32_MAX) || (descriptor && local == 0);

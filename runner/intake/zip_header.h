@@ -1,5 +1,6 @@
-/* zip_header: what the two headers of a zip's entry say, and whether they agree. Internal to
- * archive. */
+/* zip_header: parses the header of a zip entry in the central directory, and checks it against the
+ * local header before the entry's data. The zip reader (archive.h) uses it before any library sees
+ * the file. No I/O. */
 #ifndef INTAKE_ZIP_HEADER_H
 #define INTAKE_ZIP_HEADER_H
 
@@ -13,11 +14,11 @@ extern const struct archive_fault zip_is_outside;
 extern const struct archive_fault zip_is_misplaced;
 
 struct zip_central {
-    const uint8_t *name; /* the one that counts; borrowed from the header */
+    const uint8_t *name; /* the UTF-8 name if there is one, else `old_name`; borrowed */
     size_t name_len;
-    const uint8_t *old_name; /* the one that the local header has, too */
+    const uint8_t *old_name; /* the standard name field, which the local header repeats */
     size_t old_name_len;
-    const struct archive_fault *fault; /* NULL for none */
+    const struct archive_fault *fault; /* why the entry cannot be used; or NULL */
     uint64_t packed;
     uint64_t size;
     uint64_t header_offset;
@@ -26,21 +27,21 @@ struct zip_central {
     uint16_t disk;
     enum archive_kind kind;
     bool executable;
-    bool is_utf8; /* the name is said to be UTF-8 */
+    bool is_utf8; /* the header declares `name` to be UTF-8 */
     bool is_dos;  /* made by DOS or Windows */
 };
 
-/* Returns the length of a central header with the strings behind it. */
+/* Returns the length of a central header, including its name, extra fields and comment. */
 static inline size_t zip_central_bytes(const uint8_t *head)
 {
     return ZIP_CENTRAL_BYTES + (size_t)zip_u16(head + 28) + zip_u16(head + 30) + zip_u16(head + 32);
 }
 
-/* Reads a central header of which zip_central_bytes() are there. */
+/* Parses a central header. `head` must have zip_central_bytes() readable bytes. */
 struct zip_central zip_central_read(const uint8_t *head);
 
-/* Holds a local header, with its name behind it, against the central one: readers that trust either
- * must see the same. */
+/* Compares a local header, followed by its name, with the central one, so that readers that trust
+ * either see the same file. Returns the mismatch, or NULL. */
 const struct archive_fault *zip_local_check(const uint8_t *local,
                                             const struct zip_central *central);
 

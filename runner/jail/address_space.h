@@ -1,8 +1,9 @@
-/* address_space: the resource limits that stand in for a memory cgroup, for one process.
+/* address_space: computes the resource limits that bound a job's process when no memory cgroup is
+ * available.
  *
  * Each thread reserves a stack and may reserve a malloc arena, and touches little of either. The
- * limits therefore leave room for these reservations. They only refuse large requests; the node
- * measures the memory that is really in use. Does not allocate. */
+ * limits therefore allow for these reservations. They only refuse large requests; the node measures
+ * the memory that is really in use. Does not allocate. */
 #ifndef RUNNER_JAIL_ADDRESS_SPACE_H
 #define RUNNER_JAIL_ADDRESS_SPACE_H
 

@@ -1,3 +1,6 @@
+/* Builds the Landlock rule set for tests and installers that run without a sandbox. System folders
+ * are readable and temporary ones writable. "Secrets" are paths that must stay unreadable even
+ * inside a readable folder. */
 #include "runner/jail/file_rules.h"
 
 #include "proto/base/dir.h"
@@ -29,7 +32,7 @@ static const char *const writable[] = {"/tmp",      "/var/tmp",  "/dev/shm",    
 
 struct rules {
     int fd;
-    uint64_t supported; /* the rights of this kernel */
+    uint64_t supported; /* the access rights that this kernel knows */
     const char *const *secrets;
 };
 

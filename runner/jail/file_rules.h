@@ -1,6 +1,6 @@
-/* file_rules: Landlock rules that allow a process about the files that it would see in a jail.
- *
- * It can read the system's folders, write to the temporary ones, and list every folder. */
+/* file_rules: builds Landlock rules for tests and installers on a machine where no sandbox can be
+ * created. They allow roughly the files that a sandbox would show: a process can read the system's
+ * folders, write to the temporary ones, and list every folder. */
 #ifndef RUNNER_JAIL_FILE_RULES_H
 #define RUNNER_JAIL_FILE_RULES_H
 
@@ -12,8 +12,9 @@
 int file_rules_open(const struct jail_bind *paths, size_t count, const char *const *secrets,
                     struct err *err) ERR_CHECKED;
 
-/* False for a real path below a temporary folder: Landlock cannot let a process create files in a
- * folder and keep it out of a part of that folder. */
+/* Whether the rules can hide `secret`, a path without symbolic links. They cannot below a temporary
+ * folder, because Landlock cannot let a process create files in a folder and keep it out of a part
+ * of that folder. */
 bool file_rules_protect(const char *secret);
 
 #endif

@@ -1,3 +1,5 @@
+/* Tells the operator how to make sandboxes work. The likely cause (bubblewrap, Kubernetes,
+ * AppArmor, Docker or disabled user namespaces) is guessed from phrases in the error message. */
 #include "runner/jail/jail_advice.h"
 
 #include "proto/base/hash.h"
@@ -38,7 +40,7 @@ void jail_put_apparmor(const char *program, struct buf *out)
     for (const unsigned char *at = (const unsigned char *)program; *at != '\0'; at++) {
         if (isalnum(*at) || strchr("/._- ", *at) != NULL)
             buf_putc(out, (char)*at);
-        else /* the path is a pattern, with variables */
+        else /* AppArmor would read it as part of a pattern or variable */
             buf_printf(out, "\\x%02x", *at);
     }
     buf_puts(out, "\" flags=(unconfined) {\n  userns,\n}\n");

@@ -1,3 +1,6 @@
+/* Starts a program under a separate user, a seccomp filter and Landlock rules, where no sandbox is
+ * available. The node prefixes the command with `testmesh --helper restrict`. That helper restricts
+ * itself and then executes the program. */
 #include "runner/jail/restrictions.h"
 
 #include "proto/base/mem.h"
@@ -78,7 +81,7 @@ void restrictions_describe(const struct restrictions *self, struct buf *out)
 
 /* ---- in the helper --------------------------------------------------------------------------- */
 
-/* A change of user clears the signal that ends a child with its node. */
+/* Changes the user. That clears the parent-death signal, so it is set again. */
 static int become_user(uid_t uid, struct err *err)
 {
     pid_t node = getppid();

@@ -1,8 +1,8 @@
-/* restrictions: limits for tests and installers on a machine where no jail can be created.
+/* restrictions: confines tests and installers on a machine where no sandbox can be created.
  *
- * They need no namespace, and they are no sandbox: restricted processes share the network, the
- * process table and /tmp with the machine. Any of them may keep a program from running, so
- * restrictions_probe() chooses among them by trying. */
+ * The restrictions need no namespaces and are weaker than a sandbox: restricted processes share the
+ * network, the process table and /tmp with the machine. Any of them may keep a program from
+ * running, so restrictions_probe() tries them at start-up. */
 #ifndef RUNNER_JAIL_RESTRICTIONS_H
 #define RUNNER_JAIL_RESTRICTIONS_H
 
@@ -17,7 +17,7 @@ enum restriction {
 
 struct restrictions {
     const char *helper;         /* path of this binary; borrowed */
-    const char *const *secrets; /* as for file_rules_open(); borrowed */
+    const char *const *secrets; /* NULL-terminated paths to keep unreadable; borrowed */
     bool has[RESTRICTION_COUNT];
     char why_not[RESTRICTION_COUNT][ERR_TEXT_MAX];
 };
@@ -31,8 +31,8 @@ static inline bool restrictions_have(const struct restrictions *self, enum restr
 /* A program to restrict. Everything is borrowed for the call. */
 struct restricted {
     const struct child_spec *child;
-    uid_t uid;                     /* also its group id; not 0 */
-    const struct jail_bind *paths; /* as for file_rules_open() */
+    uid_t uid;                     /* the user and group id to run as; not 0 */
+    const struct jail_bind *paths; /* the paths that it may use beside the system's */
     size_t path_count;
     bool is_template; /* a fork server: it gets no file rules, and gives each job its own */
 };
@@ -43,18 +43,20 @@ struct child *restrictions_start(const struct restrictions *self, struct event_b
                                  const struct restricted *spec, child_done_fn *done, void *arg,
                                  struct err *err) ERR_CHECKED;
 
-/* The needs of a program. The lists end with NULL; everything is borrowed for the call. */
+/* Everything that must still work under the restrictions. The lists end with NULL, and all pointers
+ * are borrowed for the call. */
 struct restrictions_needs {
     uid_t uid;
-    const char *const *pythons; /* start, and load the compiled modules that they have */
-    const char *const *paths;   /* can be read; they include the folders of `pythons` */
-    const char *program;        /* runs with --version; or NULL */
+    const char *const *pythons; /* these must start and load their extension modules */
+    const char *const *paths;   /* these must be readable; includes the folders of `pythons` */
+    const char *program;        /* must run with --version; may be NULL */
 };
 
 /* Fills `has` and `why_not`. Blocks while each Python runs two to five times; for start-up. */
 void restrictions_probe(struct restrictions *self, const struct restrictions_needs *needs);
 
-/* Appends one line without its end: each restriction, or the reason for its absence. */
+/* Appends one line, without a newline, that names each restriction or the reason for its
+ * absence. */
 void restrictions_describe(const struct restrictions *self, struct buf *out);
 
 /* `testmesh --helper restrict UID FILTER RULES PROGRAM…` executes the program as the user UID,

@@ -1,4 +1,9 @@
-/* A restriction is kept if nothing fails under it that works without restrictions. */
+/* Finds out at start-up which restrictions (separate user, seccomp filter, file rules) this machine
+ * can use without breaking Python.
+ *
+ * restrictions_trial.py first runs unrestricted, to get a baseline of failures, and then under all
+ * restrictions. If that adds a failure, the restrictions are enabled one by one, and each is kept
+ * only if it adds none. */
 #include "runner/jail/restrictions.h"
 
 #include "proto/base/mem.h"
@@ -10,7 +15,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#define TRIAL_WALL_MS 60000 /* a busy machine must not cost a restriction */
+#define TRIAL_WALL_MS 60000 /* generous, so that load does not disable a restriction */
 #define TRIAL_BYTES   ((size_t)16 << 10)
 
 extern const unsigned char restrictions_trial_py[];
@@ -76,7 +81,7 @@ static void list_failures(const struct restrictions *self, const struct restrict
     }
 }
 
-/* If a failure is not among the `known` ones, returns false and describes it in `why`. */
+/* Runs the trial. If a failure is not in `baseline`, returns false and describes it in `why`. */
 static bool passes_trial(const struct restrictions *self, const struct restrictions_needs *needs,
                          const char *baseline, char why[ERR_TEXT_MAX])
 {
@@ -92,7 +97,8 @@ static bool passes_trial(const struct restrictions *self, const struct restricti
     return true;
 }
 
-/* The node must be able to end the other user's processes, and to take over its files. */
+/* Returns why no separate user can be used, or "". The node must be able to kill that user's
+ * processes and to take over its files. */
 static const char *explain_no_user(void)
 {
     const unsigned needed = CAP_TO_MASK(CAP_CHOWN) | CAP_TO_MASK(CAP_DAC_OVERRIDE) |

@@ -1,7 +1,7 @@
-"""Does what tests and installers need, and prints a line for each failure (restrictions_probe.c).
+"""Tries the operations that tests and installers need, and prints a line for each failure.
 
-Arguments: a program to run, or an empty one; then the paths to read.
-"""
+restrictions_probe.c runs it with and without restrictions, and compares the lines. The first argument is a program to
+run, or empty. The others are paths to read."""
 from __future__ import annotations
 
 import os

@@ -1,3 +1,5 @@
+/* Describes disturbances, in which load on the machine may have made a test fail. Whether a failure
+ * can depend on load is guessed from words in its text, including the parts of CamelCase names. */
 #include "runner/job/disturbance.h"
 
 #include "proto/base/mem.h"

@@ -1,4 +1,5 @@
-/* disturbance: how the machine may have caused a failure. own_time.h finds it. Pure. */
+/* disturbance: records that load on the machine, or a pause of the node, may have caused a test to
+ * fail. own_span_judge() detects it, and it can be a reason to run the module again. No I/O. */
 #ifndef RUNNER_JOB_DISTURBANCE_H
 #define RUNNER_JOB_DISTURBANCE_H
 
@@ -10,23 +11,23 @@
  * of the time of any short test. */
 #define DISTURBANCE_LEAST_MS 50
 
-/* From harmless to grave. */
+/* The kinds are ordered by increasing severity. */
 enum disturbance_kind {
     DISTURBANCE_NONE,
-    DISTURBANCE_PLAIN,  /* a test failed by itself, and nothing suggests that load is the cause */
-    DISTURBANCE_FAILED, /* the same, but disturbance_may_explain() it */
-    DISTURBANCE_LATE,   /* a time limit was reached, with less than that in CPU time */
-    DISTURBANCE_LATE_PROVEN, /* the same, and the tests cannot have caused the waiting */
+    DISTURBANCE_PLAIN,       /* a test failed under load, but nothing suggests load as the cause */
+    DISTURBANCE_FAILED,      /* a test failed under load, with a message that is about timing */
+    DISTURBANCE_LATE,        /* a test timed out, having used less CPU time than its limit */
+    DISTURBANCE_LATE_PROVEN, /* it timed out so, and cannot have caused the waiting itself */
 };
 
-/* Zeros: none. */
+/* A zeroed value means no disturbance. */
 struct disturbance {
     enum disturbance_kind kind;
-    uint8_t percent; /* of the time that was lost */
-    bool is_pause;   /* most of it to pauses of the node; else to other processes */
+    uint8_t percent; /* the share of the elapsed time that was lost */
+    bool is_pause;   /* more was lost to pauses of the node than to other processes */
 };
 
-/* Keeps the graver of the two in `self`. */
+/* Keeps the more severe of the two in `self`. */
 void disturbance_add(struct disturbance *self, struct disturbance other);
 
 /* Whether the message or the traceback of a failure mentions time, waiting or concurrency, so that
@@ -34,8 +35,8 @@ void disturbance_add(struct disturbance *self, struct disturbance other);
  */
 bool disturbance_may_explain(const char *text);
 
-/* Writes words that follow "it ran again because ". The text is empty if the disturbance is no
- * reason for a repeat: in strict mode, a failure that no limit caused stands. */
+/* Writes the text that follows "it ran again because ", or "" if the disturbance is no reason for a
+ * repeat. In strict mode only a timeout is repeated. */
 void disturbance_describe(struct disturbance self, bool is_strict, char *out, size_t size);
 
 #endif

@@ -1,6 +1,8 @@
-/* Gives each quiet job a core that no other job uses; cores.h has the rules. The other jobs are
- * moved away. The quiet job keeps all processors, so that its tests see the same machine as in any
- * run, and the kernel finds the idle one. */
+/* Gives each "quiet" job, which must not be disturbed by load, a CPU core that no other job uses.
+ *
+ * Jobs wait (`is_held`) until cores_admit() lets them start. The CPU affinity of the other jobs is
+ * then narrowed. The quiet job keeps all processors, so that its tests see the same machine as in
+ * any run, and the kernel finds the idle one. */
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "runner/job/cores.h"
@@ -18,8 +20,9 @@ static struct cores count_jobs(const struct engine *self)
     return cores;
 }
 
-/* Under a CPU quota there are fewer cores than processors, and the other jobs must leave a part of
- * the quota, too. Such nodes start at different processors, since they may share a machine. */
+/* Returns the processors for the jobs that are not quiet. Under a CPU quota the node has fewer
+ * cores than processors, and these jobs must leave part of the quota free too. Such nodes choose
+ * different processors by their pids, since they may share a machine. */
 static cpu_set_t shared_processors(const struct engine *self)
 {
     unsigned all = (unsigned)CPU_COUNT(&self->processors);

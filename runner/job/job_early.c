@@ -1,11 +1,16 @@
-/* Reads each packet of records a second time, for the tests that job_early.h reports. */
+/* Reports failed tests while their job still runs.
+ *
+ * The test process sends packets of records. After a packet has updated the verdict, which holds a
+ * module's results so far, it is decoded again here to see which tests have just failed or ended.
+ * `current` is the 1-based number of the running module in a shared process, or 0. */
 #include "runner/job/job_inner.h"
 #include "runner/job/verdict_case.h"
 #include "runner/job/verdict_problem.h"
 
 #include <string.h>
 
-/* Of the modules before number `now`, those that have run; for a collector, all of them. */
+/* Counts the finished modules that precede `current`. For an error during collection, all preceding
+ * modules count. */
 static size_t count_preceding(const struct together *together, size_t current, bool is_collector)
 {
     size_t count = 0;

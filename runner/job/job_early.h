@@ -1,4 +1,5 @@
-/* job_early: the failures of a job's tests as they happen, long before its result. */
+/* job_early: a callback that reports failed tests while their job still runs, so that `pytest
+ * --mesh` can show them at once. */
 #ifndef RUNNER_JOB_JOB_EARLY_H
 #define RUNNER_JOB_JOB_EARLY_H
 
@@ -8,15 +9,16 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define JOB_EARLY_FINAL SIZE_MAX /* as `behind`: the test is of a part, which gets no other run */
+/* A value of `behind`: the test is in a part of a divided module, which is never run again. */
+#define JOB_EARLY_FINAL SIZE_MAX
 
 struct job_early {
-    /* Called from the loop. `cases` are lines as verdict_conclude() writes them, and may be
-     * changed. Before them, the process has run `behind` modules that precede `module` in its list.
-     * NULL: nothing is reported. */
+    /* Called from the event loop; NULL disables the reports. `cases` has a JSON line for each test,
+     * and the callback may modify it. For a failure, `behind` is the number of modules that precede
+     * `module` in the process's list and have already run. */
     void (*take)(void *arg, const char *module, size_t behind, struct buf *cases);
     void *arg;
-    bool has_all; /* each failure comes with all tests that have ended since the previous one */
+    bool has_all; /* also report the tests that did not fail */
 };
 
 #endif

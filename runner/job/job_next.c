@@ -1,17 +1,20 @@
-/* The processes of a module, one after the other: a test that never ends, or that takes its
- * process with it, costs itself alone. */
+/* Continues a job in a new process after a test has crashed or timed out, so that the remaining
+ * tests still run.
+ *
+ * The new process gets the rest of the module's time limits. The job may be suspended in between,
+ * and that time does not count. job_start_over() instead discards all results and begins again. */
 #include "runner/job/job_inner.h"
 
 #include <stdio.h>
 
-#define TIME_LEFT_MIN_MS 500 /* less is no time to start in */
+#define TIME_LEFT_MIN_MS 500 /* with less time left, no new process is started */
 
-/* Tests that are stopped take none of the module's time from those behind them, until they have had
- * so many times as much as that. */
+/* The time of tests that timed out is not charged to the module, up to this multiple of the
+ * module's limit. */
 #define TIMEOUT_ALLOWANCE_FACTOR 3
 
-/* Takes from one of the module's limits what has been used. Returns false when too little is left.
- */
+/* Sets `*left_ms` to the unused part of a limit, where 0 means no limit. Returns false if too
+ * little is left. */
 static bool subtract_used(uint64_t *left_ms, uint64_t limit_ms, uint64_t used_ms)
 {
     if (limit_ms == 0)
@@ -27,6 +30,8 @@ static uint64_t discount_timeouts(const struct job *self, uint64_t used_ms, uint
     return used_ms > late_ms ? used_ms - late_ms : 0;
 }
 
+/* Sets the limits of the next process. If one is used up, describes it in `end` and returns
+ * false. */
 static bool has_time(struct job *self, struct job_end *end)
 {
     const struct job_limits *limits = &self->spec.limits;

@@ -1,6 +1,9 @@
-/* Moves a job to a server that has imported heavy packages, and back to the ordinary server.
- * runner/harness/preload.py decides. A move discards the process and its records, and a job makes
- * each of the two moves at most once, so a forged request gains nothing. */
+/* Moves a job to a fork server that has already imported its heavy packages, or back to the
+ * ordinary server.
+ *
+ * The job's process asks for the move (runner/harness/preload.py). `preload.words` keeps that
+ * request, and is NULL on the ordinary server. A move discards the process and its results, and a
+ * job makes each of the two moves at most once, so a forged request gains nothing. */
 #include "proto/base/mem.h"
 #include "runner/job/job_inner.h"
 
@@ -9,7 +12,8 @@
 void job_preload_begin(struct job *self)
 {
     const struct engine_config *config = &self->engine->config;
-    /* Imports cache paths, which differ without a sandbox. Services would start twice. */
+    /* Preloading needs a sandbox, because imports cache paths, which otherwise differ between jobs.
+     * A job with services cannot move, because they would start twice. */
     self->preload.may_move = config->fork_server && config->isolation == ENGINE_JAILED &&
                              job_runs_tests(self) && !self->spec.services && !self->spec.resumes;
 }
@@ -44,8 +48,9 @@ bool job_preload_take(struct job *self, const void *packet, size_t len)
     return true;
 }
 
-/* A fork pays twice for each page of the server that it changes, so only a process of the ordinary
- * server can prove that the limit is too low. */
+/* Whether a preloaded process ran out of memory. A fork is charged twice for each page of the
+ * server that it changes, so only a run on the ordinary server can prove that the limit is too
+ * low. */
 static bool lacked_memory(const struct job *self, const struct job_end *end)
 {
     return self->preload.words && (end->struck == JOB_LIMIT_MEMORY ||
@@ -74,6 +79,8 @@ void job_preload_give_up(struct job *self)
     job_start_over(self);
 }
 
+/* Charges the preloaded packages to the job's memory limit. Returns false if the job cannot use
+ * this server. */
 bool job_preload_charge(struct job *self)
 {
     assert(self->preload.words && server_is_ready(self->server));

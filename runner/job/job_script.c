@@ -1,4 +1,5 @@
-/* What a script is given beside its sandbox. */
+/* Passes the source and the standard input of a script job to its sandbox. Both are sealed
+ * in-memory files, which cannot be changed and leave nothing on the disk. */
 #include "proto/base/file.h"
 #include "runner/job/job_inner.h"
 
@@ -8,7 +9,7 @@
 
 #define SEALS (F_SEAL_SEAL | F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_WRITE)
 
-/* In memory, and nobody can change it: it leaves nothing behind. */
+/* Creates such a file, and adds it to `theirs`, the descriptors that the job's process receives. */
 static int pass_sealed_file(struct job *self, const char *name, const void *bytes, size_t len,
                             struct err *err)
 {

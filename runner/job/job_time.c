@@ -1,12 +1,17 @@
-/* The time limits of a job, and which of its failures the machine may have caused. own_time.h has
- * the rules. */
+/* Enforces the time limits of a job: for one test, for imports, and for the whole process.
+ *
+ * Limits count the job's own time, which excludes waiting for a CPU and pauses of the node
+ * (own_time.h). A *mark* is a reading of the job's clocks, a *span* the difference since a mark,
+ * and a *turn* the run of one test. When a turn ends or a limit is reached, the span is checked for
+ * a *disturbance*: lost time that may have caused a failure. */
 #include "proto/base/clock.h"
 #include "runner/job/job_inner.h"
 #include "runner/job/verdict_case.h"
 
 #include <signal.h>
 
-/* Nobody extends the deadlines of scripts, preparations and searches: twice their limit. */
+/* A job that runs no tests ends after this multiple of its limit however long it waited for a CPU,
+ * because its callers do not extend their deadlines. */
 #define NON_TEST_SLOWEST 2
 
 bool job_runs_tests(const struct job *self)
@@ -37,7 +42,7 @@ struct own_span job_since(const struct job *self, const struct own_span *mark)
     return own_time_since(&self->own_time, mark, clock_mono_ms());
 }
 
-/* The verdict of the module that has the process; that of the process between modules. */
+/* Returns the results of the running module, or those of the whole process between modules. */
 static struct verdict *current_verdict(struct job *self)
 {
     size_t now = self->together.now;
@@ -94,7 +99,8 @@ void job_follow_turn(struct job *self)
     }
 }
 
-/* The limit of the test that runs; 0: none. Its marker can only shorten test_timeout. */
+/* Returns the limit of the running test, or 0 for none. Only an instructor's tests have one. A
+ * timeout marker can shorten the setting test_timeout, but not extend it. */
 static uint32_t test_limit_ms(const struct job *self)
 {
     if (!self->spec.given)
@@ -111,7 +117,7 @@ static void check_test_limit(struct job *self)
     struct own_span span = job_since(self, &self->turn_mark);
     if (limit_ms == 0 || !self->verdict.running || !own_span_is_over(&span, limit_ms))
         return;
-    job_read_records(self); /* its end may lie there */
+    job_read_records(self); /* the test's end may be waiting in the socket */
     if (!self->verdict.running || self->turn != turn || test_limit_ms(self) != limit_ms)
         return;
     /* The harness interrupts a notebook's cell (runner/formats/_kernel.py). */
@@ -141,12 +147,13 @@ static bool is_importing(const struct job *self)
            !self->verdict.ended;
 }
 
-/* The harness raises an error in the import (late.py). At other times the signal is ignored. */
+/* Sends SIGURG when imports take too long. The harness (late.py) then raises an error in the
+ * import, and ignores the signal at other times. */
 static void check_import_limit(struct job *self)
 {
     uint32_t limit_ms = self->spec.given ? self->spec.given->import_ms : 0;
     if (job_is_whole(self) && self->stage != self->together.turns)
-        self->import_mark = job_mark(self); /* no file gets a run of its own */
+        self->import_mark = job_mark(self); /* restart per module: none gets a separate run */
     struct own_span span = job_since(self, &self->import_mark);
     if (limit_ms == 0 || !is_importing(self) || !own_span_is_over(&span, limit_ms))
         return;

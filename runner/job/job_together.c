@@ -1,4 +1,10 @@
-/* The modules of a job that share its process. */
+/* Supervises a job that runs several test modules in one process. It reports modules as they pass,
+ * tells the process which ones to skip, and limits each module's *turn*: the time in which it is
+ * collected or run.
+ *
+ * `together.now` is the 1-based number of the module whose turn it is, or 0. A job that `holds` its
+ * results reports none before the process ends. In one that `is_patient`, each module gets its full
+ * time limit. */
 #include "runner/job/job_together.h"
 
 #include "proto/base/clock.h"
@@ -8,15 +14,15 @@
 #include <endian.h>
 #include <sys/socket.h>
 
-/* What a module may take from the others, whose time it is, too: over that it is no verdict, it
- * runs again alone. */
+/* A module may hold up the others this long. Exceeding it is no failure: the module runs again
+ * alone. */
 #define MODULE_MS     10000
-#define MODULE_FACTOR 3 /* as long as it took the last time */
+#define MODULE_FACTOR 3 /* or this multiple of its last duration, if that is longer */
 
-/* What pytest may take to begin and to end: conftests start databases. */
+/* The limit for pytest's start and end, where a conftest.py may start a database. */
 #define PYTEST_MS 60000
 
-#define MAKE_WAY UINT32_MAX /* as in together.py */
+#define MAKE_WAY UINT32_MAX /* sent as an index, it tells together.py to start no more modules */
 
 static void report_passed(struct job *self, size_t at)
 {
@@ -28,8 +34,8 @@ static void report_passed(struct job *self, size_t at)
     together_drop(&self->together, at);
 }
 
-/* The module that was over last waits until another one runs: one of them must be left to carry
- * what the end of the process brings. */
+/* Reports the finished modules that passed. The last one is held back until another runs, because
+ * one result must remain to carry the errors and files from the end of the process. */
 static void report_finished(struct job *self, bool is_running)
 {
     struct together *together = &self->together;
@@ -42,7 +48,7 @@ static void report_finished(struct job *self, bool is_running)
         has_read = true;
         if (verdict_is_good(&together->modules[at].verdict))
             report_passed(self, at);
-        outputs_drop(&self->outputs, at); /* of another one it is what it prints alone */
+        outputs_drop(&self->outputs, at); /* a failed module shows the output of its rerun */
     }
 }
 
@@ -107,8 +113,8 @@ void job_tell_modules(struct job *self)
         self->callbacks.turn(self->arg, self, together->now - 1);
 }
 
-/* As its reader in together.py has them: four bytes each. What finds no room is said the next time;
- * until then the process may run what it need not. */
+/* Sends the indexes of modules to skip to together.py, as four big-endian bytes each. If the socket
+ * is full, the next call repeats them; until then the process may run a module needlessly. */
 static void send_indexes(const struct job *self, const void *packet, size_t len)
 {
     (void)send(self->record, packet, len, MSG_DONTWAIT | MSG_NOSIGNAL);
@@ -136,7 +142,8 @@ void job_repeat_left_out(struct job *self)
         job_make_way(self);
 }
 
-/* Fixtures that outlive the module take none of its time in company, but its limit holds. */
+/* Returns the limit of the current turn. Fixtures that outlive the module extend it, but not beyond
+ * the module's full limit. */
 static uint64_t turn_limit_ms(const struct job *self)
 {
     size_t now = self->together.now;
@@ -166,7 +173,7 @@ void job_watch_modules(struct job *self)
     struct own_span span = job_since(self, &self->stage_mark);
     if (!own_span_is_over(&span, allowed_ms))
         return;
-    job_read_records(self); /* its end may lie there */
+    job_read_records(self); /* the turn's end may be waiting in the socket */
     if (self->stage == together->turns && turn_limit_ms(self) <= allowed_ms)
         job_end_module(self, &span, allowed_ms);
 }

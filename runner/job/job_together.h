@@ -1,21 +1,23 @@
-/* job_together: what a session asks of a job whose modules share a process (JOB_TOGETHER). */
+/* job_together: lets a session inspect and wind down a job that runs several test modules in one
+ * process (JOB_TOGETHER), to decide when to give up its slot. */
 #ifndef RUNNER_JOB_JOB_TOGETHER_H
 #define RUNNER_JOB_JOB_TOGETHER_H
 
 #include "runner/job/engine.h"
 
 struct job_shared_status {
-    /* What the process has spent on its start so far: the time until its first test, and that of
-     * the fixtures that outlive a module. Another process would spend it again. */
+    /* The start-up cost so far, which another process would pay again: the time until the first
+     * test, plus that of fixtures that outlive a module. */
     uint32_t start_ms;
     bool is_starting;       /* `start_ms` is growing */
     bool has_failure;       /* a module that did not pass waits for the end of the process */
-    bool is_half_exhausted; /* it has used half of a limit that all its modules share */
+    bool is_half_exhausted; /* half of a limit that all modules share has been used */
 };
 
 struct job_shared_status job_shared_status(const struct job *self);
 
-/* The process ends when the modules that have begun are over. May be repeated. */
+/* Asks the process to finish the modules that have begun and start no others. May be called
+ * repeatedly. */
 void job_make_way(struct job *self);
 
 #endif

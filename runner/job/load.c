@@ -1,4 +1,8 @@
-/* Measures the jobs: their time, and what they hold of the machine. */
+/* Samples the CPU time, waiting time and memory of all running jobs from /proc.
+ *
+ * The samples drive each job's clock (own_time.h), and an estimate of the node's load in
+ * thousandths of a core. The `walked_` fields of a job hold the last sample of its process tree. A
+ * timer tick that comes much too late shows that the node itself was paused. */
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/base/u64.h"
@@ -10,9 +14,10 @@
 
 #define PAUSE_MS 100 /* a tick that is later than this shows a pause of the node */
 
-/* A measurement costs some reads for each thread, so many threads are measured less often. */
-#define ALL_INTERVAL_MAX_MS 500 /* between two of all jobs: 1 ms for each thread, up to this */
-#define JOB_INTERVAL_MIN_MS 25  /* between two of one job: 1 ms for each thread, at least this */
+/* A sample costs several reads per thread, so the interval between samples is 1 ms per thread,
+ * within these bounds. */
+#define ALL_INTERVAL_MAX_MS 500 /* for sampling all jobs */
+#define JOB_INTERVAL_MIN_MS 25  /* for sampling one job */
 
 static uint64_t loop_cpu_ms(void)
 {
@@ -21,7 +26,8 @@ static uint64_t loop_cpu_ms(void)
     return (uint64_t)time.tv_sec * 1000 + (uint64_t)time.tv_nsec / 1000000;
 }
 
-/* Time in which the loop computed is no pause: a job could cause that. */
+/* Reads the machine's clocks and detects pauses of the node. Time in which the event loop computed
+ * is no pause, because a job could cause that. */
 static struct own_sample sample_machine(struct engine *self)
 {
     uint64_t now_ms = clock_mono_ms();
@@ -42,7 +48,7 @@ void engine_start_clock(struct engine *self, struct job *job)
     own_time_init(&job->own_time, &first);
 }
 
-/* Frees the list in `threads`. */
+/* Adds a sample to the job's clock, and frees the list in `threads`. */
 static void record_time(struct job *self, struct own_sample sample, const struct tree_usage *used,
                         struct tree_threads *threads)
 {
@@ -66,7 +72,8 @@ static void record_load(struct job *self, uint64_t now_ms, const struct tree_usa
     self->walked_bytes = used->rss_bytes;
 }
 
-/* Without a cgroup, only measuring enforces the memory limit. */
+/* Whether to sample now. Without a cgroup the answer is always yes, because only sampling enforces
+ * the memory limit. */
 static bool is_due(const struct engine *self, uint64_t now_ms)
 {
     uint64_t gap_ms = u64_min(self->thread_count, ALL_INTERVAL_MAX_MS);
@@ -111,8 +118,9 @@ void engine_measure_job(struct engine *self, struct job *job)
     record_time(job, sample, &used, &threads);
 }
 
-/* One that has said nothing yet is being started. What its other processes use shows only in what
- * was measured: a little of that is its start. */
+/* Estimates a job's demand for CPU. It needs at least one core while it starts (no `payload` pid
+ * yet), has a core reserved, or is runnable. Its other processes show only in the measured use,
+ * which is ignored below half a core because start-up causes that much. */
 static unsigned estimate_millicores(const struct job *job)
 {
     unsigned others = job->walked_held >= ONE_CORE / 2 ? job->walked_held : 0;

@@ -1,3 +1,6 @@
+/* Splits a shared process's output by test module, at marks of the form "\x1e", token, module
+ * number in 8 hex digits, newline. Number 0 means no module. A mark may arrive in pieces, so bytes
+ * that could start one stay pending until it is complete or disproved. */
 #include "runner/job/outputs.h"
 
 #include "proto/base/mem.h"
@@ -31,7 +34,8 @@ static bool may_be_mark(const struct outputs *self, const char *bytes, size_t le
     return bytes[0] == MARK_START && memcmp(bytes + 1, self->token, token) == 0;
 }
 
-/* pytest begins a line for each module. */
+/* Appends to the current module's output, without the newline that pytest prints before each
+ * module. */
 static void append_output(struct outputs *self, const char *bytes, size_t len)
 {
     struct capture *module = &self->modules[self->now];
@@ -49,14 +53,14 @@ static void switch_module(struct outputs *self, const char *mark)
         self->now = now;
 }
 
-/* Fills up what is held. Returns how many of the bytes were used. */
+/* Extends the pending mark, if there is one. Returns the number of bytes consumed. */
 static size_t continue_mark(struct outputs *self, const char *bytes, size_t len)
 {
     size_t used = 0;
     while (self->pending_len > 0 && used < len) {
         self->pending[self->pending_len++] = bytes[used++];
         if (!may_be_mark(self, self->pending, self->pending_len)) {
-            self->pending_len--; /* the last byte may begin another one */
+            self->pending_len--; /* the last byte may start another mark */
             used--;
             append_output(self, self->pending, self->pending_len);
             self->pending_len = 0;

@@ -1,3 +1,10 @@
+/* Keeps a job's "own time": elapsed time without pauses of the node and without waiting for a CPU,
+ * so that load does not make tests time out.
+ *
+ * Each sample has the kernel's totals of running and waiting for every thread. The differences from
+ * the previous sample give three nested measures: `queued_us`, in which some thread waited;
+ * `waited_us`, in which no thread of the job ran meanwhile; and `proven_us`, which the job's own
+ * threads cannot have caused. Only `waited_us` and pauses are deducted from limits. */
 #include "runner/job/own_time.h"
 
 #include "proto/base/mem.h"
@@ -6,10 +13,11 @@
 #include <assert.h>
 #include <string.h>
 
-#define DISTURBED_PARTS 5 /* more than one of these was lost */
-#define MARGIN_PARTS    4
-#define MARGIN_MS       250
-#define SAMPLE_US       50000 /* that taking a sample may last */
+#define DISTURBED_PARTS 5 /* a span is disturbed if more than 1/5 of it was lost */
+/* A disturbed span may exceed its limit by a quarter, plus MARGIN_MS. */
+#define MARGIN_PARTS 4
+#define MARGIN_MS    250
+#define SAMPLE_US    50000 /* how long taking a sample may last */
 
 static uint64_t subtract_or_zero(uint64_t a, uint64_t b) { return a > b ? a - b : 0; }
 
@@ -32,7 +40,7 @@ void own_time_begin(struct own_time *self)
 struct activity {
     uint64_t worked_us;
     uint64_t waited_us;
-    uint64_t longest_us; /* that one thread worked and waited */
+    uint64_t longest_us; /* the largest sum of work and waiting of one thread */
     bool is_steady;      /* no thread began or ended */
 };
 
@@ -60,6 +68,7 @@ static struct activity measure_activity(const struct own_time *self,
     return sum;
 }
 
+/* Assumes that the threads which have ended waited in the same proportion as the live ones. */
 static uint64_t estimate_total_wait(const struct activity *live, uint64_t worked_us)
 {
     if (live->worked_us == 0)

@@ -20,14 +20,14 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* A limit of tests is reached after this many times its length, pauses aside, however long they
- * waited: a process can starve itself. */
+/* However long tests wait for a CPU, they time out after this multiple of their limit, not counting
+ * pauses of the node. Otherwise a process could starve itself and never end. */
 #define OWN_TIME_SLOWEST 40
 
 /* Running totals, or the difference of two: a span of the job's life. */
 struct own_span {
     uint64_t wall_us;
-    uint64_t cpu_us; /* of all its processes */
+    uint64_t cpu_us; /* the CPU time of all the job's processes */
     uint64_t paused_us;
     uint64_t queued_us;  /* some thread waited for a processor */
     uint64_t waited_us;  /* the part of `queued_us` in which no thread computed */
@@ -39,17 +39,18 @@ struct own_span {
 struct own_sample {
     uint64_t now_ms;
     uint64_t cpu_ms;     /* of the current process and its descendants, ended ones included */
-    uint64_t paused_ms;  /* of the node */
+    uint64_t paused_ms;  /* the time for which the node was paused */
     uint64_t machine_ms; /* CPU time of the whole machine */
     const struct tree_thread *threads; /* the live ones, by ascending id; borrowed */
     size_t thread_count;
-    bool has_moved; /* the job has chosen its own processors, and so whom it waits for */
+    bool has_moved; /* the job changed its CPU affinity, so it may cause its own waiting */
 };
 
+/* The clock of one job. load.c feeds it samples, and job_time.c checks the limits against it. */
 struct own_time {
     struct own_span total; /* at the last sample */
     uint64_t node_paused_ms;
-    uint64_t earlier_cpu_us;     /* of the job's processes before the current one */
+    uint64_t earlier_cpu_us;     /* the CPU time of the job's earlier processes */
     struct tree_thread *threads; /* of the last sample; owned */
     size_t thread_count;
 };
@@ -58,11 +59,12 @@ struct own_time {
 void own_time_init(struct own_time *self, const struct own_sample *first);
 void own_time_fini(struct own_time *self);
 
-/* Another process of the job begins: `own_sample.cpu_ms` starts at 0 again. */
+/* Call this when the job starts another process, whose `own_sample.cpu_ms` starts at 0 again. */
 void own_time_begin(struct own_time *self);
 
-/* Takes a sample, which is not older than the last one. Of a thread that has ended since then only
- * the CPU time is known; it is taken to have waited in the same proportion as the live ones. */
+/* Adds a sample, which must not be older than the last one. For a thread that has ended in between
+ * only the CPU time is known; it is assumed to have waited in the same proportion as the live
+ * ones. */
 void own_time_add_sample(struct own_time *self, const struct own_sample *sample);
 
 /* The totals at `now_ms`. Time since the last sample counts in full. */
@@ -75,15 +77,17 @@ struct own_span own_time_since(const struct own_time *self, const struct own_spa
 /* Moves `mark` on, so that spans from it leave out `span`, which must lie after it. */
 void own_mark_skip(struct own_span *mark, const struct own_span *span);
 
-/* The time that a limit counts of a span: at least its CPU time (but no more than its length), and
- * at least one part in `slowest` (> 0) of the time without pauses. */
+/* Returns the part of a span that counts against a limit: its length without pauses and waiting.
+ * The result is at least the CPU time (up to the length without pauses), and at least 1/`slowest`
+ * of that length. `slowest` must be positive. */
 uint64_t own_span_counted_ms(const struct own_span *span, unsigned slowest);
 
 /* Has a span of tests used up `limit_ms`? A disturbed span that has not used the limit in CPU time
  * gets a margin for the error of measurement, so that an endless loop ends by its CPU time. */
 bool own_span_is_over(const struct own_span *span, uint64_t limit_ms);
 
-/* Judges the span of a failure. `limit_ms` is the limit that ended it; 0 if it failed by itself. */
+/* Decides whether the machine disturbed the span in which a test failed. `limit_ms` is the limit
+ * that ended the test, or 0 if it failed by itself. */
 struct disturbance own_span_judge(const struct own_span *span, uint64_t limit_ms);
 
 #endif

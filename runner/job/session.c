@@ -1,3 +1,13 @@
+/* Runs a list of test modules, the session's *members*, as a sequence of jobs in one slot.
+ *
+ * on_step() is the driver: whenever no job runs, it asks session_plan_next() for the next action.
+ * Members first share one process. Those that do not pass run alone, in case another module broke
+ * them. Those that still fail may run once more with the suite from its start, in case they depend
+ * on an earlier module. A *verdict* holds the test results of a run, and is joined with that of the
+ * next.
+ *
+ * A job's callbacks never start the next job; they schedule a step on the event loop. Throughout
+ * the file, `at` is an index into `members`. */
 #include "runner/job/session.h"
 
 #include "proto/base/clock.h"
@@ -10,24 +20,25 @@
 #include <stdio.h>
 #include <string.h>
 
-/* What the end of a process brought. */
+/* The results of a process that belong to no module: an error outside of the tests (`fault`),
+ * coverage and returned files. */
 struct ending {
     struct verdict_fault fault;
-    bool is_counted; /* strict: the fault is an error of one module by now */
+    bool is_counted; /* in strict mode: the fault has been counted as one module's error */
     uint32_t coverage;
     struct job_files files;
     struct ending *next;
 };
 
 struct member {
-    size_t suite_index; /* in the suite */
+    size_t suite_index;
     bool is_unwanted;
-    bool lacks_predecessors; /* not all that stand before it ran in the process that it shared */
-    bool saw_end;            /* the process that it shared came to pytest's end */
-    struct verdict before;   /* what it came to so far, if that has `begun` */
-    struct job_result *held; /* of SESSION_AGAIN: its result so far; owned, borrows `before` */
-    struct ending *fault_ending; /* the first of its processes that had a fault; or NULL */
-    struct ending *files_ending; /* the last one that returned files or a coverage; or NULL */
+    bool lacks_predecessors;     /* some earlier module of the suite did not run in its process */
+    bool saw_end;                /* its shared process reached the end of pytest */
+    struct verdict before;       /* the results of its earlier runs, if `before.begun` */
+    struct job_result *held;     /* its result so far, in SESSION_AGAIN; owned, borrows `before` */
+    struct ending *fault_ending; /* from its first process that had a fault; or NULL */
+    struct ending *files_ending; /* from its last process with files or coverage; or NULL */
 };
 
 struct session {
@@ -35,30 +46,30 @@ struct session {
     struct job_spec spec; /* owned */
     const struct session_callbacks *callbacks;
     void *arg;
-    char **suite;       /* owned texts */
-    uint32_t *known_ms; /* those that ran here, too */
+    char **suite;       /* the paths of all modules of the project; owned */
+    uint32_t *known_ms; /* their durations, including those measured here; 0 if unknown */
     struct slices *slices;
     size_t suite_count;
     bool may_defer;
     bool is_from_start;
     struct member *members;
     size_t count;
-    struct session_plan plan; /* with one more module, which is over, for `places` */
+    struct session_plan plan; /* has a sentinel in SESSION_OVER at index `count` */
     struct ending *endings;
-    uint64_t started_ms;  /* moved on by the time without a slot */
-    uint64_t yielded_ms;  /* since when it has no slot; 0: it has one */
-    uint32_t start_ms;    /* the most that the start of a shared process has cost */
-    bool is_wanted;       /* its slot, at the last look */
-    bool is_hurried;      /* its node is about to stop */
-    bool is_late;         /* it has had its time */
-    bool has_reported;    /* the result of a module */
+    uint64_t started_ms;  /* shifted forward by the time spent without a slot */
+    uint64_t yielded_ms;  /* when the session lost its slot; 0 while it has one */
+    uint32_t start_ms;    /* the highest start-up cost of a shared process */
+    bool is_wanted;       /* other work waited for the slot at the last session_look() */
+    bool is_hurried;      /* the node is about to stop */
+    bool is_late;         /* the session has used up its time, and starts no new module */
+    bool has_reported;    /* at least one result has been reported */
     bool is_sharing;      /* `job` is the process of modules in SESSION_SHARES */
-    uint64_t forgiven_ms; /* of the jobs that are over */
+    uint64_t forgiven_ms; /* the time that the limits of finished jobs did not count */
     struct event *step_event;
-    struct job *job; /* that runs now */
-    size_t current;  /* whose that is, or whose turn it is; `count`: nobody's */
-    /* Of a process that modules share: */
-    size_t *member_indexes; /* which parts they are; `count` for what is only to run before those */
+    struct job *job; /* the running job; or NULL */
+    size_t current;  /* the member that is running; `count` if none is */
+    /* The next four arrays describe the modules of a shared process, and have `shared` items. */
+    size_t *member_indexes; /* `count` for a module of the suite that is no member */
     const char **paths;
     uint32_t *times;
     struct slices *ranges;
@@ -81,7 +92,8 @@ static bool is_complete_run(const struct session *self)
     return self->spec.given && self->spec.given->is_whole;
 }
 
-/* Does its first run count, so that a run alone only continues it? */
+/* Whether the member's first run is final, so that a run alone only continues with its remaining
+ * tests. */
 static bool runs_once(const struct session *self, size_t at)
 {
     return self->spec.asked.is_strict || is_complete_run(self) || is_divided(self, at);
@@ -94,7 +106,8 @@ static void record_duration(struct session *self, size_t at, uint64_t took_ms)
         *known_ms = took_ms == 0 ? 1 : took_ms < UINT32_MAX ? (uint32_t)took_ms : UINT32_MAX;
 }
 
-/* Of the modules that were timed; 0: none was. The others are taken to be like them. */
+/* Returns the mean of the known durations, or 0 if there are none. It is the estimate for the other
+ * modules. */
 static uint32_t mean_ms(const struct session *self)
 {
     uint64_t sum_ms = 0;
@@ -106,14 +119,14 @@ static uint32_t mean_ms(const struct session *self)
     return known > 0 ? (uint32_t)(sum_ms / known) : 0;
 }
 
-/* Does the project take so little that it may be run from its start for some modules? */
+/* Whether the suite is quick enough to be run from its start for the sake of a few modules. */
 static bool is_short_suite(const struct session *self)
 {
     uint64_t each_ms = mean_ms(self);
     return each_ms > 0 && each_ms * self->suite_count < SESSION_SUITE_MS;
 }
 
-/* Might a module that has failed pass behind the modules that it lacked? */
+/* Whether a failed member should run again after the earlier modules that its process lacked. */
 static bool needs_predecessors(const struct session *self, size_t at)
 {
     return self->members[at].lacks_predecessors && !self->is_from_start && !is_divided(self, at) &&
@@ -168,7 +181,7 @@ static void end_without_run(struct session *self, size_t at, enum outcome outcom
 
 /* ---- results ------------------------------------------------------------------------------- */
 
-/* Takes the files out of `result`. */
+/* Records the ending of a process, and moves the returned files out of `result`. */
 static struct ending *keep_ending(struct session *self, struct job_result *result)
 {
     struct ending *ending = mem_new(sizeof *ending);
@@ -193,7 +206,7 @@ static bool is_good(enum outcome outcome)
     return outcome == OUTCOME_PASSED || outcome == OUTCOME_SKIPPED || outcome == OUTCOME_NO_TESTS;
 }
 
-/* A module that could not run for that very reason says it already. */
+/* Whether the module's message already states the fault, because that kept it from running. */
 static bool is_reported_by(const struct verdict_fault *fault, const struct verdict_result *verdict)
 {
     size_t len = strlen(verdict->message);
@@ -201,7 +214,8 @@ static bool is_reported_by(const struct verdict_fault *fault, const struct verdi
            strncmp(fault->text, verdict->message, len) == 0;
 }
 
-/* A result that was manipulated, or that is not wanted, is no reason for another run. */
+/* Notes in the result that load may have caused its failure, which is a reason to repeat the
+ * module. Tampered, lost and unwanted results get no such note. */
 static void add_disturbance(const struct session *self, size_t at, struct job_result *result)
 {
     const struct verdict_result *verdict = &result->verdict;
@@ -236,7 +250,7 @@ static void report_result(struct session *self, size_t at, struct job_result *re
     self->callbacks->over(self->arg, at, result);
 }
 
-/* Tells a result, unless the module is to run behind all that stand before it. */
+/* Reports a result, unless the member failed and must run again after its predecessors. */
 static void report_or_retry(struct session *self, size_t at, struct job_result *result)
 {
     struct member *member = &self->members[at];
@@ -260,7 +274,7 @@ static void report_or_retry(struct session *self, size_t at, struct job_result *
     self->callbacks->waits(self->arg, at);
 }
 
-/* ---- what is not wanted any more ------------------------------------------------------------- */
+/* ---- cancelled modules ----------------------------------------------------------------------- */
 
 static void end_unwanted(struct session *self)
 {
@@ -269,8 +283,8 @@ static void end_unwanted(struct session *self)
             end_without_run(self, i, OUTCOME_CANCELLED, "cancelled");
 }
 
-/* Ends the process that has nothing else to do. Returns false where it has: those before the one
- * whose turn it is have had theirs, unless their results are held. */
+/* Cancels the running job and returns true if no wanted member depends on it. Members before the
+ * current one no longer do, unless the job holds their results back. */
 static bool stop_if_unwanted(const struct session *self)
 {
     size_t from = self->current < self->count && !self->together.holds ? self->current : 0;
@@ -285,7 +299,7 @@ static bool stop_if_unwanted(const struct session *self)
     return true;
 }
 
-/* Later modules run without the ones that are left out. */
+/* Tells the shared process to skip cancelled members. The later members then lack predecessors. */
 static void leave_out_unwanted(struct session *self)
 {
     size_t count = 0;
@@ -347,7 +361,7 @@ static void run_alone(struct session *self, size_t at)
     self->callbacks->turn(self->arg, at);
 }
 
-/* ---- several --------------------------------------------------------------------------------- */
+/* ---- several modules in one process ---------------------------------------------------------- */
 
 static void on_turn(void *arg, struct job *job, size_t module)
 {
@@ -357,7 +371,7 @@ static void on_turn(void *arg, struct job *job, size_t module)
     if (self->current == self->count)
         return;
     self->callbacks->turn(self->arg, self->current);
-    if (self->members[self->current].is_unwanted) /* it began when it was taken away */
+    if (self->members[self->current].is_unwanted) /* it was cancelled just as it began */
         (void)stop_if_unwanted(self);
 }
 
@@ -368,7 +382,8 @@ static void on_shared_progress(void *arg, struct job *job, const struct job_coun
         on_alone_progress(arg, job, counts);
 }
 
-/* The leader gives no module away that it knows to have had its turn. */
+/* A module has finished, but its result is held back. Announcing its turn keeps the evaluation's
+ * leader from giving it to another node. */
 static void on_held(void *arg, struct job *job, size_t module)
 {
     (void)job;
@@ -388,7 +403,8 @@ static void on_passed(void *arg, struct job *job, size_t module, struct job_resu
         report_or_retry(self, self->member_indexes[module], result);
 }
 
-/* The process has ended. One of its modules is judged, or goes on alone. */
+/* After a shared process has ended, reports one of its modules, returns it to the caller, or keeps
+ * its verdict for a run alone. */
 static void judge_shared_module(struct session *self, size_t module, const struct job *job,
                                 const struct job_result *process)
 {
@@ -442,7 +458,7 @@ static void on_shared_done(void *arg, struct job *job, struct job_result *result
     } else {
         session_plan_shared(&self->plan, together, self->member_indexes,
                             result->verdict.exit_code >= 0);
-        if (is_complete_run(self)) /* its remaining modules stay together */
+        if (is_complete_run(self)) /* crashes never split up a complete run */
             self->plan.deaths = 0;
         for (size_t i = 0; i < self->shared; i++)
             if (self->member_indexes[i] < self->count &&
@@ -458,7 +474,7 @@ static void on_shared_done(void *arg, struct job *job, struct job_result *result
     schedule_step(self);
 }
 
-/* Is one of the modules that share() has listed a part, which gets no run of its own? */
+/* Whether a listed member is a part of a divided file, which gets no second run. */
 static bool has_listed_part(const struct session *self)
 {
     for (size_t i = 0; i < self->shared; i++)
@@ -467,7 +483,8 @@ static bool has_listed_part(const struct session *self)
     return false;
 }
 
-/* Starts what share() has listed. */
+/* Starts one process for the modules that list_module() has listed. With `holds`, no result is
+ * reported before it ends. */
 static bool start_shared(struct session *self, bool holds,
                          void (*done)(void *arg, struct job *job, struct job_result *result),
                          struct err *err)
@@ -495,7 +512,8 @@ static bool start_shared(struct session *self, bool holds,
     spec.kind = JOB_TOGETHER;
     spec.together = &self->together;
     spec.is_part = self->shared != self->suite_count;
-    /* Each turn of a module has its own time. A complete run has any number of turns. */
+    /* Normally only each module's turn has a wall-clock limit. A complete run may have any number
+     * of turns, so its process gets a limit too. */
     spec.limits.wall_ms *= is_complete_run(self) ? self->shared : 0;
     spec.limits.cpu_ms *= self->shared;
     self->current = self->count;
@@ -511,7 +529,8 @@ static void list_module(struct session *self, size_t suite_index, size_t member)
     self->times[self->shared++] = self->known_ms[suite_index];
 }
 
-/* Lists the suite from its start, up to the last module in `state` or to place `end`. */
+/* Lists the suite from its start through the last member in `state`, and at least its first `end`
+ * modules. */
 static void list_from_start(struct session *self, enum session_state state, size_t end)
 {
     self->shared = 0;
@@ -527,7 +546,8 @@ static void list_from_start(struct session *self, enum session_state state, size
         list_module(self, self->shared, self->count);
 }
 
-/* As many as one packet can name; the others wait for the next process. */
+/* Lists the members that are to share a process, as many as fit into one packet. The others wait
+ * for the next process. */
 static void list_own_modules(struct session *self)
 {
     size_t bytes = 0;
@@ -599,10 +619,11 @@ static void run_from_start(struct session *self)
         report_held_results(self);
 }
 
-/* ---- all of it ------------------------------------------------------------------------------- */
+/* ---- the driver ------------------------------------------------------------------------------ */
 
-/* A process that ended before any module had its turn leaves all of them to run alone. Those need
- * not keep the slot, once one of them has a result. */
+/* If a shared process ends before any module starts, all members are set to run alone. Once the
+ * session is out of time and has reported a result, the unstarted ones go back to waiting, so that
+ * they can be returned. */
 static void release_unstarted(struct session *self)
 {
     for (size_t i = 0; i < self->count && self->is_late && self->has_reported; i++)
@@ -618,7 +639,8 @@ static void return_waiting_modules(struct session *self)
     schedule_step(self);
 }
 
-/* A session without a wanted module needs no slot to end. */
+/* Whether the session must wait for a slot; that time is excluded from its age. A session without a
+ * wanted member needs no slot to end. */
 static bool waits_for_slot(struct session *self)
 {
     size_t at = 0;
@@ -738,7 +760,7 @@ void session_cancel(struct session *self, size_t module)
     self->members[module].is_unwanted = true;
     if (self->job ? self->plan.modules[module] != SESSION_OVER && !stop_if_unwanted(self)
                   : self->yielded_ms > 0)
-        schedule_step(self); /* what is taken away together is left out together */
+        schedule_step(self); /* one step handles a whole batch of cancellations */
 }
 
 void session_resume(struct session *self, unsigned slot)
@@ -802,7 +824,7 @@ void session_free(struct session *self)
     free(self);
 }
 
-/* Of a process that is shared it is the module's turn. */
+/* In a shared process, a module's output is available only during its turn. */
 const struct capture *session_printed(const struct session *self, size_t module)
 {
     size_t at = 0;

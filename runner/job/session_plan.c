@@ -1,3 +1,6 @@
+/* Chooses the next process of a session. Waiting modules run together first, then the failed ones
+ * alone, and last those that need the suite from its start (SESSION_AGAIN). A session that has used
+ * up its time ("late") returns its waiting modules instead. */
 #include "runner/job/session_plan.h"
 
 static size_t count_in_state(const struct session_plan *self, enum session_state state,
@@ -47,7 +50,7 @@ struct session_next session_plan_next(struct session_plan *self, bool is_late)
         return next;
     }
     if (waiting > 0 && count_in_state(self, SESSION_ALONE, &(size_t){0}) == 0)
-        self->modules[next.module] = SESSION_ALONE; /* one by one: the others can still leave */
+        self->modules[next.module] = SESSION_ALONE; /* only one, so the others can be returned */
     if (count_in_state(self, SESSION_ALONE, &next.module) > 0)
         next.act = SESSION_RUN_ALONE;
     else if (count_in_state(self, SESSION_AGAIN, &next.module) > 0)
@@ -58,7 +61,8 @@ struct session_next session_plan_next(struct session_plan *self, bool is_late)
 void session_plan_shared(struct session_plan *self, const struct together *together,
                          const size_t *indexes, bool has_ended)
 {
-    /* Whoever had its turn ended it. Where nobody had, nobody can be left out of the next one. */
+    /* Modules that were not reached can share another process if this one ended in a known module
+     * or on request. Otherwise there is no culprit to leave out, and all run alone. */
     bool has_known_cause = together->now > 0 || together->leaves;
     self->deaths += !has_ended || !together->leaves;
     for (size_t i = 0; i < together->count; i++) {

@@ -1,37 +1,38 @@
-/* session_plan: which modules of a session run next, and how. Part of session; pure.
+/* session_plan: the state machine that tells session.c which test modules to run next, and whether
+ * together or alone. No I/O. A module moves between these states:
  *
- *    waits ──> shares (a process with others) ──> over          it passed
- *      ^            │   │
- *      │ another    │   └ did not pass, or ended the process ──> alone ──> over
- *      └── ended it ┘                                             │      ↗
- *                                                                 └ again
+ *     WAITS  -> SHARES  it joins a process with other modules
+ *     WAITS  -> ALONE   no other module waits, or too many shared processes have died
+ *     SHARES -> OVER    it passed
+ *     SHARES -> WAITS   the process ended before reaching it
+ *     SHARES -> ALONE   it did not pass, or it ended the process
+ *     ALONE  -> AGAIN   it failed again, and earlier modules of the suite had not run before it
+ *     ALONE, AGAIN -> OVER
  *
- * `again`: it did not pass alone either, and the process that it shared lacked modules that stand
- * before it in the project. One more process runs the project from its start, for all of those.
- *
- * In a strict session `alone` is no second run: a module is there only to run the tests behind one
- * that crashed, or because no other module is left to share a process with. */
+ * One more process runs the suite from its start for all modules in AGAIN. In a strict session
+ * ALONE is no second run: it only runs the tests after one that crashed, or a module that has not
+ * run yet. */
 #ifndef RUNNER_JOB_SESSION_PLAN_H
 #define RUNNER_JOB_SESSION_PLAN_H
 
 #include "runner/job/together.h"
 
-/* A module that ends the process costs the others a start. After so many, each runs alone. */
+/* Each death of a shared process costs another start-up. After this many, modules run alone. */
 #define SESSION_DEATHS_MAX 5
 
 enum session_state {
     SESSION_WAITS,
     SESSION_SHARES,
-    SESSION_ALONE, /* waits to run by itself, or does */
+    SESSION_ALONE, /* it runs in a process of its own, or is about to */
     SESSION_AGAIN,
     SESSION_OVER,
 };
 
 enum session_act {
-    SESSION_RUN_TOGETHER, /* all that wait, which share a process from now on */
-    SESSION_RUN_ALONE,    /* `module` */
-    SESSION_RUN_AGAIN,    /* the project, up to the last module that waits for that */
-    SESSION_LEAVE,        /* nothing that waits begins here any more */
+    SESSION_RUN_TOGETHER, /* run all modules in SESSION_SHARES in one process */
+    SESSION_RUN_ALONE,    /* run `session_next.module` alone */
+    SESSION_RUN_AGAIN,    /* run the suite up to the last module in SESSION_AGAIN */
+    SESSION_LEAVE,        /* return the waiting modules to the caller */
     SESSION_END,
 };
 
@@ -43,14 +44,15 @@ struct session_next {
 struct session_plan {
     enum session_state *modules;
     size_t count;
-    bool is_undivided; /* the first process is shared, if only with other sessions' modules */
+    bool is_undivided; /* the first process also runs modules of other sessions */
     unsigned deaths;
     bool has_run;
 };
 
-/* A session lives as long as it has modules, with two exceptions. One that is pressed ends after
- * SESSION_MS, or after SESSION_STARTS times its start if that is longer. One that holds its results
- * ends after SESSION_HOLD_MS, or SESSION_HOLD_STARTS starts: they are lost with its node. */
+/* A session lasts as long as it has modules, with two exceptions. Under pressure (`is_pressed`) it
+ * ends after SESSION_MS, or SESSION_STARTS times its start-up cost if that is longer. If it `holds`
+ * results back, which would be lost with its node, the two SESSION_HOLD limits apply in the same
+ * way. */
 #define SESSION_MS          10000
 #define SESSION_STARTS      5
 #define SESSION_HOLD_MS     60000
@@ -58,17 +60,22 @@ struct session_plan {
 
 struct session_age {
     uint64_t lasted_ms;
-    uint32_t start_ms; /* what its start has cost */
-    bool is_pressed;   /* others wait for its slot or for a failure, or its process is worn */
+    uint32_t start_ms; /* the start-up cost of its process */
+    /* Other work waits for the slot, a failure waits to be reported, or the process has used half
+     * of a limit. */
+    bool is_pressed;
     bool holds;
 };
+/* Whether the session has used up its time by these rules. */
 bool session_plan_is_late(const struct session_age *age);
 
-/* `is_late`: the session has had its time. */
+/* Chooses the next action and updates the states for it. `is_late` means that the session has used
+ * up its time. */
 struct session_next session_plan_next(struct session_plan *self, bool is_late);
 
-/* A process that modules shared is over; `together` says how far it came. Of those that passed the
- * state is SESSION_OVER already. `has_ended`: pytest came to its end. */
+/* Updates the states after a shared process has ended. `together` has its progress, and `indexes`
+ * maps its modules to those of the plan. Modules that were reported as passed are already in
+ * SESSION_OVER. `has_ended` means that pytest reached its end. */
 void session_plan_shared(struct session_plan *self, const struct together *together,
                          const size_t *indexes, bool has_ended);
 

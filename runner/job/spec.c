@@ -1,3 +1,5 @@
+/* Copies and frees a job_spec. `given` has the settings of an instructor's tests, and `asked` the
+ * options of the request. */
 #include "runner/job/spec.h"
 
 #include "proto/base/mem.h"
@@ -5,7 +7,7 @@
 #include "proto/base/wipe.h"
 #include "runner/job/environment.h"
 
-/* What a copy points to is its own, whatever the type says to readers. */
+/* Frees memory that the copy owns, although job_spec declares its pointers const. */
 static void free_const(const void *owned) { free((void *)(uintptr_t)owned); }
 
 static const char **copy_texts(const char *const *from, size_t count)

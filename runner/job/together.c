@@ -1,3 +1,9 @@
+/* Routes the records of a process that runs several test modules to each module's verdict, which
+ * holds its results.
+ *
+ * A stage record says whose turn it is (`now`, 1-based, or 0 for none), and records about tests go
+ * to that module. The process runs untrusted code, so an impossible sequence marks it as tampered.
+ * The functions that apply a record return whether it finished a test. */
 #include "runner/job/together.h"
 
 #include "proto/base/mem.h"

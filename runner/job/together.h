@@ -1,14 +1,16 @@
-/* together: what the records of a process say that runs several modules: one verdict for each.
+/* together: tracks a process that runs several test modules, and keeps a verdict (the test results
+ * so far) for each. No I/O.
  *
- * A part of verdict: that of the process takes each packet and hands over what belongs to a module,
- * which is whatever stands behind the `stage` that names it. Pure. */
+ * The process sends a stream of records. Its own verdict decodes them and passes each to
+ * together_take(). A *stage* record starts a module's *turn*, and the records after it belong to
+ * that module. */
 #ifndef RUNNER_JOB_TOGETHER_H
 #define RUNNER_JOB_TOGETHER_H
 
 #include "runner/job/verdict.h"
 
-/* Of ids and texts that one process may have us hold. Texts are dropped first, those of
- * failures last. */
+/* The memory that the test ids and texts of one process may take. As it fills up, texts are
+ * dropped, those of failures last. */
 #define TOGETHER_BYTES ((size_t)4 * VERDICT_IDS_BYTES)
 
 enum together_state {
@@ -21,44 +23,45 @@ enum together_state {
 struct together_module {
     struct verdict verdict;
     enum together_state state;
-    uint64_t us; /* that it had the process, once it is over; its own word */
+    uint64_t us; /* its duration as the process reports it, once it is over */
 };
 
 struct together {
     struct together_module *modules;
     size_t count;
-    size_t *over; /* those that are, in the order of their ends */
+    size_t *over; /* the indexes of finished modules, in order of finishing */
     size_t over_count;
-    size_t reported_count;  /* of those, for whoever tells what came of them */
-    size_t now;             /* whose turn it is, counted from 1; 0: nobody's */
-    size_t bytes;           /* of ids and texts held, of all modules */
-    unsigned turns;         /* that have begun */
-    bool leaves;            /* the process has had its time: no other module begins */
-    bool has_failure;       /* a module is over that did not pass */
-    bool is_sharing;        /* a fixture that outlives the module is set up, or torn down */
-    uint64_t shared_us;     /* that such fixtures took; the word of the process */
-    uint64_t shared_now_us; /* the part of it that lies in the current turn */
-    /* For whoever keeps the time: */
+    size_t reported_count;  /* how many of `over` the job has reported */
+    size_t now;             /* the 1-based number of the module whose turn it is; 0 for none */
+    size_t bytes;           /* the memory taken by the ids and texts of all modules */
+    unsigned turns;         /* the number of turns that have begun */
+    bool leaves;            /* the process has announced that it starts no more modules */
+    bool has_failure;       /* a finished module did not pass */
+    bool is_sharing;        /* a fixture that outlives its module is being set up or torn down */
+    uint64_t shared_us;     /* the time of such fixtures, as the process reports it */
+    uint64_t shared_now_us; /* the part of `shared_us` in the current turn */
+    /* job_together.c, which has a clock, maintains these two: */
     uint64_t sharing_ms; /* when `is_sharing` was first seen; else 0 */
-    uint64_t first_ms;   /* that it took until the first test; 0: not yet */
+    uint64_t first_ms;   /* the time until the first test began; 0 before that */
 };
 
-/* Borrows the `paths` and `given` (NULL for the project's own) for as long as it lives. */
+/* Borrows `paths` and `given` until together_fini(). `given` has the settings of an instructor's
+ * tests, and is NULL for a project's own tests. */
 void together_init(struct together *self, const char *const *paths, size_t count,
                    const struct job_given *given);
 void together_fini(struct together *self);
 
-/* The process has ended as `end` says. Completes the verdict of a module that is not over with what
- * `process` knows, and returns how it ended for that module: a module that was only waiting for
- * another turn is not blamed for a limit. */
+/* Call this after the process has ended as `end` describes. Completes an unfinished module's
+ * verdict from that of the process, and returns the end that applies to the module. It is not
+ * blamed for a limit reached in another module's turn. */
 struct job_end together_end(struct together *self, size_t module, const struct verdict *process,
                             const struct job_end *end);
 
-/* Frees what is held of a module that is told. */
+/* Frees the results of a module that has been reported. */
 void together_drop(struct together *self, size_t module);
 
-/* Takes what `process` has read and found to be in order. Returns true when a test was finished by
- * it. */
+/* Applies a record that the verdict `process` has decoded and validated. Returns true if the record
+ * finished a test. */
 bool together_take(struct together *self, struct verdict *process, const struct record *record);
 
 #endif

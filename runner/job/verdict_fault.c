@@ -1,4 +1,8 @@
-/* Errors that belong to no test, as verdict.h describes them. */
+/* Handles *faults*: errors of a test process that belong to no test, such as a failing hook or a
+ * crash at exit.
+ *
+ * A fault is separated from the verdict (the module's results), so that the finished tests keep
+ * their outcomes. In strict mode, verdict_count_fault() then adds it to one module as an error. */
 #include "proto/base/json.h"
 #include "proto/base/mem.h"
 #include "runner/job/together.h"
@@ -9,7 +13,7 @@
 #include <string.h>
 #include <sys/wait.h>
 
-#define OUTPUT_SHOWN 1200 /* bytes of the end of the output, which names the cause as a rule */
+#define OUTPUT_SHOWN 1200 /* bytes from the end of the output, which usually names the cause */
 
 static bool is_past_tests(const struct verdict *self)
 {
@@ -27,7 +31,8 @@ static int shell_exit_code(int wait_status)
     return WIFSIGNALED(wait_status) ? 128 + WTERMSIG(wait_status) : WEXITSTATUS(wait_status);
 }
 
-/* Returns false if the process ended as pytest said it would. */
+/* Describes an abnormal exit. Returns false if the exit code is 0 or the one that pytest
+ * announced. */
 static bool explain_exit(const struct verdict *self, const struct job_end *end, struct buf *out)
 {
     int status = end->wait_status;
@@ -39,7 +44,7 @@ static bool explain_exit(const struct verdict *self, const struct job_end *end, 
     return out->len > 0;
 }
 
-/* Whole lines. */
+/* Appends the last whole lines of the output, up to OUTPUT_SHOWN bytes. */
 static void put_output_tail(const char *output, struct buf *out)
 {
     size_t len = output ? strlen(output) : 0;
@@ -70,7 +75,7 @@ void verdict_take_fault(struct verdict *self, struct job_end *end, const char *o
         put_output_tail(output, &text);
     snprintf(out->text, sizeof out->text, "%s", buf_str(&text));
     out->exit_code = code != 0 && end->struck == JOB_LIMIT_NONE ? code : 1;
-    if (self->together) /* its modules may have to say why they did not run */
+    if (self->together) /* keep the cause, to explain why modules of the process did not run */
         return;
     *end = (struct job_end){0};
     buf_clear(&self->internal);

@@ -1,3 +1,10 @@
+/* Groups the results of an instructor's ("given") test module by function, and finds each
+ * function's points.
+ *
+ * The harness lists the functions in the module's source before it reports any test. A listed
+ * function that is never collected, for example after a failed import, becomes an error and so
+ * still counts in the mark. If several rules for points match a function, the FIT_ weights rank
+ * them. */
 #include "runner/job/verdict_function.h"
 
 #include "proto/base/array.h"
@@ -21,7 +28,7 @@ enum {
     FIT_SETTINGS = 1 << 19
 };
 
-/* "test_calc.py" stands for "tests/test_calc.py", too. */
+/* Whether `part` is the last segments of `path`, as "test_calc.py" is of "tests/test_calc.py". */
 static bool is_path_suffix(const char *part, size_t part_len, const char *path)
 {
     size_t len = strlen(path);
@@ -29,7 +36,8 @@ static bool is_path_suffix(const char *part, size_t part_len, const char *path)
            (part_len == len || path[len - part_len - 1] == '/');
 }
 
-/* A pattern fits the name as it is, or what stands behind one of its "::". */
+/* Scores a pattern against the name, or the rest of it after any "::". Exact matches and longer
+ * patterns score higher, and no match is 0. */
 static unsigned score_name(const char *pattern, const char *name)
 {
     unsigned len = (unsigned)strnlen(pattern, FIT_EXACT - FIT_NAME - 1);
@@ -68,8 +76,9 @@ static bool has_marker(const struct record *record, const char *marker)
     return false;
 }
 
-/* A row of testmesh.ini wins over a format's; then the most specific, and of equal ones the first.
- * `record`: NULL where no markers are known. */
+/* Returns the best rule for a function. A rule in testmesh.ini beats one from another grader's
+ * format; then the most specific wins, and then the first. `record` has the function's markers, or
+ * is NULL. */
 static struct job_points find_points(const struct verdict *self, const char *name,
                                      const struct record *record)
 {
@@ -93,7 +102,7 @@ static struct job_points find_points(const struct verdict *self, const char *nam
 
 /* ---- functions ------------------------------------------------------------------------------- */
 
-/* Returns the one of that name, made if need be; NULL when there are too many. */
+/* Returns the function of this name, adding it if necessary, or NULL if there are too many. */
 static struct verdict_function *find_or_add_function(struct verdict *self, const char *name,
                                                      size_t len, const struct record *record)
 {
@@ -123,7 +132,8 @@ void verdict_list(struct verdict *self, const struct record *record)
     array_append(self->listed, self->listed_count, self->listed_capacity, function);
 }
 
-/* Of a test: what stands behind the module's path, without parameters. */
+/* Returns a test's function, whose name is the test id without the module's path and the
+ * parameters. */
 static struct verdict_function *find_case_function(struct verdict *self,
                                                    const struct verdict_case *test)
 {
@@ -134,7 +144,7 @@ static struct verdict_function *find_case_function(struct verdict *self,
     return find_or_add_function(self, name, strcspn(name, "["), NULL);
 }
 
-/* The collector that failed or skipped itself, and the function with it. */
+/* Returns the failure or skip of a collector (a module or class) that contains `id`, or NULL. */
 static struct verdict_problem *find_problem(const struct verdict *self, const char *id)
 {
     for (size_t i = 0; i < self->problem_count; i++) {
@@ -192,7 +202,7 @@ void verdict_miss_functions(struct verdict *self, const char *why, const char *o
             continue;
         add_missing_test(self, self->listed[i], why, *why ? detail : NULL);
         self->listed[i]->has_tests = true;
-        detail = NULL; /* once is enough */
+        detail = NULL; /* only the first missing test shows the output */
     }
 }
 
@@ -234,14 +244,14 @@ static void add_case(struct verdict_function *function, const struct verdict_cas
 
 void verdict_sum_functions(struct verdict *self)
 {
-    for (size_t i = 0; i < self->function_count; i++) { /* it may have been concluded before */
+    for (size_t i = 0; i < self->function_count; i++) { /* reset the totals of an earlier call */
         struct job_function *sum = &self->functions[i]->sum;
         *sum = (struct job_function){.id = sum->id, .milli = sum->milli, .rule = sum->rule};
         buf_clear(&self->functions[i]->cases);
         buf_clear(&self->functions[i]->skips);
     }
     free(self->sums);
-    /* By name, so that a position means the same test in every project. */
+    /* Sort the tests by id, so that a position means the same test in every project. */
     owned_mem const struct verdict_case **order =
         mem_new_array(self->case_count + 1, sizeof(struct verdict_case *));
     for (size_t i = 0; i < self->case_count; i++)

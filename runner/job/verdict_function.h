@@ -1,5 +1,6 @@
-/* verdict_function: the test functions of a given module: which ones its source has, what each is
- * worth, and what its tests came to. Part of verdict. */
+/* verdict_function: groups the results of an instructor's test module by test function, the unit
+ * that carries points. A parametrised function has several tests. It is part of the verdict, which
+ * collects a module's results. No I/O. */
 #ifndef RUNNER_JOB_VERDICT_FUNCTION_H
 #define RUNNER_JOB_VERDICT_FUNCTION_H
 
@@ -8,27 +9,27 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#define VERDICT_FUNCTIONS_MAX 4096 /* of one module; more weigh nothing */
+#define VERDICT_FUNCTIONS_MAX 4096 /* per module; further functions are not scored */
 
 struct verdict_function {
-    struct job_function sum; /* begins with its id */
-    char *name;              /* owned; as behind the module's path, without parameters */
-    struct buf cases, skips; /* owned; as in struct doc_function */
-    bool has_tests;          /* some were collected, whatever came of them */
+    struct job_function sum; /* its totals; must be first, because lookups read its id there */
+    char *name;              /* owned; the test id without the module's path and the parameters */
+    struct buf cases, skips; /* a letter per test; a line of parameters per skip or xfail */
+    bool has_tests;          /* at least one of its tests was collected */
 };
 
-/* Takes a record of a function that the source has. */
+/* Registers a function that the harness has found in the module's source. */
 void verdict_list(struct verdict *self, const struct record *record);
 
-/* What a row of points is worth to a function: 0 where it does not fit, more the closer it does. */
+/* Scores how specifically a rule for points matches the function `name`. Returns 0 for no match. */
 unsigned verdict_points_fit(const struct job_points *points, const char *module, const char *name);
 
-/* Functions that the source has and of which no test was collected become tests in error, unless
- * the instructor's own code skipped them. `why` says what ended the module, empty where nothing
- * did; `output` what it printed last, may be NULL. */
+/* Adds a test in error for each registered function of which no test was collected, unless the
+ * instructor's own code skipped it. `why` is the reason for an early end of the module, or "".
+ * `output` is its last output, or NULL. */
 void verdict_miss_functions(struct verdict *self, const char *why, const char *output);
 
-/* Sums up what the tests came to, into `self->sums`. */
+/* Computes the totals of each function into `self->sums`. May be called repeatedly. */
 void verdict_sum_functions(struct verdict *self);
 
 void verdict_drop_functions(struct verdict *self);

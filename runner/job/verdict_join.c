@@ -1,11 +1,17 @@
-/* One verdict of two runs of a module: among others, and alone. */
+/* Merges the results (verdicts) of two runs of a module: one in a process shared with other
+ * modules, and one alone.
+ *
+ * The runs may have collected different tests, so one is chosen as the *base* that supplies the
+ * list. Tests are matched by id, and each gets the better of its two outcomes; in strict mode the
+ * failures of the shared run stand. Failures that only the other run has are added, so that a test
+ * cannot escape by disappearing. A *problem* is a failure or skip during collection. */
 #include "proto/base/mem.h"
 #include "runner/job/verdict_case.h"
 #include "runner/job/verdict_problem.h"
 
 #include <string.h>
 
-/* What one run says of a test. Of two runs the larger counts. */
+/* The outcome of a test in one run. Of two runs, the higher rank counts. */
 enum rank { RANK_UNKNOWN, RANK_SKIPPED, RANK_FAILED, RANK_PASSED };
 
 static enum rank rank_test(const struct verdict *self, const struct verdict_case *test)
@@ -51,7 +57,7 @@ struct entry {
     bool is_matched; /* the other run has it, too */
 };
 
-/* The tests that count, sorted by id. */
+/* The tests of one run that were not removed, sorted by id. */
 struct run {
     struct verdict *verdict;
     struct entry *list;
@@ -59,7 +65,7 @@ struct run {
     size_t passed;
     size_t failed;
     size_t problems;
-    enum case_only only; /* for tests that pass in this run and fail in the other */
+    enum case_only only; /* the label for tests that pass only in this run */
 };
 
 static int by_test_id(const void *a, const void *b)
@@ -97,7 +103,8 @@ static bool have_same_tests(const struct run *a, const struct run *b)
     return is_same;
 }
 
-/* Is the list of tests taken from the run among other modules? */
+/* Whether the shared run supplies the list of tests. If the lists differ, the run with the higher
+ * share of passes does, except that strict mode prefers a shared run that finished. */
 static bool is_shared_run_base(const struct run *together, const struct run *alone, bool is_strict)
 {
     if (together->passed + together->failed == 0 || have_same_tests(together, alone))
@@ -113,9 +120,9 @@ static bool is_shared_run_base(const struct run *together, const struct run *alo
     return together->passed + together->failed > alone->passed + alone->failed;
 }
 
-/* ---- what counts ----------------------------------------------------------------------------- */
+/* ---- merging --------------------------------------------------------------------------------- */
 
-/* A test that was running when its process ended has no outcome of its own yet. */
+/* Fails a test that was still running when its process ended. */
 static void complete_test(struct verdict_case *test)
 {
     if (verdict_case_is_complete(test))
@@ -124,7 +131,7 @@ static void complete_test(struct verdict_case *test)
     test->called = test->finished = true;
 }
 
-/* The contents of the two change places, so that each is freed once. */
+/* Gives `mine` the result of `theirs`. They are swapped so that each is freed once. */
 static void swap_tests(struct entry *mine, struct entry *theirs)
 {
     struct verdict_case kept = *mine->test;
@@ -140,13 +147,15 @@ static bool is_better(const struct entry *a, const struct entry *b)
     return a->rank > b->rank;
 }
 
-/* One of the runs may have ended before the test was hidden. */
+/* Gives both results the stricter visibility, since one run may have ended before the test was
+ * hidden. */
 static void merge_visibility(struct record_credit *a, struct record_credit *b)
 {
     a->visibility = b->visibility = a->visibility > b->visibility ? a->visibility : b->visibility;
 }
 
-/* `strict` is the run whose failures stand, or NULL. */
+/* Merges the tests that both runs have into `base`. `strict` is the run whose failures stand, or
+ * NULL. */
 static void join_matches(struct run *base, struct run *other, const struct run *strict)
 {
     size_t at = 0;
@@ -170,7 +179,7 @@ static void join_matches(struct run *base, struct run *other, const struct run *
     }
 }
 
-/* Tests pass in one run only, too, where the other run could not import their module. */
+/* Labels tests as passing only in `base` if the other run could not collect them. */
 static void mark_unmatched(const struct run *base, const struct run *other)
 {
     bool has_died = other->count == 0 && other->only == CASE_ONLY_ALONE && !other->verdict->ended;
@@ -193,8 +202,8 @@ static int compare_functions(const char *a, const char *b)
     return len_a == len_b && strncmp(a, b, len_a) == 0 ? 0 : strcmp(a, b);
 }
 
-/* Random parameters give the tests of a function other ids in each run. So a failure that only
- * `other` has is matched with one that only `base` has, of the same function: else both counted. */
+/* Pairs up unmatched failures of the same function. Random parameters give its tests different ids
+ * in each run, and the same failure would otherwise count twice. */
 static void match_failures(const struct run *base, const struct run *other)
 {
     size_t at = 0;
@@ -233,7 +242,8 @@ static struct verdict_problem *find_or_add_problem(struct verdict *self, const c
     return &self->problems[self->problem_count++];
 }
 
-/* A collector that failed stays, unless the other run has a pass or a failure in its place. */
+/* Takes over the collection failures of `other`, unless `self` has its own. Without `keeps_all`,
+ * one is dropped if `self` has a pass or a failure below that collector. */
 static void add_problems(struct verdict *self, struct verdict *other, bool keeps_all)
 {
     bool has_own = count_problems(self) > 0;
@@ -249,8 +259,9 @@ static void add_problems(struct verdict *self, struct verdict *other, bool keeps
     }
 }
 
-/* Moves the cases of `base`, so its list is of no use afterwards. A test that brings its own
- * points is not added: under another name they would count twice. */
+/* Adds the failures that only `other` has. This may reallocate the tests of `base`, which
+ * invalidates its list. A test that reports its own points is not added, because under another name
+ * they would count twice. */
 static void add_failures(const struct run *base, const struct run *other)
 {
     for (size_t i = 0; i < other->count; i++) {
@@ -261,7 +272,8 @@ static void add_failures(const struct run *base, const struct run *other)
     }
 }
 
-/* How it ended is of no account where no test is left that it cost anything. */
+/* Forgets an abnormal end of the process if every test has passed or was skipped after the
+ * merge. */
 static void clear_harmless_end(struct verdict *self, struct job_end *end)
 {
     if (self->case_count == 0 || !has_only_good_tests(self))
@@ -298,7 +310,7 @@ void verdict_join(struct verdict *self, struct verdict *together, bool is_strict
             *end = (struct job_end){0};
     }
     if (self->exit_status == 0 && shared.failed > 0 && !has_only_good_tests(self))
-        self->exit_status = 1; /* the failure is of the other process */
+        self->exit_status = 1; /* the failure comes from the other run */
     if (shared.passed > 0)
         clear_harmless_end(self, end);
     free(alone.list);

@@ -1,11 +1,12 @@
-/* verdict_judge: the table of verdict.h. Part of verdict. */
+/* verdict_judge: classifies the end of a test process, such as a limit, a crash or a cancellation.
+ * It is internal to the verdict_*.c files, which compute a module's result. */
 #ifndef RUNNER_JOB_VERDICT_JUDGE_H
 #define RUNNER_JOB_VERDICT_JUDGE_H
 
 #include "runner/job/verdict.h"
 
-/* Judges how a process came to its end, by its supervisor and its records. Returns false where
- * nothing is wrong with that: then the tests decide. */
+/* If the process ended abnormally, writes the outcome and message to `out` and returns true.
+ * Otherwise returns false, and the tests decide the outcome. */
 bool verdict_judge_end(const struct verdict *self, const struct job_end *end,
                        struct verdict_result *out);
 

@@ -1,4 +1,9 @@
-/* From one process of a module to the next, as verdict.h has it. */
+/* Decides whether a test module continues in a new process after its process has died, and prepares
+ * its verdict (the results so far) for that.
+ *
+ * The test that was running is blamed. The next process gets the list of known tests and skips
+ * those that are done. The numbers of processes and of known tests are limited; beyond them the
+ * remaining tests become errors. `given` is set for an instructor's tests. */
 #include "proto/base/hash.h"
 #include "runner/job/engine.h"
 #include "runner/job/together.h"
@@ -23,7 +28,8 @@ static bool has_remaining_tests(const struct verdict *self)
     return false;
 }
 
-/* What the test did that ran when the process ended. `why`: what is said of a whole module. */
+/* Writes the message for the test that was running when the process ended. `why` is the message for
+ * the whole module, and is used if a limit was reached. */
 static void explain_end(const struct verdict *self, const struct job_end *end, const char *why,
                         char *text, size_t size)
 {
@@ -42,8 +48,8 @@ static void explain_end(const struct verdict *self, const struct job_end *end, c
         snprintf(text, size, "it ended the process with exit code %d", WEXITSTATUS(status));
 }
 
-/* The test that ran when the process ended is in error with the cause; one that was over its time
- * has failed, whatever it had come to before. */
+/* Gives the running test an error with the cause of the end. A test that timed out counts as
+ * failed, whatever its outcome so far. */
 static void blame_running_test(struct verdict *self, const struct job_end *end, const char *why)
 {
     struct verdict_case *test = &self->cases[self->running - 1];
@@ -68,7 +74,8 @@ static void blame_running_test(struct verdict *self, const struct job_end *end, 
     }
 }
 
-/* Ends that are the whole module's, whatever ran then. A project's own module ends at any limit. */
+/* Whether this end stops the whole module, whichever test was running. A project's own module stops
+ * at any limit. */
 static bool ends_module(const struct verdict *self, const struct job_end *end)
 {
     bool is_time_limit = end->struck == JOB_LIMIT_WALL || end->struck == JOB_LIMIT_CPU;
@@ -89,7 +96,8 @@ static void begin_next_process(struct verdict *self)
     buf_clear(&self->internal);
 }
 
-/* What is left when a module may not go on. Returns whether there is any. */
+/* Fails the tests that have not run, when the module cannot continue. Returns whether there were
+ * any. */
 static bool fail_remaining_tests(struct verdict *self)
 {
     char text[VERDICT_MESSAGE];
@@ -139,7 +147,8 @@ bool verdict_next(struct verdict *self, struct job_end *end)
     return false;
 }
 
-/* The module's next process states only its own time. */
+/* Prepares an unfinished module for the next shared process. That will report only its own time, so
+ * the durations of the tests so far are summed here. */
 static void carry_module_over(struct together_module *module)
 {
     module->verdict.processes = 1;
@@ -173,6 +182,8 @@ bool verdict_next_together(struct verdict *self, const struct job_end *end)
     return true;
 }
 
+/* Writes nine bytes per test for the next process: the hash of its id, little-endian, and whether
+ * it is done. */
 void verdict_write_known(const struct verdict *self, struct buf *out)
 {
     for (size_t i = 0; i < self->case_count; i++) {

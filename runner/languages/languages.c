@@ -1,3 +1,4 @@
+/* The programming languages in which single programs may be written, and their compilers. */
 #include "runner/languages/languages.h"
 
 #include "proto/base/mem.h"

@@ -1,29 +1,30 @@
-/* languages: what programs that are no test suites may be written in. A language is a row. */
+/* languages: the table of programming languages for single programs, such as those of a stress
+ * test, with the command that compiles each. */
 #ifndef RUNNER_LANGUAGES_H
 #define RUNNER_LANGUAGES_H
 
 #include <stddef.h>
 
-/* In the words of a compiler: the file that it is to make. The source's name comes behind the
- * words, then `libraries`. */
+/* Stands for the output file in a compiler's arguments. The source file and then `libraries` are
+ * appended to these arguments. */
 #define LANGUAGE_PROGRAM "{program}"
 
 struct language {
     const char *name;             /* "python" */
-    const char *const *others;    /* names that mean the same, and endings of files; NULL-ended */
-    const char *ending;           /* of its files here: "py" */
-    const char *const *compiler;  /* its words, NULL-ended; NULL: it runs from its source */
-    const char *const *libraries; /* NULL-ended; NULL: none */
+    const char *const *others;    /* aliases and file extensions; NULL-terminated */
+    const char *ending;           /* the extension that its source files get, such as "py" */
+    const char *const *compiler;  /* the command, NULL-terminated; NULL if interpreted */
+    const char *const *libraries; /* linker arguments, NULL-terminated; may be NULL */
 };
 
-/* By any of its names, whatever the case: "py", "C++". Returns NULL for others; static. */
+/* Finds a language by name or alias in any letter case. Returns a static row, or NULL. */
 const struct language *language_find(const char *name);
 
-/* Where its compiler is, if there is one on this machine. Returns owned, NULL where it needs none.
- */
+/* Returns the path at which the compiler is expected, without checking that it exists. The caller
+ * frees it. Returns NULL for an interpreted language. */
 char *language_compiler(const struct language *self);
 
-/* All of them, to be listed or looked for. */
+/* Returns the static table, and sets `count` to its length. */
 const struct language *language_all(size_t *count);
 
 #endif

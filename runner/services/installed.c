@@ -1,3 +1,6 @@
+/* Searches this machine for the servers that tests can use, such as PostgreSQL. Each service has
+ * glob patterns for its program; the newest executable of the first pattern that has one is
+ * used. */
 #include "runner/services/installed.h"
 
 #include "proto/base/mem.h"

@@ -1,3 +1,5 @@
+/* The generated table of servers that can run beside tests, and conversions between their names and
+ * sets. In a set, bit i stands for row i. */
 #include "runner/services/services.h"
 
 #include "proto/base/buf.h"

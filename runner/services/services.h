@@ -14,15 +14,15 @@
 struct service {
     const char *name;
     const char *const *aliases;  /* NULL-ended */
-    const char *const *programs; /* patterns of the server's path; NULL-ended */
-    const char *packages;        /* of Debian, for messages */
-    const char *script;          /* its text; runner/harness/services.py runs it */
+    const char *const *programs; /* glob patterns for the server's path; NULL-terminated */
+    const char *packages;        /* the Debian packages that provide it, for messages */
+    const char *script;          /* the text of the shell script that starts it in a sandbox */
 };
 
 /* Returns the table, static. */
 const struct service *service_all(size_t *count);
 
-/* Returns the set of the service with this name or alias, in any letter case; 0 if unknown. */
+/* Returns the bit of the service with this name or alias, in any letter case; 0 if unknown. */
 uint32_t service_find(const char *name);
 
 /* Reads names, or "none", separated by commas or whitespace. Errors: ERR_INVALID, with a sentence
