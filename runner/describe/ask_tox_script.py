@@ -37,7 +37,8 @@ SYNCED = "uv-venv-lock-runner"
 
 def load(file: str, name: str) -> Any:
     """Returns tox's state as it is before a command, but without provisioning."""
-    state = setup_state(["config", "-c", file, "--hashseed", "notset", "--colored", "no"] + ["-e", name] * bool(name))
+    selection = ["-e", name] if name else []
+    state = setup_state(["config", "-c", file, "--hashseed", "notset", "--colored", "no"] + selection)
     for runner in ("uv-venv-runner", SYNCED):  # The runners of tox-uv differ only in their installer.
         REGISTER.add_run_env(type("Runner", (VirtualEnvRunner,), {"id": staticmethod(runner.__str__)}))
     MANAGER.tox_add_core_config(state.conf.core, state)
@@ -53,14 +54,15 @@ def fits(conf: Any) -> bool:
 
 
 def read_commands(commands: Any) -> List[List[str]]:
-    return [["-"] * one.ignore_exit_code + ["!"] * one.invert_exit_code + list(one.args) for one in commands]
+    return [(["-"] if one.ignore_exit_code else []) + (["!"] if one.invert_exit_code else []) + list(one.args)
+            for one in commands]
 
 
 def read_values(conf: Any) -> Dict[str, Any]:
     keys = sorted({key for loader in conf.loaders for key in loader.found_keys()})
     # Settings for tox 3 combine `usedevelop` with `skipsdist`, for which tox 4 omits the keys of the package.
     is_developed = "usedevelop" in keys and "skip_install" not in keys and "use_develop" not in conf
-    return {"deps": conf["deps"].lines() + ["--pre"] * conf["pip_pre"],
+    return {"deps": conf["deps"].lines() + (["--pre"] if conf["pip_pre"] else []),
             "constraints": conf["constraints"].lines() if "constraints" in conf else [],
             "extras": sorted(conf["extras"]) if "extras" in conf else [],
             "groups": sorted(conf["dependency_groups"]),

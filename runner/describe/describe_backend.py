@@ -56,7 +56,7 @@ def read_backend(project: Project, computed: Set[str]) -> None:
     elif not take_files(project, table(answer, "files"), computed):
         is_zero = VERSION in computed and not stated_version(project)
         project.note("the build backend did not give %s%s: %s" % (
-            purpose, ", so the version is 0" * is_zero, answer.get("error", "its answer is invalid")))
+            purpose, ", so the version is 0" if is_zero else "", answer.get("error", "its answer is invalid")))
     elif VERSION in computed and (answer.get("is_version_made_up") or project.metadata["version"] == UNKNOWN):
         project.note("the project's version comes from its git history, which the tests do not get; %s is used"
                      % project.metadata["version"])
@@ -91,8 +91,9 @@ def take_files(project: Project, files: Dict[str, Any], parts: Set[str]) -> bool
             found["version"] = texts.version
         if REQUIREMENTS in parts:
             found["requires"] = split_by_extra(texts.requires or [], texts.metadata.get_all("Provides-Extra") or [])
-        for point in texts.entry_points if ENTRY_POINTS in parts else ():
-            found.setdefault("entry_points", {}).setdefault(point.group, {})[point.name] = point.value
+        if ENTRY_POINTS in parts:
+            for point in texts.entry_points:
+                found.setdefault("entry_points", {}).setdefault(point.group, {})[point.name] = point.value
     except JUNK:
         return False
     project.metadata.update(found)

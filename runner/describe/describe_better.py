@@ -73,7 +73,9 @@ class Better:
         file, packages, for_pip = environment(project)
         lines = conda_lines(project, file, packages, self.names | set(map(name_of, for_pip)))
         self.put(lines + [line for line in for_pip if line[0] != "-"], place + file)
-        for line in for_pip if not place else []:
+        if place:
+            return
+        for line in for_pip:
             include = re.match(r"-r\s*(?:file:)?(\S+)$", line)
             if include:
                 self.put_file(os.path.normpath(include.group(1)))
@@ -139,6 +141,6 @@ def find_better(project: Project, found: Dict[str, Any]) -> List[Dict[str, str]]
     project.notes[:] = [note for note in project.notes if NOT_INSTALLED not in note]
     named = ([found["source"]] if found["source"] != "none" else []) + better.used
     pinned = '#line 1 "%s"\n%s\n' % (lock, "\n".join(pins)) if pins else ""
-    return [{"source": " + ".join(named[:4] + [lock] * bool(pins)),
+    return [{"source": " + ".join(named[:4] + ([lock] if pins else [])),
              "why": "%s in the project" % " and ".join(named[:4]),
              "text": found["text"] + better.lines.text(), "constraints": found["constraints"] + pinned}]

@@ -104,7 +104,7 @@ def split(words: List[str], takes: Callable[[str, str], object]) -> Iterator[Arg
 def read_flags(flags: List[str]) -> Tuple[Dict[str, str], List[str]]:
     """Returns the variables that have the effect of an interpreter's flags, and the flags that have none."""
     env = {"PYTHONWARNINGS": ",".join(flag[2:] for flag in flags if flag.startswith("-W")),
-           "PYTHONDEVMODE": "1" * ("-Xdev" in flags)}
+           "PYTHONDEVMODE": "1" if "-Xdev" in flags else ""}
     return ({name: value for name, value in env.items() if value},
             ["python " + flag for flag in flags if not re.fullmatch(r"-W.*|-Xdev|-[BEIsu]+", flag)])
 
@@ -133,12 +133,15 @@ def read_django(launch: Launch, exists: Callable[[str], bool], roots: List[str])
     env, left_out = read_flags(launch.flags)
     env.update(("DJANGO_SETTINGS_MODULE", value) for value in take("--settings"))
     env.update(("DJANGO_CONFIGURATION", value) for value in take("--configuration"))
-    folders = take("--pythonpath") + [os.path.dirname(launch.program) or "."] * (launch.name == "manage.py")
+    folders = take("--pythonpath")
+    if launch.name == "manage.py":
+        folders.append(os.path.dirname(launch.program) or ".")
     tags = " or ".join(take("--tag"))
     # Django runs only the classes of unittest, which pytest collects whatever their names are.
     options = [("-o", "python_files=" + ["test*.py", *take("-p", "--pattern")][-1]),
                ("-o", "python_classes="), ("-o", "python_functions="),
-               ("-m", " and ".join(["(%s)" % tags] * bool(tags) + ["not " + tag for tag in take("--exclude-tag")]))]
+               ("-m", " and ".join((["(%s)" % tags] if tags else []) +
+                                   ["not " + tag for tag in take("--exclude-tag")]))]
     paths = [find_label(label, folders + roots, exists) for label in take("")] or ["."]
     return Tests([Argument(name, value, [name, value]) for name, value in options if value] +
                  [Argument("", path, [path]) for path in paths], env, folders,

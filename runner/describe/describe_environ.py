@@ -58,7 +58,8 @@ def find_uses(code: Code, names: Set[str]) -> Dict[str, str]:
     for field in read_fields(code):
         for name in (name for name in names if (name.upper() + "__").startswith(field.name + "__")):  # or a part of it
             kinds[name].add(field.kind)
-            vital.update([name] if field.kind == RAISES else [])
+            if field.kind == RAISES:
+                vital.add(name)
     vital.update(read.name for module in code.nodes(words) if isinstance(module, ast.Module)
                  for line in module.body if isinstance(line, ast.Assign)
                  for read in reads(ast.walk(line)) if read.kind == RAISES)

@@ -90,7 +90,7 @@ def find_grouped(project: Project, lists: List[Dict[str, Any]]) -> List[Dict[str
         return []
     project.unneeded -= names_in(lines.text())
     lines.put_settings()
-    named = [fullest["source"]] * (fullest["source"] != "none") + lines.files
+    named = ([fullest["source"]] if fullest["source"] != "none" else []) + lines.files
     return [{"source": " + ".join(named), "why": "%s in the project" % " and ".join(named),
              "text": fullest["text"] + lines.text(),
              "constraints": fullest["constraints"] + "".join(line + "\n" for line in lines.constraints)}]

@@ -94,7 +94,7 @@ def join(project: Project, inner: Description, outer: Description, has_given_tes
     runs_there = bool(inner["tox"]) or bool(inner["candidates"]) and not outer["pytest"]["section"] and \
         not project.exists(project.ups[-1] + "conftest.py")
     run["home"] = {"folder": project.folder, "runs_there": runs_there, "outside": outside}
-    run["paths"] = from_top(["."] + ["src"] * inner["src_layout"] + run.get("paths", []))
+    run["paths"] = from_top(["."] + (["src"] if inner["src_layout"] else []) + run.get("paths", []))
     found: Description = dict(inner, run=run, simple=inner["simple"] and runs_there and not outside,
                               manage=inner["manage"] and from_top([inner["manage"]])[0])
     if runs_there:

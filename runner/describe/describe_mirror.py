@@ -126,7 +126,9 @@ def note_keys(project: Project, testmesh: Settings) -> None:
 
 def note_other_settings(project: Project, modules: List[str]) -> None:
     """Detection may choose the testmesh.ini of a folder such as backend/, also for a run from the top."""
-    for file in [] if nearest_files(project) else project.ini_files:
+    if nearest_files(project):
+        return
+    for file in project.ini_files:
         folder = os.path.dirname(file["path"])
         if any(path.startswith(folder + "/") for path in modules):
             project.note("%s applies only if pytest starts in %s or below" % (file["path"], folder))

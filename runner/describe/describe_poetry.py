@@ -50,8 +50,9 @@ def between(below: Any, above: Any) -> Tuple[List[str], bool]:
     low += (0,) * (len(high) - len(low))
     at = next(at for at in range(len(high)) if low[at] != high[at])
     is_whole = not below.include_max and not any(low[at + 1:])
+    first = low[at] if is_whole else low[at] + 1
     series = (high[:place] + (number,) for place in range(at, len(high))
-              for number in range(low[at] + (not is_whole) if place == at else 0, high[place]))
+              for number in range(first if place == at else 0, high[place]))
     clauses = ["!=%s.*" % dotted(numbers) for numbers in itertools.islice(series, EXCLUDED_MAX + 1)]
     clauses += [] if above.include_min else ["!=" + above.min.text]
     return (clauses, is_whole) if len(clauses) <= EXCLUDED_MAX else ([], False)

@@ -207,7 +207,8 @@ def read_lines(text: str, notes: List[str], least: Dict[str, str] = LEAST) -> Tu
         except Wrong as wrong:
             kind, reason, words, value = wrong.args
             row = {"kind": kind, "reason": reason, "place": place, "words": hidden(words), "value": hidden(value)}
-            rows += [row] if row not in rows else []
+            if row not in rows:
+                rows.append(row)
     plain = pre + "".join(item + "\n" for item in sorted(items))
     if len(items) > ITEMS_MAX or len(plain) > BYTES_MAX:
         rows.insert(0, {"kind": "wrong", "reason": "requirement-limit", "value": "", "place": "the requirements",

@@ -313,7 +313,9 @@ def expand_group(project: Project, groups: Dict[str, Any], name: str, depth: int
     """A dependency group (PEP 735), with the groups it includes."""
     found = []
     value = groups.get(normalise(name))
-    for item in value if isinstance(value, list) else []:
+    if not isinstance(value, list):
+        return []
+    for item in value:
         if isinstance(item, str):
             found += with_sources(project, [item])
         elif isinstance(item, dict) and isinstance(item.get("include-group"), str):

@@ -142,7 +142,7 @@ def read_values(project: Project, file: Dict[str, Any]) -> Tuple[Dict[str, str],
             else:
                 valid[key] = row.value if key == "setup" else row.text
     for note in notes:
-        project.note("%s%s %s" % ("the instructor's " * file["is_given"], file["path"], note))
+        project.note("%s%s %s" % ("the instructor's " if file["is_given"] else "", file["path"], note))
     return texts["testmesh"], texts["env"]
 
 

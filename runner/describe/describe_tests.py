@@ -245,7 +245,8 @@ def without_imported(project: Project, paths: List[str], modules: List[str]) -> 
         folder, stem = os.path.split(re.sub(r"(/__init__)?\.py$", "", path))
         is_exported = folder and stem + " import " in (project.read(folder + "/__init__.py") or "")
         names = re.findall(r"(?m)^(?:class (?=.*Test)|def (?=test))(\w+)", project.read(path) or "")[:20]
-        return any(name in text for word in [stem] + [os.path.basename(folder)] * bool(is_exported)
+        import_names = [stem, os.path.basename(folder)] if is_exported else [stem]
+        return any(name in text for word in import_names
                    for text in importers.get(word, [])[:20] for name in names + [word + " import *"])
 
     return [path for path in paths if not is_imported(path)]

@@ -119,7 +119,8 @@ def qualify(project: Project, values: Dict[str, Any], is_named: bool, asked: Ask
         raise ValueError("has %s pytest or Django test command" % ("more than one" if tests else "no"))
     if any(map(is_installer, before + commands[:tests[0]])):
         raise ValueError("calls an installer")
-    for key in filter(PACKAGE_KEY.fullmatch, strings(values.get("keys"))):
+    key = next(filter(PACKAGE_KEY.fullmatch, strings(values.get("keys"))), None)
+    if key:
         raise ValueError("selects packages with the key %s" % key)
     if not values.get("fits") and not is_named:
         raise ValueError("is meant for another Python or platform (--tox NAME selects it anyway)")

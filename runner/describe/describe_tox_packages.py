@@ -20,9 +20,10 @@ def tox_requirements(project: Project, tox: Tox) -> Dict[str, Any]:
     """Returns a list like that of find_requirements()."""
     lines, values = Lines(project), tox.values
     lines.files.append(tox.file)
-    for key in () if values.get("is_synced") else ("deps", "constraints"):  # tox-uv ignores them for `uv sync`.
-        rows = [re.sub(r"(file://)?" + re.escape(ROOT), ".", row) for row in strings(values.get(key))]
-        lines.put_text("\n".join(rows), "%s %s" % (tox.file, key), 0, key == "constraints")
+    if not values.get("is_synced"):  # tox-uv ignores them for `uv sync`.
+        for key in ("deps", "constraints"):
+            rows = [re.sub(r"(file://)?" + re.escape(ROOT), ".", row) for row in strings(values.get(key))]
+            lines.put_text("\n".join(rows), "%s %s" % (tox.file, key), 0, key == "constraints")
     put_own(project, tox, lines)
     if tox.run.is_django:
         lines.put(["pytest-django"], "Django's test command")

@@ -111,7 +111,9 @@ class Ranked(NamedTuple):
 def rank(script: str) -> int:
     """2 for commands that run Python's tests, 1 for commands that probably do, otherwise 0."""
     commands = [command for command in re.split(r"\n|&&|;", script.replace("\\\n", " ")) if not NO_RUN.match(command)]
-    return 2 if any(map(RUNS_PYTHON_TESTS.search, commands)) else int(any(map(RUNS_TESTS.search, commands)))
+    if any(map(RUNS_PYTHON_TESTS.search, commands)):
+        return 2
+    return 1 if any(map(RUNS_TESTS.search, commands)) else 0
 
 
 def literal_values(*levels: object, computed: str) -> Dict[str, str]:

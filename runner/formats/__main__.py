@@ -51,7 +51,7 @@ def run(module: str, arguments: Sequence[str], grades: Any, plugins: Sequence[ob
     if own_plugins and not state["is_isolated"]:
         plugins = [*plugins, *importlib.import_module(PACKAGE + "._own_plugins").list_plugins(
             root, list(map(jobs.untwin, modules)), False, own_plugins == "yes", state["notes"].append)]
-    status = pytest.main(["--rootdir", root, *["--noconftest"] * state["is_isolated"], *paths, *arguments],
+    status = pytest.main(["--rootdir", root, *(["--noconftest"] if state["is_isolated"] else []), *paths, *arguments],
                          plugins=[Part(), *plugins, *frame.list_plugins()])
     return int(status), state["notes"]
 

@@ -163,7 +163,8 @@ def blank(data: bytes, nodes: Iterable[ast.stmt], stubs: Container[object] = ())
         if token.type == tokenize.COMMENT and is_start:
             comments.add(token.start[0] - 1)
         elif token.type not in (tokenize.NL, tokenize.INDENT, tokenize.DEDENT):
-            starts += [token.start[0] - 1] * is_start
+            if is_start:
+                starts.append(token.start[0] - 1)
             is_start = token.type == tokenize.NEWLINE
     for node in nodes:
         top = min(part.lineno for part in [node, *getattr(node, "decorator_list", ())]) - 1

@@ -241,7 +241,7 @@ def read_preparation(step: Table, name: str, variables: Table) -> Step | None:
             step.get("shell", "bash") not in ("bash", "sh"):
         return None
     return Step(ACTION, PREPARE, name, "bash -ec %s%s" % (
-        shlex.quote(script), " || true" * (step.get("continue-on-error") == "true")), setup=str(step["run"]),
+        shlex.quote(script), " || true" if step.get("continue-on-error") == "true" else ""), setup=str(step["run"]),
         folder=str(step.get("working-directory", ".")))
 
 

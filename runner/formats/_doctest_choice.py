@@ -68,7 +68,7 @@ class Choice:
             is_usual = path in usual and ((path in self.suite.files and not self.is_fallback) or (
                 settings.reaches(path) and not has_other_globs))
             (self.chosen if is_asked or is_usual else self.others).append(path)
-            self.flags[path] = "ELLIPSIS " * is_collected + " ".join(call.options for _, call in calls)
+            self.flags[path] = ("ELLIPSIS " if is_collected else "") + " ".join(call.options for _, call in calls)
             if any(caller != path for caller, _ in calls):
                 self.copies.add(path)
             if not path.endswith(".py") and name in code:

@@ -204,7 +204,9 @@ def read_script(tree: Tree, script: str) -> Route:
 def explain_folders(tree: Tree, runner: Runner, replaced: Collection[str]) -> str:
     """The reason why the tests need the real folders of /autograder, or "". Without the script, `source` is a link,
     and `submission` lacks the files that the instructor has, too."""
-    for path, text in list_python(tree).items() if tree.has_real_runners else ():
+    if not tree.has_real_runners:
+        return ""
+    for path, text in list_python(tree).items():
         if path == runner.path or "gradescope_utils/" in path:
             continue
         if re.search(r"""\.\.(/|["'], *["'])(submission|source/)""", text):
@@ -227,7 +229,9 @@ def follow_script(route: Route, lines: list[str], starts: str) -> Route:
             command = next(word for word in line.partition(">")[0].split()[1:] if word[0] != "-")
             return route._replace(copies=copies, command=command, starts_at_home=is_home and command[0] == "/")
         is_home = is_home and not line.startswith("cd")
-        names = list_copied(line) + [".*"] * bool(re.search(r"^cp .*/submission/\.[\s\"']", line))
+        names = list_copied(line)
+        if re.search(r"^cp .*/submission/\.[\s\"']", line):
+            names.append(".*")
         copies += [(name, bool(re.search(r"\s-\w*[rRa]", line))) for name in names]
     return route
 
@@ -278,7 +282,9 @@ def read_setup(tree: Tree, script: str) -> tuple[list[str], list[str]]:
     for name in dict.fromkeys(["requirements.txt", *names]):
         text = read_beside(tree, script, name)
         if name != "requirements.txt" or "/" in script:  # the one at the top is read as for all tests
-            for line in text.split("\n") if text else [name] * (name != "requirements.txt"):
+            if not text and name == "requirements.txt":
+                continue
+            for line in text.split("\n") if text else [name]:
                 installs.add(re.sub(r"(^|\s)#.*", "", line).strip())
     packages, warnings = installs.packages, []
     skipped = [name for name in installs.skipped if not re.fullmatch(r"python[\d.]*(-pip|-dev|-venv)?", name)]

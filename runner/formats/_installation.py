@@ -121,7 +121,9 @@ class Installation:
         tree = Tree(self.root)
         for line in tree.text(self.log).split("\n"):
             folder, *words = line.split("\0")
-            for target in list_targets(tree, words, os.path.relpath(folder, self.root)) if words else ():
+            if not words:
+                continue
+            for target in list_targets(tree, words, os.path.relpath(folder, self.root)):
                 if not (folder == self.root and PROJECT.fullmatch(target) and to_requirement(target) in self.honoured):
                     return "`%.200s` did not install `%.100s`: %s" % (shlex.join(words), target, self.why)
         return ""

@@ -166,8 +166,9 @@ class Imitation:
 
     def run(self, item: Any, number: int, source: str, scope: str = "") -> Outcome:
         """The harness seeds each test, but here a notebook has one random sequence, whatever the `scope`."""
-        for restore, state in self.generators if item is not self.item else ():
-            restore(state)
+        if item is not self.item:
+            for restore, state in self.generators:
+                restore(state)
         self.item = item
         with self.limit(item):
             error = self.session.run(number, source)

@@ -101,7 +101,7 @@ def name_module(state: State, path: str, name: str) -> str:
     """The module that has the test `name` of the file at `path`: that path, or its hidden part."""
     is_hidden = any(name == other or name.startswith((other + "[", other + "::"))
                     for other in state["hidden"].get(path, ()))
-    return TWIN * is_hidden + path
+    return TWIN + path if is_hidden else path
 
 
 def is_in_part(state: State, path: str, name: str) -> bool:

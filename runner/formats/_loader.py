@@ -74,8 +74,9 @@ class Loader(Suite):
         for title, found in self._names_of(path).items():
             lineage, bases = self._trace(found)
             members: Names = {}
-            for each in lineage if bases - EMPTY_BASES else ():
-                self._bind(each.node, each.path, members, not getattr(each.node, "keywords", None))
+            if bases - EMPTY_BASES:
+                for each in lineage:
+                    self._bind(each.node, each.path, members, not getattr(each.node, "keywords", None))
             is_bound = found.path == path or title in named or not (  # by `import *`
                 title.startswith("_") or b"__all__" in self.tree.read(found.path))
             is_certain = found.is_certain and is_bound and any(name.endswith("TestCase") for name in bases)

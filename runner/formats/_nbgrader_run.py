@@ -50,9 +50,10 @@ class Run:
     def make_kernel(self) -> Any:
         """Also puts the instructor's files beside the notebook."""
         job, (folder, own) = self.job, os.path.split(self.path)
-        for path in job.data["support"] if folder else ():
-            os.makedirs(os.path.dirname(os.path.join(job.root, folder, path)), exist_ok=True)
-            shutil.copy(os.path.join(job.root, path), os.path.join(job.root, folder, path))
+        if folder:
+            for path in job.data["support"]:
+                os.makedirs(os.path.dirname(os.path.join(job.root, folder, path)), exist_ok=True)
+                shutil.copy(os.path.join(job.root, path), os.path.join(job.root, folder, path))
         os.environ["NBGRADER_EXECUTION"] = "autograde"
         if not job.has_real_runners:
             from ._ipython import Imitation

@@ -62,10 +62,11 @@ class Listener(unittest.TestResult):
 
     def _restoreStdout(self: Any) -> None:
         """Takes the text out of the buffers. A buffer that the test has closed must not fail later tests."""
-        for at, name in enumerate(("_stdout_buffer", "_stderr_buffer") if self.buffer else ()):
-            if getattr(self, name).closed:
-                setattr(self, name, io.StringIO())
-            self.events.output[at] += getattr(self, name).getvalue()
+        if self.buffer:
+            for at, name in enumerate(("_stdout_buffer", "_stderr_buffer")):
+                if getattr(self, name).closed:
+                    setattr(self, name, io.StringIO())
+                self.events.output[at] += getattr(self, name).getvalue()
         self._mirrorOutput = False
         super()._restoreStdout()  # type: ignore[misc]
 

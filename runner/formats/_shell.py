@@ -183,13 +183,14 @@ def show(title: str, text: str, is_end: bool = False) -> str:
     for an empty text."""
     text = plain(text).rstrip()
     if is_end:
-        lines = ["(%d more characters)" % (len(text) - SHOWN_END)] * (len(text) > SHOWN_END)
+        lines = ["(%d more characters)" % (len(text) - SHOWN_END)] if len(text) > SHOWN_END else []
         lines += text[-SHOWN_END:].splitlines()
     else:
         every = text.splitlines()
-        lines = [line[:SHOWN_WIDTH] + "..." * (len(line) > SHOWN_WIDTH) for line in every[:SHOWN_LINES]]
-        lines += ["(%d more lines)" % (len(every) - SHOWN_LINES)] * (len(every) > SHOWN_LINES)
-    return "".join(["\n%s:" % title] * bool(lines) + ["\n    " + line for line in lines])
+        lines = [line[:SHOWN_WIDTH] + ("..." if len(line) > SHOWN_WIDTH else "") for line in every[:SHOWN_LINES]]
+        if len(every) > SHOWN_LINES:
+            lines.append("(%d more lines)" % (len(every) - SHOWN_LINES))
+    return "\n    ".join(["\n%s:" % title, *lines]) if lines else ""
 
 
 def say_crash(what: str, result: Result) -> str:
@@ -201,7 +202,7 @@ def say_crash(what: str, result: Result) -> str:
 def quote(text: str, start: int = 0) -> str:
     """A short part of a text, on one line."""
     end = start + QUOTED_WIDTH
-    return "..." * (start > 0) + repr(text[start:end]) + "..." * (len(text) > end)
+    return ("..." if start > 0 else "") + repr(text[start:end]) + ("..." if len(text) > end else "")
 
 
 def say_difference(number: int, expected: str | None, actual: str | None) -> str:

@@ -61,7 +61,7 @@ def ask_formats(tree: Tree) -> dict[str, Found]:
 def name_unused(fallback: Found) -> Found:
     paths = sorted({module.path for module in fallback.modules})
     return Found("", warnings=["there are other tests, so these files are not run as %s: %s%s" % (
-        fallback.title, ", ".join(paths[:10]), " and others" * (len(paths) > 10))])
+        fallback.title, ", ".join(paths[:10]), " and others" if len(paths) > 10 else "")])
 
 
 def list_titles(found: Mapping[str, Found]) -> list[str]:
@@ -76,7 +76,7 @@ def name_modules(found: Mapping[str, Found]) -> dict[str, dict[str, Module]]:
     named: dict[str, dict[str, Module]] = {}
     for name, each in found.items():
         for module in each.modules:
-            parts = named.setdefault(TWIN * (module.visibility != shown[module.path]) + module.path, {})
+            parts = named.setdefault((TWIN if module.visibility != shown[module.path] else "") + module.path, {})
             for other, part in parts.items():
                 if other == name or not (part.is_ordinary and module.is_ordinary):
                     raise Refusal("%s is read both as %s and as %s" % (module.path, found[other].title, each.title))
@@ -128,7 +128,7 @@ def list_functions(tree: Tree, modules: Sequence[str], named: Mapping[str, Mappi
     for path in modules:
         is_python = all(part.is_ordinary for part in named.get(path, {}).values())
         seen = [entry.name for entry in suite.list_tests(path) if entry.name not in known.get(TWIN + path, ())]
-        ids += [path + "::" + name for name in dict.fromkeys(known.get(path, []) + seen * is_python)]
+        ids += [path + "::" + name for name in dict.fromkeys(known.get(path, []) + (seen if is_python else []))]
     return [each for each in ids if len(ascii(each)) <= LISTED_BYTES][:LISTED_MAX]
 
 

@@ -41,7 +41,7 @@ def name_tests(module: Any, tests: list[Any]) -> list[str]:
                 hasattr(module, "load_tests") and public(test) != public(type(test)(test._testMethodName))):
             names.append("%s::%s" % (classes[seen[key]], test._testMethodName))
         else:
-            names.append(key[1] + "[%d]" % seen[key] * bool(classes or counts[key] > 1))
+            names.append(key[1] + ("[%d]" % seen[key] if classes or counts[key] > 1 else ""))
         seen[key] += 1
     return names
 

@@ -50,8 +50,9 @@ def survey(tree: Tree) -> Found | None:
         return None
     if _shell.read_flag(tree, "classroom") is False:
         return Found("")
-    for path in workflows if tree.has_real_runners and not fifty else ():
-        files.refuse_other_graders(tree, path)
+    if tree.has_real_runners and not fifty:
+        for path in workflows:
+            files.refuse_other_graders(tree, path)
     workflows = [path for path in workflows if files.GRADER.search(tree.text(path))]
     if not (classic or workflows or fifty):
         return None
@@ -105,7 +106,7 @@ def add_template(tree: Tree, found: Found, base: str, steps: Sequence[Step]) -> 
     shown = [path for path in starters if not path.startswith(".")]
     notes = ["these are taken for starter files, and used only where a student has none: " + _shell.name_some(shown)]
     return found._replace(moved={base + path: path for path in paths if base}, starters=starters, submission=folder,
-                          warnings=[*found.warnings, *notes * bool(shown)])
+                          warnings=[*found.warnings, *(notes if shown else [])])
 
 
 def survey_fifty(tree: Tree, path: str) -> Found:
@@ -132,7 +133,7 @@ def survey_fifty(tree: Tree, path: str) -> Found:
 
 
 def list_commands(tree: Tree, steps: Sequence[Step], base: str) -> list[list[str]]:
-    scripts = [script for step in steps for script in (step.setup, step.command * (step.kind != PREPARE))]
+    scripts = [script for step in steps for script in (step.setup, step.command if step.kind != PREPARE else "")]
     return _shell.list_commands(tree, [re.sub(r"\$\{?CLASSROOM50_BUNDLE_DIR\}?", ".", each) for each in scripts], base)
 
 
@@ -164,7 +165,7 @@ def list_image(packages: list[str], commands: list[list[str]]) -> list[str]:
 
 def list_builds(tree: Tree, path: str, steps: Sequence[Step], base: str, warnings: list[str]) -> list[str]:
     """The requirement lines for the project itself."""
-    targets = [target for step in steps for script in (step.setup, step.command * (step.kind != PREPARE))
+    targets = [target for step in steps for script in (step.setup, step.command if step.kind != PREPARE else "")
                for target in _installation.read_script(tree, '%s, "%s"' % (path, step.name), script, base, step.folder)]
     if not all(map(_installation.EDITABLE.match, targets)):
         warnings.append("`pip install .` installs the project in editable form, so the tests also find files that its "

@@ -104,8 +104,9 @@ def find_flags(tree: Tree, path: str, default: str) -> list[str]:
     """Those of the key, else of pytest's settings, else of the tool that runs such a file."""
     if "doctest_flags" in tree.options:
         flags = re.findall(r"\w+", tree.options["doctest_flags"].upper())
-        for flag in set(flags) - set(FLAGS):
-            tree.refuse("doctest_flags", "has %s, which is none of %s" % (flag, ", ".join(FLAGS)))
+        unknown = set(flags) - set(FLAGS)
+        if unknown:
+            tree.refuse("doctest_flags", "has %s, which is none of %s" % (unknown.pop(), ", ".join(FLAGS)))
         return flags
     said = read_setting(tree)
     if said is not None:
@@ -156,7 +157,7 @@ def import_students(root: str, path: str) -> Any:
         return importlib.import_module(stem_of(path))
     if not file:
         raise Failure("%s is missing" % parts[-1])
-    folder, names = os.path.dirname(file), [stem_of(path)] * (parts[-1] != "__init__.py")
+    folder, names = os.path.dirname(file), [stem_of(path)] if parts[-1] != "__init__.py" else []
     while folder != root and os.path.isfile(os.path.join(folder, "__init__.py")):
         folder, package = os.path.split(folder)
         names.insert(0, package)

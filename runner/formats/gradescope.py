@@ -87,7 +87,7 @@ def survey(tree: Tree) -> Found | None:
     paths = {module.path for module in found.modules}
     unknown = 0 if has_weights and not any(test.points for module in found.modules for test in module.tests) else None
     return found._replace(
-        title="Gradescope tests" + " (run directly, as run_autograder only starts them)" * bool(route.script),
+        title="Gradescope tests" + (" (run directly, as run_autograder only starts them)" if route.script else ""),
         not_modules=[path for path in tree.modules if path not in paths], removed=[*route.replaced, *archives],
         packages=packages, warnings=[*warnings, *found.warnings],
         maximum=(_gradescope.read_maximum(tree) or unknown) if tree.has_real_runners else None,
@@ -99,7 +99,7 @@ def read_for_pytest(tree: Tree, route: Route, runner: Runner, has_weights: bool)
     suite = Suite(tree)
     reader = Reader(suite, has_weights, runner.visibility)
     found = _blank.split(suite, list_modules(suite, runner), reader.describe, runner.visibility,
-                         run=RUN * tree.has_real_runners)
+                         run=RUN if tree.has_real_runners else "")
     warnings = ["the tests run under pytest, and not under Gradescope's JSONTestRunner, because "
                 + explain_pytest(Loader(tree), runner)] if tree.has_real_runners else []
     return found._replace(data={"folder": runner.folder if runner.modules else None},

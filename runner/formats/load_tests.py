@@ -101,12 +101,14 @@ def run(test: Any, item: Any) -> None:
 
     result = unittest.TestResult()
     unittest.TestSuite([test]).run(result)  # a suite calls setUpClass() and setUpModule()
-    for _, text in result.errors + result.failures:
+    if result.errors or result.failures:
+        _, text = (result.errors + result.failures)[0]
         summary = [line for line in text.splitlines() if line[:1].isalpha() and not line.startswith("Traceback")]
         raise Failure("%s\n\n%s" % ("".join(summary[:1]), text))
     if result.unexpectedSuccesses:
         raise Failure("unexpected success")
-    for _, reason in result.skipped:
+    if result.skipped:
+        _, reason = result.skipped[0]
         pytest.skip(reason)
     if result.expectedFailures:
         pytest.xfail("expected failure")
@@ -148,7 +150,7 @@ class Plugin:
         for title, tests in loaded.items():
             for number, test in enumerate(tests):
                 is_numbered = len(tests) > 1 or title in usual
-                items.append(Case.from_parent(collector, name=title + "[%d]" % number * is_numbered))
+                items.append(Case.from_parent(collector, name=title + ("[%d]" % number if is_numbered else "")))
                 items[-1].run = functools.partial(run, test)
         return items
 
