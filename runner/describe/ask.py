@@ -11,7 +11,7 @@ import subprocess
 import tempfile
 from typing import Any, Dict, Optional, Sequence
 
-WORDS_MAX = 300
+REASON_MAX = 300
 
 
 class ToolError(Exception):
@@ -22,7 +22,7 @@ class ToolKilled(ToolError):
     """A signal has ended the tool, so another attempt may succeed."""
 
 
-def run(command: Sequence[str], env: Optional[Dict[str, str]] = None) -> str:
+def run_tool(command: Sequence[str], env: Optional[Dict[str, str]] = None) -> str:
     """Returns the standard output of a command. `env` has additional variables. Raises ToolError."""
     # A pipe would stay open for as long as any process lives that the tool leaves behind.
     with tempfile.TemporaryFile() as out, tempfile.TemporaryFile() as errors:
@@ -30,11 +30,11 @@ def run(command: Sequence[str], env: Optional[Dict[str, str]] = None) -> str:
                                  stderr=errors)
         out.seek(0)
         errors.seek(0)
-        output, words = (file.read().decode("utf-8", "replace") for file in (out, errors))
+        output, error_output = (file.read().decode("utf-8", "replace") for file in (out, errors))
     if status < 0:
         raise ToolKilled("it was ended by signal %d" % -status)
     if status > 0:
-        raise ToolError(find_reason(words) or find_reason(output) or "it ended with exit code %d" % status)
+        raise ToolError(find_reason(error_output) or find_reason(output) or "it ended with exit code %d" % status)
     return output
 
 
@@ -42,7 +42,7 @@ def find_reason(output: str) -> str:
     """The last line that starts like an error, with its continuation; or else the last line."""
     lines = output.strip().replace(os.getcwd() + "/", "").splitlines()
     starts = [at for at, line in enumerate(lines) if re.match(r"(?i)[\w.]*(error|exception)\b", line)]
-    return " ".join(" ".join(lines[starts[-1] if starts else -1:]).split())[:WORDS_MAX]
+    return " ".join(" ".join(lines[starts[-1] if starts else -1:]).split())[:REASON_MAX]
 
 
 def answer_question(root: str, text: str, uv: str = "uv") -> Dict[str, Any]:

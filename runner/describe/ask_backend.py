@@ -11,12 +11,12 @@ import sys
 from typing import Any, Dict
 
 import ask_backend_hooks
-from ask import ToolError, ToolKilled, run
+from ask import ToolError, ToolKilled, run_tool
 
 
 def call_hooks(arguments: Dict[str, Any]) -> Dict[str, Any]:
     source = inspect.getsource(ask_backend_hooks)
-    output = run([sys.executable, "-Iu", "-c", source, arguments["backend"], *arguments["path"]])
+    output = run_tool([sys.executable, "-Iu", "-c", source, arguments["backend"], *arguments["path"]])
     try:
         return dict(json.loads(output))
     except (ValueError, TypeError):

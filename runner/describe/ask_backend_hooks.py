@@ -43,8 +43,8 @@ def commit_with_tag(root: str, tag: str) -> None:
     """For tools without a variable, such as Versioneer. No layer takes this repository to the tests."""
     git = ["git", "-c", "user.name=testmesh", "-c", "user.email=testmesh@localhost", "-c", "gc.auto=0"]
     try:
-        for words in (["init"], ["add", "--all"], ["commit", "-m", tag], ["tag", "-m", tag, tag]):
-            subprocess.run(git + words, cwd=root, capture_output=True, check=True)
+        for arguments in (["init"], ["add", "--all"], ["commit", "-m", tag], ["tag", "-m", tag, tag]):
+            subprocess.run(git + arguments, cwd=root, capture_output=True, check=True)
     except (OSError, subprocess.CalledProcessError):  # The node lacks git, or the job lacks disk space.
         shutil.rmtree(os.path.join(root, ".git"), ignore_errors=True)
 
@@ -62,10 +62,10 @@ def load_hooks(root: str, backend: str, paths: Sequence[str]) -> Any:
 def find_missing(hooks: Any, kind: str) -> List[str]:
     """The further packages that the backend needs to build a "wheel" or an "editable"."""
     wanted: List[str] = getattr(hooks, "get_requires_for_build_" + kind, lambda settings: [])(None)
-    return [text for text in wanted if not is_there(text)][:MISSING_MAX]
+    return [text for text in wanted if not is_installed(text)][:MISSING_MAX]
 
 
-def is_there(text: str) -> bool:
+def is_installed(text: str) -> bool:
     from packaging.requirements import Requirement  # pytest's, which every environment has
 
     requirement = Requirement(text)

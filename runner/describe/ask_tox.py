@@ -4,14 +4,14 @@ import pkgutil
 import sys
 from typing import Any, Dict
 
-from ask import ToolError, run
+from ask import ToolError, run_tool
 
 
 def answer(arguments: Dict[str, Any]) -> Dict[str, Any]:
     """`arguments` has the "file" with the settings, and the "name" of an environment or ""."""
     script = pkgutil.get_data(__name__, "ask_tox_script.py")
     assert script is not None
-    output = run([sys.executable, "-I", "-c", script.decode(), arguments["file"], arguments["name"]])
+    output = run_tool([sys.executable, "-I", "-c", script.decode(), arguments["file"], arguments["name"]])
     try:
         return dict(json.loads(output))
     except (ValueError, TypeError, RecursionError) as error:

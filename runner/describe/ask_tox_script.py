@@ -32,20 +32,20 @@ from tox.tox_env.register import REGISTER
 
 ENVIRONMENTS_MAX = 40
 PYTHON = re.compile(r"(?:py|c?python)?(?:(\d)(?:\.?(\d+))?(?:\.\d+)?)?(?:-64)?")
-SYNCED = "uv-venv-lock-runner"
+UV_SYNC_RUNNER = "uv-venv-lock-runner"
 
 
-def load(file: str, name: str) -> Any:
+def load_state(file: str, name: str) -> Any:
     """Returns tox's state as it is before a command, but without provisioning."""
     selection = ["-e", name] if name else []
     state = setup_state(["config", "-c", file, "--hashseed", "notset", "--colored", "no"] + selection)
-    for runner in ("uv-venv-runner", SYNCED):  # The runners of tox-uv differ only in their installer.
+    for runner in ("uv-venv-runner", UV_SYNC_RUNNER):  # The runners of tox-uv differ only in their installer.
         REGISTER.add_run_env(type("Runner", (VirtualEnvRunner,), {"id": staticmethod(runner.__str__)}))
     MANAGER.tox_add_core_config(state.conf.core, state)
     return state
 
 
-def fits(conf: Any) -> bool:
+def fits_this_python(conf: Any) -> bool:
     if re.search(r"\bpy[\d.]+t\b", conf.name):  # tox 4.25 takes a free-threaded Python for an ordinary factor.
         return False
     specs = (PYTHON.fullmatch(os.path.basename(spec).lower()) for spec in conf["base_python"])
@@ -70,17 +70,17 @@ def read_values(conf: Any) -> Dict[str, Any]:
             "pass_env": conf["pass_env"],
             "keys": keys,
             "installs_project": conf["package"] != "skip" or is_developed,
-            "is_synced": conf["runner"] == SYNCED,
+            "is_synced": conf["runner"] == UV_SYNC_RUNNER,
             "set_env": {name: conf["set_env"].load(name) for name in list(conf["set_env"])},
             "change_dir": str(conf["change_dir"]),
             **{key: read_commands(conf[key]) for key in ("commands_pre", "commands", "commands_post")}}
 
 
-def without_paths(value: Any, env: Any) -> Any:
+def replace_paths(value: Any, env: Any) -> Any:
     if isinstance(value, dict):
-        return {key: without_paths(item, env) for key, item in value.items()}
+        return {key: replace_paths(item, env) for key, item in value.items()}
     if isinstance(value, list):
-        return [without_paths(item, env) for item in value]
+        return [replace_paths(item, env) for item in value]
     if not isinstance(value, str):
         return value
     own = re.escape(str(env.conf["env_dir"]))
@@ -94,11 +94,11 @@ def read_environment(env: Any, is_wanted: bool) -> Dict[str, Any]:
     """An environment that does not fit has values only if it `is_wanted`."""
     found = {"name": env.name, "fits": False}
     try:
-        found["fits"] = fits(env.conf)
+        found["fits"] = fits_this_python(env.conf)
         if found["fits"] or is_wanted:
             # Substitutions such as {env_python} need an interpreter, and the sandbox has only this one.
             env.conf["base_python"][:] = [sys.executable]
-            found.update(without_paths(read_values(env.conf), env))
+            found.update(replace_paths(read_values(env.conf), env))
     except Exception as error:  # tox reads each value when it is used, and raises many types.
         found["error"] = str(error).replace(os.getcwd() + "/", "")
     return found
@@ -106,7 +106,7 @@ def read_environment(env: Any, is_wanted: bool) -> Dict[str, Any]:
 
 def read_environments(file: str, name: str) -> Iterator[Dict[str, Any]]:
     """Yields the environments that fit, and the first other one, whose commands a note may name."""
-    state = load(file, name)
+    state = load_state(file, name)
     names = list(state.envs.iter())
     if not name and not list(state.conf.core["env_list"]):
         names += [other for other in state.envs.iter(only_active=False) if other not in names]

@@ -2,11 +2,11 @@
 import os
 from typing import Any, Dict
 
-from ask import run
+from ask import run_tool
 
 EXPORT = ("export", "--frozen", "--offline", "--no-cache", "--no-config", "--no-hashes", "--no-header",
           "--no-emit-workspace", "--no-default-groups")
 
 
 def answer(arguments: Dict[str, Any]) -> Dict[str, Any]:
-    return {"text": run([os.environ["UV"], *EXPORT, *arguments["options"]])}
+    return {"text": run_tool([os.environ["UV"], *EXPORT, *arguments["options"]])}

@@ -1,7 +1,7 @@
 """Says what a Python project is, from its files alone: none of its code is run or imported.
 
     python describe.py ROOT [ARG…]      prints one JSON object; an ARG is the version of a node's Python,
-    describe.describe(root, args)       returns it              or a flag of describe_asked.py
+    describe.describe(root, args)       returns it              or a flag of describe_request.py
     python describe.zip ROOT --formats  prints {"formats": [str]} or {"refusal": str} of an instructor's tests
 
     {"name": str|null,              the distribution's own name, normalised
@@ -53,14 +53,14 @@ import os
 import sys
 
 from describe_advice import find_advice, reword_for_url
-from describe_asked import add_asked, read_asked, take_project
+from describe_request import add_requested, read_request, expand_self_install
 from describe_backend import find_metadata
-from describe_better import find_better, note_unneeded
+from describe_full import find_full, note_unneeded
 from describe_build import choose_tag, find_build, name_versions
 from describe_date import find_date, is_locked
 from describe_groups import find_grouped
 from describe_home import describe_upload
-from describe_local import find_parts, has_module, source_roots, without
+from describe_local import find_local_packages, has_module, source_roots, drop_local_lines
 from describe_mirror import describe_mirror
 from describe_project import Project
 from describe_python import find_python, may_need_newer
@@ -70,10 +70,10 @@ from describe_recipe import add_constraints, quote_settings
 from describe_requirements import find_requirements, own_dependencies
 from describe_run import find_run, find_tests, manifest_command
 from describe_services import find_services
-from describe_settings import find_mistake, load_files, nearest_files, raise_given, read_settings
+from describe_settings import find_mistake, load_files, nearest_files, promote_given, read_settings
 from describe_setup import find_setup
-from describe_simple import count_python, is_simple
-from describe_tests import find_candidates, find_error_filter, find_near, find_test_files, pytest_settings
+from describe_simple import count_source_bytes, is_simple
+from describe_tests import find_candidates, find_error_filter, explain_no_tests, find_test_files, pytest_settings
 from describe_tox import find_tox
 from describe_tox_packages import tox_requirements
 from describe_uv import follow_uv
@@ -115,18 +115,18 @@ def more_requires(lines):
 
 def keep_own(project, own, lists):
     """Takes what the upload holds itself out of requirement lists. Returns the folders to import it from."""
-    parts = find_parts(project, lists[0]["text"])
+    parts = find_local_packages(project, lists[0]["text"])
     names = [part.name for part in parts if part.name]
     if own.name and has_module(project, own.name):
         names.append(own.name)
     for found in lists:
-        found["text"] = without(found["text"], names, project)
-        found["constraints"] = without(found["constraints"], names, project)
+        found["text"] = drop_local_lines(found["text"], names, project)
+        found["constraints"] = drop_local_lines(found["constraints"], names, project)
         for part in parts:
             if part.needs:
                 found["text"] += '#line 1 "%s"\n%s\n' % (part.path, "\n".join(
                     line for line in part.needs if "\n" not in line))
-                found["text"] = without(found["text"], names, project)
+                found["text"] = drop_local_lines(found["text"], names, project)
     return [part.path for part in parts]
 
 
@@ -149,11 +149,11 @@ def beyond(full, requirements):
 
 def describe(root, args=(), formats=None):
     """`formats` is runner/formats/_survey.py, for an instructor's tests."""
-    asked = read_asked(args)
+    asked = read_request(args)
     names, packages, notes = formats.survey_project(root, asked.has_real_runners) if formats else ([], [], [])
     ini_files = load_files(root, asked.settings)
     if asked.has_real_runners:
-        raise_given(ini_files)
+        promote_given(ini_files)
     if asked.is_mirror:
         return clean(describe_mirror(root, asked, ini_files))
     found = describe_upload(root, lambda project: describe_folder(project, asked, packages, ini_files), asked.given)
@@ -180,15 +180,15 @@ def describe_folder(project, asked, packages, ini_files):
     candidates, cut = find_candidates(project, settings)
     requirements = tox_requirements(project, tox) if tox else find_requirements(project)
     own = own_dependencies(project)
-    better = [] if tox else find_better(project, requirements)
+    better = [] if tox else find_full(project, requirements)
     grouped = find_grouped(project, better + [requirements]) if is_as_author and not tox else []
     lists = grouped + better + [requirements]
     note_unneeded(project)
     run = tox.start_run(project) if tox else find_run(project, settings, candidates, asked.given)
     if tox and asked.has_own_command:
         run["tests"] = find_tests(project, settings, candidates, tox.run.is_django)
-    packages, is_installed = take_project(project, packages) if asked.has_real_runners else (packages, False)
-    refusal = add_asked(project, asked, lists, packages) or tox_refusal
+    packages, is_installed = expand_self_install(project, packages) if asked.has_real_runners else (packages, False)
+    refusal = add_requested(project, asked, lists, packages) or tox_refusal
     services = find_services(project, testmesh.services, asked, requirements["text"])
     stated = tox.variables(project, services.env) if tox else services.env
     run["env"].update(find_variables(project, stated, testmesh, asked.given, services.stopped, tox and tox.passes))
@@ -215,10 +215,10 @@ def describe_folder(project, asked, packages, ini_files):
         "candidates_cut": cut,
         "test_files": [] if tox and asked.paths else find_test_files(project, run["tests"] or candidates),
         "simple": bool(candidates) and not cut and is_simple(project, settings, run, grouped + better + [requirements]),
-        "python_bytes": count_python(project),
+        "python_bytes": count_source_bytes(project),
         "error_filter": find_error_filter(project, run["tests"] or candidates)
         if asked.has_recipes and not asked.given else None,
-        "near": find_near(project, settings, run["tests"] or candidates),
+        "near": explain_no_tests(project, settings, run["tests"] or candidates),
         "requirements": requirements,
         "full": full,
         "grouped": widest and dict(widest, rows=beyond(widest, requirements)["rows"]),
@@ -258,7 +258,7 @@ def name_formats(root, args):
     whole, entries = Project(root), os.listdir(root)
     is_inside = len(entries) == 1 and os.path.isdir(os.path.join(root, entries[0]))
     inner = Project(root, entries[0]) if is_inside else whole
-    inner.ini_files = load_files(root, read_asked(args).settings)
+    inner.ini_files = load_files(root, read_request(args).settings)
     rows = [row for file in nearest_files(inner) for row in file["rows"]]
     mistake = find_mistake("testmesh.ini", rows)
     if mistake:

@@ -6,16 +6,16 @@
 import re
 from typing import Any, Dict, List, Set, Tuple
 
-from describe_asked import Asked, extras_of, groups_of
-from describe_developers import BRINGS, modules_of
-from describe_local import find_parts
+from describe_request import Request, extras_of, groups_of
+from describe_developers import EXTRA_MODULES, modules_of
+from describe_local import find_local_packages
 from describe_project import Project
-from describe_tox import INSTEAD
+from describe_tox import INI_ADVICE
 from describe_tox_packages import read_active
 
 # The ends of notes that ask for the change of a file, and their replacements for the sender of a URL.
-FOR_URL = (
-    (re.escape(INSTEAD), ". --group and --extra can name packages, --setup steps and --env variables instead"),
+URL_REWORDINGS = (
+    (re.escape(INI_ADVICE), ". --group and --extra can name packages, --setup steps and --env variables instead"),
     (r"use \[env\] in testmesh\.ini", "use --env"),
     (r"add a needed one to the list for tests", "--group or --extra installs a whole list"),
     (r"send it alone", "send the link to that folder"),
@@ -24,7 +24,7 @@ FOR_URL = (
 )
 
 
-def find_advice(project: Project, asked: Asked, text: str, python: str) -> Dict[str, Any]:
+def find_advice(project: Project, request: Request, text: str, python: str) -> Dict[str, Any]:
     """`text` has the requirements that are installed in any case. Of several groups, the smallest is named."""
     release = ".".join(((python or "3").split(".") + ["0", "0"])[:3])
 
@@ -34,23 +34,23 @@ def find_advice(project: Project, asked: Asked, text: str, python: str) -> Dict[
     note_count = len(project.notes)
     offers: List[Tuple[str, Set[str]]] = [
         ("%s %s" % (flag, name), names(lines))
-        for owner in [project] + [part.inner for part in find_parts(project, "")]
+        for owner in [project] + [part.inner for part in find_local_packages(project, "")]
         for flag, find in (("--group", groups_of), ("--extra", extras_of)) for name, lines in find(owner).items()]
     del project.notes[note_count:]  # These lists are not installed, so their flaws do not matter.
     listed = names(text.splitlines()) if offers else set()
     direct: Dict[str, str] = {}
-    brought: Dict[str, str] = {}
+    indirect: Dict[str, str] = {}
     for option, packages in sorted(offers, key=lambda offer: -len(offer[1])):
         for name in sorted(packages - listed):
             direct.update(dict.fromkeys(sorted(modules_of(name)), option))
-            brought.update(dict.fromkeys(BRINGS.get(name, "").split(), option))
-    return {"options": {**brought, **direct}, "is_url": asked.is_url}
+            indirect.update(dict.fromkeys(EXTRA_MODULES.get(name, "").split(), option))
+    return {"options": {**indirect, **direct}, "is_url": request.is_url}
 
 
 def reword_for_url(found: Dict[str, Any]) -> None:
     """Changes the notes and refusals of a description, if its advice is for the sender of a URL."""
     def reword(text: str) -> str:
-        for pattern, replacement in FOR_URL:
+        for pattern, replacement in URL_REWORDINGS:
             text = re.sub(pattern, replacement, text)
         return text
 

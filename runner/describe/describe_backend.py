@@ -12,12 +12,12 @@ from typing import Any, Dict, List, Optional, Set
 
 from describe_build import read_build_system
 from describe_computed import ENTRY_POINTS, PARTS, REQUIREMENTS, VERSION, find_computed
-from describe_locks import select
-from describe_project import COMPUTES, JUNK, LINES_MAX, Project, normalise, strings, table
-from describe_questions import Answer, ask
+from describe_locks import reduce_marker
+from describe_project import COMPUTED_NOTE, INPUT_ERRORS, LINES_MAX, Project, normalise, strings, table
+from describe_questions import Answer, ask_tool
 from describe_run import find_metadata_folder, stated_version
 
-UNKNOWN = "0+unknown"  # the version that Versioneer gives without git
+UNKNOWN_VERSION = "0+unknown"  # the version that Versioneer gives without git
 EXTRA = re.compile(r"""\bextra\s*==\s*["']([^"']+)""")
 
 
@@ -31,7 +31,7 @@ def find_metadata(project: Project, may_ask: bool) -> None:
     if computed and may_ask:
         read_backend(project, computed)
     if "requires" in project.metadata:
-        outdated = [COMPUTES % "install_requires", COMPUTES % "extras_require"]
+        outdated = [COMPUTED_NOTE % "install_requires", COMPUTED_NOTE % "extras_require"]
         project.notes[:] = [note for note in project.notes if note not in outdated]
 
 
@@ -39,11 +39,11 @@ def read_sdist(project: Project, computed: Set[str]) -> Set[str]:
     """Takes the parts that the sdist states, and returns them. Before version 2.2 of the format, a PKG-INFO without
     requirements says nothing about them; setuptools then has them in its folder."""
     text, folder = project.read("PKG-INFO") or "", find_metadata_folder(project)
-    is_silent = re.search(r"(?im)^(Metadata-Version: (1\.|2\.[01]$)|Dynamic: requires-dist)", text)
-    has_requirements = folder or "\nRequires-Dist:" in text or not is_silent
+    may_omit_requires = re.search(r"(?im)^(Metadata-Version: (1\.|2\.[01]$)|Dynamic: requires-dist)", text)
+    has_requirements = folder or "\nRequires-Dist:" in text or not may_omit_requires
     stated = computed & ({VERSION, REQUIREMENTS} if has_requirements else {VERSION})
     files = {"METADATA": text, "requires.txt": folder and project.read(os.path.join(folder, "requires.txt"))}
-    return stated if take_files(project, files, stated) else set()
+    return stated if store_metadata(project, files, stated) else set()
 
 
 def read_backend(project: Project, computed: Set[str]) -> None:
@@ -53,11 +53,11 @@ def read_backend(project: Project, computed: Set[str]) -> None:
     if answer is None:  # `inspect` names the question, and gives no advice for the lists
         if REQUIREMENTS in computed:
             project.metadata["requires"] = {}
-    elif not take_files(project, table(answer, "files"), computed):
+    elif not store_metadata(project, table(answer, "files"), computed):
         is_zero = VERSION in computed and not stated_version(project)
         project.note("the build backend did not give %s%s: %s" % (
             purpose, ", so the version is 0" if is_zero else "", answer.get("error", "its answer is invalid")))
-    elif VERSION in computed and (answer.get("is_version_made_up") or project.metadata["version"] == UNKNOWN):
+    elif VERSION in computed and (answer.get("is_version_made_up") or project.metadata["version"] == UNKNOWN_VERSION):
         project.note("the project's version comes from its git history, which the tests do not get; %s is used"
                      % project.metadata["version"])
 
@@ -66,16 +66,16 @@ def ask_backend(project: Project, purpose: str) -> Optional[Answer]:
     """A backend may ask for more packages once, when it has seen the project."""
     packages, backend, path = read_build_system(project)
     arguments = {"backend": backend, "path": path, **project.tag}
-    answer = ask(project, "backend", purpose, packages, arguments)
+    answer = ask_tool(project, "backend", purpose, packages, arguments)
     more = strings(table(answer).get("requires"))
-    return ask(project, "backend", purpose, packages + more, arguments) if more else answer
+    return ask_tool(project, "backend", purpose, packages + more, arguments) if more else answer
 
 
-def take_files(project: Project, files: Dict[str, Any], parts: Set[str]) -> bool:
+def store_metadata(project: Project, files: Dict[str, Any], parts: Set[str]) -> bool:
     """`files` has the texts of a folder of metadata, by name. Returns False if they are invalid."""
     from importlib.metadata import Distribution  # takes longer to import than most projects to describe
 
-    class Texts(Distribution):
+    class InMemoryDistribution(Distribution):
         def read_text(self, filename: str) -> Optional[str]:
             return files.get(filename)
 
@@ -83,7 +83,7 @@ def take_files(project: Project, files: Dict[str, Any], parts: Set[str]) -> bool
             raise FileNotFoundError(path)
 
     try:
-        texts = Texts()
+        texts = InMemoryDistribution()
         found: Dict[str, Any] = {"name": texts.metadata["Name"]}
         if not re.fullmatch(r"\w[\w.-]{0,99} \d[\w.!+-]{0,99}", found["name"] + " " + texts.version, re.A):
             return False
@@ -94,7 +94,7 @@ def take_files(project: Project, files: Dict[str, Any], parts: Set[str]) -> bool
         if ENTRY_POINTS in parts:
             for point in texts.entry_points:
                 found.setdefault("entry_points", {}).setdefault(point.group, {})[point.name] = point.value
-    except JUNK:
+    except INPUT_ERRORS:
         return False
     project.metadata.update(found)
     return True
@@ -106,7 +106,7 @@ def split_by_extra(lines: List[str], extras: List[str]) -> Dict[str, List[str]]:
     for line in lines[:LINES_MAX]:
         text, _, marker = " ".join(line.split()).partition(";")
         for extra in ["", *map(normalise, dict.fromkeys(EXTRA.findall(marker)))]:
-            rest = select(marker.strip(), {"extra": {extra}})
+            rest = reduce_marker(marker.strip(), {"extra": {extra}})
             if rest:
                 found.setdefault(extra, []).append(text.strip() + ("" if rest is True else " ; %s" % rest))
     return found

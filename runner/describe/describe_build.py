@@ -6,17 +6,17 @@ import re
 from typing import Any, Dict, Iterator, List, Optional, Set, Tuple
 
 from describe_local import source_roots
-from describe_project import JUNK, Project, normalise, strings, table
+from describe_project import INPUT_ERRORS, Project, normalise, strings, table
 from describe_reader import read_lines
 from describe_requirements import own_dependencies
 from describe_run import stated_version
-from describe_tests import walk_near
+from describe_tests import list_sources
 from packaging.version import InvalidVersion, Version
 
 # Folders beside a project's packages, which no build fills.
 NO_PACKAGE = re.compile(r"tests?$|docs?$|examples?$|benchmarks?$|scripts$|tools$", re.I)
-STEPS = ("build", "build_py", "develop", "editable_wheel")
-MODULES = (".py", ".pyc", ".so", ".pyd")
+BUILD_STEPS = ("build", "build_py", "develop", "editable_wheel")
+MODULE_SUFFIXES = (".py", ".pyc", ".so", ".pyd")
 
 
 def read_build_system(project: Project) -> Tuple[List[str], str, List[str]]:
@@ -45,7 +45,7 @@ def name_versions(project: Project) -> Dict[str, str]:
     return project.tag or {"version": str(project.metadata.get("version") or stated_version(project) or "")}
 
 
-def find_build(project: Project, may_ask: bool, is_as_author: bool = False) -> Dict[str, Any]:
+def find_build(project: Project, may_require: bool, is_as_author: bool = False) -> Dict[str, Any]:
     """The [build-system] table. With `may_ask` also why the tests need the build, which makes its failure fatal in
     strict mode. Poetry refuses to build a project that is not in package mode."""
     has_build = bool(table(project.pyproject, "build-system")) or project.exists("setup.py")
@@ -55,19 +55,19 @@ def find_build(project: Project, may_ask: bool, is_as_author: bool = False) -> D
     text, rows = read_lines(mark + "".join(" ".join(line.split()) + "\n" for line in requires), project.notes)
     return {"requires": {"text": text, "rows": rows}, "backend": backend, "path": path,
             "is_declared": is_as_author and has_build and is_package,
-            "makes": made_by_build(project) if may_ask and has_build else None}
+            "makes": made_by_build(project) if may_require and has_build else None}
 
 
 def made_by_build(project: Project) -> Optional[str]:
     """What the tests need and only a build makes: a module that the code imports and that is none of its files, or
     whatever the build's own steps leave."""
     try:
-        return next(missing_modules(project), None) or own_steps(project)
-    except JUNK:
+        return next(missing_modules(project), None) or find_custom_step(project)
+    except INPUT_ERRORS:
         return None
 
 
-def own_steps(project: Project) -> Optional[str]:
+def find_custom_step(project: Project) -> Optional[str]:
     tool = table(project.pyproject, "tool")
     hatch = table(tool, "hatch", "build")
     if "custom" in {**table(hatch, "hooks"), **table(hatch, "targets", "wheel", "hooks")}:
@@ -78,10 +78,10 @@ def own_steps(project: Project) -> Optional[str]:
         return "what its build hook makes"
     found = re.search(r"cmdclass\s*=\s*(?:dict\(|\{)([^})]*)", project.read("setup.py") or "")
     steps = re.findall(r"(\w+)[\"']?\s*[:=]", found.group(1)) if found else []
-    return next(("what its build step %s makes" % step for step in steps if step in STEPS), None)
+    return next(("what its build step %s makes" % step for step in steps if step in BUILD_STEPS), None)
 
 
-class Places:
+class ModuleIndex:
     """Where the project's own modules are, by their names."""
 
     def __init__(self, project: Project) -> None:
@@ -100,32 +100,32 @@ class Places:
     def is_folder(self, path: str) -> bool:
         return os.path.isdir(os.path.join(self.project.root, path))
 
-    def has(self, path: str) -> bool:
+    def has_module(self, path: str) -> bool:
         """Whether a module or a package of this path is there; a module's file has an end."""
         folder, _, name = path.rpartition("/")
-        return self.is_folder(path) or any(found.endswith(MODULES) and found.split(".")[0] == name
+        return self.is_folder(path) or any(found.endswith(MODULE_SUFFIXES) and found.split(".")[0] == name
                                            for found in self.files_in(folder))
 
-    def offers(self, package: str, name: str, file: str) -> bool:
+    def can_import(self, package: str, name: str, file: str) -> bool:
         """Whether `file` can import the name from a package: as a module of it, or where the package defines it
         for others. One that computes its names has all."""
-        if name == "*" or self.has(package + "/" + name):
+        if name == "*" or self.has_module(package + "/" + name):
             return True
-        own = package + "/__init__.py"
+        init_file = package + "/__init__.py"
         if package not in self.defined:
-            self.defined[package] = names_of(parse(self.project, own))
+            self.defined[package] = list_names(parse_file(self.project, init_file))
         defined = self.defined[package]
-        return file != own and (defined is None or name in defined)
+        return file != init_file and (defined is None or name in defined)
 
 
-def parse(project: Project, path: str) -> ast.AST:
+def parse_file(project: Project, path: str) -> ast.AST:
     try:
         return ast.parse(project.read(path) or "")
-    except JUNK:
+    except INPUT_ERRORS:
         return ast.Module(body=[], type_ignores=[])
 
 
-def names_of(tree: ast.AST) -> Optional[Set[str]]:
+def list_names(tree: ast.AST) -> Optional[Set[str]]:
     found: Set[str] = set()
     for node in ast.walk(tree):
         if isinstance(node, ast.Name):
@@ -151,22 +151,22 @@ def imports_of(tree: ast.AST) -> Iterator[Tuple[int, str, List[str]]]:
 
 
 def missing_modules(project: Project) -> Iterator[str]:
-    places = Places(project)
-    for file in walk_near(project):
+    index = ModuleIndex(project)
+    for file in list_sources(project):
         folders = file.split("/")[:-1]
         if not file.endswith(".py") or \
                 folders and NO_PACKAGE.match(folders[0]) and not folders[0].lower().startswith("test"):
             continue
-        for dots, name, wanted in imports_of(parse(project, file)):
+        for dots, name, wanted in imports_of(parse_file(project, file)):
             parts = name.split(".") if name else []
             if dots and dots <= len(folders):
                 paths = ["/".join(folders[:len(folders) + 1 - dots] + parts)]
-            elif not dots and parts[0] in places.names:
-                paths = [os.path.join(place, *parts) for place in [*places.folders, "/".join(folders)]]
+            elif not dots and parts[0] in index.names:
+                paths = [os.path.join(place, *parts) for place in [*index.folders, "/".join(folders)]]
             else:
                 continue  # of others, or out of the project
-            path = next(filter(places.has, paths), None)
+            path = next(filter(index.has_module, paths), None)
             lacking = [part for part in wanted
-                       if path and places.is_folder(path) and not places.offers(path, part, file)]
+                       if path and index.is_folder(path) and not index.can_import(path, part, file)]
             if path is None or lacking:
                 yield "the module %s%s, which %s imports" % ("." * dots, ".".join(parts + lacking[:1]), file)

@@ -25,7 +25,7 @@ DJANGO_REPORTING = re.compile(r"-[vbt]|--(verbosity|no-?input|failfast|parallel|
                               r"|traceback|(no|force)-color|top-level-directory)")
 
 
-class Launch(NamedTuple):
+class Invocation(NamedTuple):
     """A command without `python`, `python -m` and `coverage run`."""
     program: str  # a path or a module
     words: List[str]
@@ -51,7 +51,7 @@ class Argument(NamedTuple):
     words: List[str]  # as pytest gets them
 
 
-class Tests(NamedTuple):
+class TestCommand(NamedTuple):
     """A test command in the terms of pytest."""
     arguments: List[Argument]
     env: Dict[str, str]
@@ -63,14 +63,14 @@ def is_installer(command: List[str]) -> bool:
     return bool(INSTALLER.search(" ".join(command)))
 
 
-def read_launch(command: List[str]) -> Launch:
+def parse_invocation(command: List[str]) -> Invocation:
     """The command may start with the "-" by which tox ignores its exit code."""
     words = command[1:] if command[:1] == ["-"] else list(command)
     flags: List[str] = []
     while words:
         is_python = PYTHON.fullmatch(os.path.basename(words[0]))
         if not is_python and not (COVERAGE.fullmatch(os.path.basename(words[0])) and words[1:2] == ["run"]):
-            return Launch(words[0], words[1:], flags)
+            return Invocation(words[0], words[1:], flags)
         del words[:1 if is_python else 2]
         while words and words[0].startswith("-") and words[0] != "-c":
             word = words.pop(0)
@@ -82,21 +82,21 @@ def read_launch(command: List[str]) -> Launch:
                 word += words.pop(0)
             if word and is_python:
                 flags.append(word)
-    return Launch("", [], flags)
+    return Invocation("", [], flags)
 
 
-def split(words: List[str], takes: Callable[[str, str], object]) -> Iterator[Argument]:
+def split_arguments(words: List[str], takes_value: Callable[[str, str], object]) -> Iterator[Argument]:
     """`takes` says whether an option takes the word after it as its value."""
-    left = [word for word in words if word != "--"]
-    while left:
-        word = left.pop(0)
+    pending = [word for word in words if word != "--"]
+    while pending:
+        word = pending.pop(0)
         if re.match(r"-[vqlxs][A-Za-z]", word):
-            word, left = word[:2], ["-" + word[2:], *left]
+            word, pending = word[:2], ["-" + word[2:], *pending]
         name = word.partition("=")[0] if word.startswith("--") else word[:2]
         if not word.startswith("-"):
             yield Argument("", word, [word])
-        elif word == name and left and not left[0].startswith("-") and takes(name, left[0]):
-            yield Argument(name, left[0], [word, left.pop(0)])
+        elif word == name and pending and not pending[0].startswith("-") and takes_value(name, pending[0]):
+            yield Argument(name, pending[0], [word, pending.pop(0)])
         else:
             yield Argument(name, word[len(name):].lstrip("="), [word])
 
@@ -109,43 +109,43 @@ def read_flags(flags: List[str]) -> Tuple[Dict[str, str], List[str]]:
             ["python " + flag for flag in flags if not re.fullmatch(r"-W.*|-Xdev|-[BEIsu]+", flag)])
 
 
-def read_pytest(launch: Launch, exists: Callable[[str], bool]) -> Tests:
+def read_pytest(invocation: Invocation, exists: Callable[[str], bool]) -> TestCommand:
     """The word after an unknown option counts as its value unless it is a path that `exists`."""
-    def takes(name: str, word: str) -> object:
+    def takes_value(name: str, word: str) -> object:
         return VALUED_PYTEST.fullmatch(name) or not (
             REPORTING.fullmatch(name) or name in ("-s", "--pyargs") or exists(word.partition("::")[0]))
 
-    env, left_out = read_flags(launch.flags)
-    arguments = [one for one in split(launch.words, takes) if not REPORTING.fullmatch(one.name)]
+    env, left_out = read_flags(invocation.flags)
+    arguments = [one for one in split_arguments(invocation.words, takes_value) if not REPORTING.fullmatch(one.name)]
     env.update(("DJANGO_SETTINGS_MODULE", one.value) for one in arguments if one.name == "--ds")
-    return Tests(arguments, env, [], left_out)
+    return TestCommand(arguments, env, [], left_out)
 
 
-def read_django(launch: Launch, exists: Callable[[str], bool], roots: List[str]) -> Tests:
+def read_django(invocation: Invocation, exists: Callable[[str], bool], roots: List[str]) -> TestCommand:
     """Returns the arguments with which pytest-django runs the same tests. `roots` are the folders on the import path.
     Raises ValueError for an unknown label."""
-    def take(*names: str) -> List[str]:
+    def pop_values(*names: str) -> List[str]:
         values = [one.value for one in rest if one.name in names]
         rest[:] = [one for one in rest if one.name not in names]
         return values
 
-    rest = list(split(launch.words[1:], lambda name, _: VALUED_DJANGO.fullmatch(name)))
-    env, left_out = read_flags(launch.flags)
-    env.update(("DJANGO_SETTINGS_MODULE", value) for value in take("--settings"))
-    env.update(("DJANGO_CONFIGURATION", value) for value in take("--configuration"))
-    folders = take("--pythonpath")
-    if launch.name == "manage.py":
-        folders.append(os.path.dirname(launch.program) or ".")
-    tags = " or ".join(take("--tag"))
+    rest = list(split_arguments(invocation.words[1:], lambda name, _: VALUED_DJANGO.fullmatch(name)))
+    env, left_out = read_flags(invocation.flags)
+    env.update(("DJANGO_SETTINGS_MODULE", value) for value in pop_values("--settings"))
+    env.update(("DJANGO_CONFIGURATION", value) for value in pop_values("--configuration"))
+    folders = pop_values("--pythonpath")
+    if invocation.name == "manage.py":
+        folders.append(os.path.dirname(invocation.program) or ".")
+    tags = " or ".join(pop_values("--tag"))
     # Django runs only the classes of unittest, which pytest collects whatever their names are.
-    options = [("-o", "python_files=" + ["test*.py", *take("-p", "--pattern")][-1]),
+    options = [("-o", "python_files=" + ["test*.py", *pop_values("-p", "--pattern")][-1]),
                ("-o", "python_classes="), ("-o", "python_functions="),
                ("-m", " and ".join((["(%s)" % tags] if tags else []) +
-                                   ["not " + tag for tag in take("--exclude-tag")]))]
-    paths = [find_label(label, folders + roots, exists) for label in take("")] or ["."]
-    return Tests([Argument(name, value, [name, value]) for name, value in options if value] +
-                 [Argument("", path, [path]) for path in paths], env, folders,
-                 left_out + [shlex.join(one.words) for one in rest if not DJANGO_REPORTING.fullmatch(one.name)])
+                                   ["not " + tag for tag in pop_values("--exclude-tag")]))]
+    paths = [find_label(label, folders + roots, exists) for label in pop_values("")] or ["."]
+    return TestCommand([Argument(name, value, [name, value]) for name, value in options if value] +
+                       [Argument("", path, [path]) for path in paths], env, folders,
+                       left_out + [shlex.join(one.words) for one in rest if not DJANGO_REPORTING.fullmatch(one.name)])
 
 
 def find_label(label: str, folders: List[str], exists: Callable[[str], bool]) -> str:

@@ -4,49 +4,52 @@ import re
 from collections import Counter
 from typing import Any, Dict, Set
 
-from describe_project import JUNK, Project, literal, strings, table
+from describe_project import INPUT_ERRORS, Project, evaluate_literal, strings, table
 from describe_run import stated_version
 
 PARTS = VERSION, REQUIREMENTS, ENTRY_POINTS = "version", "requirements", "entry points"
-OF_SETUP = {"name": VERSION, "version": VERSION, "install_requires": REQUIREMENTS, "extras_require": REQUIREMENTS,
-            "entry_points": ENTRY_POINTS}
-OF_DYNAMIC = {"version": VERSION, "dependencies": REQUIREMENTS, "optional-dependencies": REQUIREMENTS,
-              "scripts": ENTRY_POINTS, "gui-scripts": ENTRY_POINTS, "entry-points": ENTRY_POINTS}
+PART_BY_KEYWORD = {"name": VERSION, "version": VERSION, "install_requires": REQUIREMENTS,
+                   "extras_require": REQUIREMENTS, "entry_points": ENTRY_POINTS}
+PART_BY_DYNAMIC_KEY = {"version": VERSION, "dependencies": REQUIREMENTS, "optional-dependencies": REQUIREMENTS,
+                       "scripts": ENTRY_POINTS, "gui-scripts": ENTRY_POINTS, "entry-points": ENTRY_POINTS}
 
 
 def find_computed(project: Project) -> Set[str]:
     """Returns a subset of PARTS, which is empty for a project that is not a package."""
     meta, poetry = table(project.pyproject, "project"), table(project.pyproject, "tool", "poetry")
     if meta:
-        return {OF_DYNAMIC[key] for key in strings(meta.get("dynamic")) if key in OF_DYNAMIC and key not in poetry}
+        return {PART_BY_DYNAMIC_KEY[key] for key in strings(meta.get("dynamic"))
+                if key in PART_BY_DYNAMIC_KEY and key not in poetry}
     if poetry:
         return set()
     if re.search(r"setuptools|distutils", project.read("setup.py") or "") or \
             "name" in table(project.setup_cfg, "metadata") and "build-system" in project.pyproject:
-        return of_setup_py(project) | of_setup_cfg(project) | (set() if stated_version(project) else {VERSION})
+        return computed_in_setup_py(project) | computed_in_setup_cfg(project) | \
+            (set() if stated_version(project) else {VERSION})
     backend = str(table(project.pyproject, "build-system").get("build-backend", "setuptools"))
     return set() if backend.startswith("setuptools") else set(PARTS)
 
 
-def of_setup_cfg(project: Project) -> Set[str]:
+def computed_in_setup_cfg(project: Project) -> Set[str]:
     values = [*table(project.setup_cfg, "options").items(),
               *(("extras_require", value) for value in table(project.setup_cfg, "options.extras_require").values())]
-    return {OF_SETUP[key] for key, value in values if key in OF_SETUP and str(value).strip().startswith("file:")}
+    return {PART_BY_KEYWORD[key] for key, value in values
+            if key in PART_BY_KEYWORD and str(value).strip().startswith("file:")}
 
 
-def of_setup_py(project: Project) -> Set[str]:
+def computed_in_setup_py(project: Project) -> Set[str]:
     found: Set[str] = set()
     try:
         tree = ast.parse(project.read("setup.py") or "")
         names = find_constants(tree)
         for node in ast.walk(tree):
             if isinstance(node, ast.Call) and getattr(node.func, "attr", getattr(node.func, "id", "")) == "setup":
-                for word in node.keywords:
-                    if word.arg in (None, "pbr"):
+                for keyword in node.keywords:
+                    if keyword.arg in (None, "pbr"):
                         return set(PARTS)
-                    if word.arg in OF_SETUP and not is_plain(word, names):
-                        found.add(OF_SETUP[word.arg])
-    except JUNK:
+                    if keyword.arg in PART_BY_KEYWORD and not is_static(keyword, names):
+                        found.add(PART_BY_KEYWORD[keyword.arg])
+    except INPUT_ERRORS:
         return set(PARTS)
     return found or (set(PARTS) if project.setup_py == {} and not project.setup_cfg else set())
 
@@ -63,12 +66,12 @@ def find_constants(tree: ast.Module) -> Dict[str, ast.expr]:
             if isinstance(target, ast.Name) and changes[target.id] == len(line.targets) == 1}
 
 
-def is_plain(word: ast.keyword, names: Dict[str, ast.expr]) -> bool:
+def is_static(keyword: ast.keyword, names: Dict[str, ast.expr]) -> bool:
     """Only setuptools reads entry points in one text, and markers in the names of extras."""
     try:
-        value = literal(word.value, names)
-        if word.arg in ("entry_points", "extras_require"):
-            return not any(":" in key for key in value.keys()) and None not in getattr(word.value, "keys", ())
-    except JUNK:
+        value = evaluate_literal(keyword.value, names)
+        if keyword.arg in ("entry_points", "extras_require"):
+            return not any(":" in key for key in value.keys()) and None not in getattr(keyword.value, "keys", ())
+    except INPUT_ERRORS:
         return False
     return True

@@ -34,13 +34,13 @@ def conda_line(text: str) -> Tuple[str, Optional[str]]:
     if not found:
         return text, None
     name, operator, version, build = ((part or "").lower() for part in found.groups()[:4])
-    is_pips = build.startswith("pypi")
+    is_from_pip = build.startswith("pypi")
     if name in ("python", "pip", "setuptools", "wheel", "certifi"):
         return "#", None
-    if not is_pips and NOT_ON_INDEX.fullmatch(name) or build and not re.search(r"py|\*", build):
+    if not is_from_pip and NOT_ON_INDEX.fullmatch(name) or build and not re.search(r"py|\*", build):
         return "#", "%s is a package of Conda only, so it is not installed" % name
     change = None
-    if name in INDEX_NAMES and not is_pips:
+    if name in INDEX_NAMES and not is_from_pip:
         name, change = INDEX_NAMES[name], "Conda's %s is installed as %s" % (name, INDEX_NAMES[name])
     version = version.rpartition("|")[2]  # of alternatives, the last is the newest as a rule
     if not version[:1].isdigit():
@@ -50,7 +50,7 @@ def conda_line(text: str) -> Tuple[str, Optional[str]]:
     return name + operator + version, change
 
 
-def environment(project: Project) -> Tuple[str, List[str], List[str]]:
+def read_conda_environment(project: Project) -> Tuple[str, List[str], List[str]]:
     """(file, Conda's packages, lines for pip) of an environment.yml."""
     name = project.find("environment.yml") or project.find("environment.yaml")
     if not name:
@@ -65,8 +65,8 @@ def environment(project: Project) -> Tuple[str, List[str], List[str]]:
 def conda_lines(project: Project, file: str, packages: List[str], listed: Set[str]) -> List[str]:
     """The lines for the packages that are not `listed` in another variant. One note tells all changes: an exported
     environment has dozens."""
-    there = tuple(family for family in VARIANTS if any(name.startswith(family) for name in listed))
-    found = [(line, change) for line, change in map(conda_line, packages) if not line.startswith(there)]
+    present = tuple(family for family in VARIANTS if any(name.startswith(family) for name in listed))
+    found = [(line, change) for line, change in map(conda_line, packages) if not line.startswith(present)]
     changes = [change for line, change in found if change and line != "#"]
     absent = [change.split()[0] for line, change in found if change and line == "#"]
     if changes:

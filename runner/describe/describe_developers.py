@@ -11,14 +11,15 @@ from typing import List, Set
 
 from describe_project import Project
 from describe_sources import name_of
-from describe_tests import NEAR_FILES, walk_near
+from describe_tests import SOURCES_MAX, list_sources
 
 # Packages that work without being named: plugins, drivers, and optional parts of common libraries.
-UNNAMED = re.compile(r".*pytest.*|httpx|requests|coverage|psycopg.*|asyncpg|aiosqlite|.*mysql.*|greenlet|anyio|trio"
-                     r"|python-multipart|email-validator|python-dotenv|tzdata|openpyxl|pyarrow|lxml|pillow|setuptools"
-                     r"|syrupy|(.*-)?mock|time-machine|pyfakefs|faker|hypothesis|nbval|nbmake|ipykernel|tavern")
+USED_IMPLICITLY = re.compile(
+    r".*pytest.*|httpx|requests|coverage|psycopg.*|asyncpg|aiosqlite|.*mysql.*|greenlet|anyio|trio"
+    r"|python-multipart|email-validator|python-dotenv|tzdata|openpyxl|pyarrow|lxml|pillow|setuptools"
+    r"|syrupy|(.*-)?mock|time-machine|pyfakefs|faker|hypothesis|nbval|nbmake|ipykernel|tavern")
 # Modules that come with a package under another name, or as its dependencies.
-BRINGS = {
+EXTRA_MODULES = {
     "pytest": "_pytest pluggy packaging py", "pyyaml": "yaml", "beautifulsoup4": "bs4", "pillow": "pil",
     "scikit-learn": "sklearn numpy scipy joblib", "attrs": "attr", "pandas": "numpy dateutil", "scipy": "numpy",
     "matplotlib": "numpy mpl_toolkits", "flask": "werkzeug jinja2 click markupsafe itsdangerous",
@@ -46,31 +47,31 @@ def standard_modules() -> Set[str]:
     return {*sys.builtin_module_names, "tomllib", "zoneinfo", *(os.path.basename(file).split(".")[0] for file in files)}
 
 
-def imports(text: str) -> Set[str]:
+def list_imports(text: str) -> Set[str]:
     return {part.split()[0].split(".")[0] for one, several in IMPORT.findall(text)
             for part in (one or several).split(",") if part.strip()}
 
 
-def needed(project: Project, lines: List[str], listed: Set[str], settings: str) -> List[str]:
+def select_needed(project: Project, lines: List[str], listed: Set[str], settings: str) -> List[str]:
     """Those of `lines` that the tests may need besides the packages `listed`: the packages that the code or pytest's
     `settings` name, and all of them if a test imports a module of unknown origin."""
-    paths = list(walk_near(project))
+    paths = list(list_sources(project))
     texts = {path: project.read(path) or "" for path in paths if path.endswith(".py") and not NOT_RUN.match(path)}
     words = set(re.findall(r"\w+", settings))
     imported: Set[str] = set()
     for path, text in texts.items():
-        modules = imports(text)
+        modules = list_imports(text)
         words |= modules | set(re.findall(r"[\"'](\w+)[\"'. ]", text))  # also commands, and Django's applications
         imported |= modules if IS_TEST.search(path) else set()
     words = {word.lower() for word in words}
 
-    def offered(name: str) -> Set[str]:
-        return modules_of(name) | set(BRINGS.get(name, "").split())
+    def provided(name: str) -> Set[str]:
+        return modules_of(name) | set(EXTRA_MODULES.get(name, "").split())
 
-    known = {module for name in listed | {"pytest"} for module in offered(name)}
-    kept = [line for line in lines if not name_of(line) or UNNAMED.fullmatch(name_of(line))
-            or (modules_of(name_of(line)) | offered(name_of(line)) - known) & words]
-    known.update(*(offered(name_of(line)) for line in kept))
-    own = {part for path in paths for part in os.path.splitext(path)[0].split("/")}
-    unknown = {module.lower() for module in imported - own - standard_modules()} - known
-    return lines if unknown or len(paths) >= NEAR_FILES else kept
+    known = {module for name in listed | {"pytest"} for module in provided(name)}
+    kept = [line for line in lines if not name_of(line) or USED_IMPLICITLY.fullmatch(name_of(line))
+            or (modules_of(name_of(line)) | provided(name_of(line)) - known) & words]
+    known.update(*(provided(name_of(line)) for line in kept))
+    local_modules = {part for path in paths for part in os.path.splitext(path)[0].split("/")}
+    unknown = {module.lower() for module in imported - local_modules - standard_modules()} - known
+    return lines if unknown or len(paths) >= SOURCES_MAX else kept

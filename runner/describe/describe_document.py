@@ -7,18 +7,18 @@ from typing import Optional
 
 TEXT_MAX = 1 << 20
 # Word's, and LibreOffice's
-PLACES = (("word/document.xml", "a Word document"), ("content.xml", "an OpenDocument text"))
+TEXT_MEMBERS = (("word/document.xml", "a Word document"), ("content.xml", "an OpenDocument text"))
 RTF_TOKEN = re.compile(r"\\'([0-9a-fA-F]{2})|\\u(-?\d+) ?\??|\\([a-z]+)(-?\d+)? ?|\\(.)|([{}])|[\r\n]+"
                        r"|([^\\{}\r\n]+)", re.S)
 RTF_HIDDEN = ("fonttbl", "colortbl", "stylesheet", "info", "pict", "header", "footer", "generator", "listtable")
 
 
-def from_xml(text: str) -> str:
+def extract_xml_text(text: str) -> str:
     text = re.sub(r"</(?:w|text):(?:p|h)>|<w:br/>|<text:line-break/>", "\n", text)
     return html.unescape(re.sub(r"<[^>]*>", "", text))
 
 
-def from_rtf(text: str) -> str:
+def extract_rtf_text(text: str) -> str:
     out, hidden, groups = [], False, []
     for code, number, word, _, mark, brace, plain in RTF_TOKEN.findall(text):
         if brace == "{":
@@ -39,15 +39,15 @@ def from_rtf(text: str) -> str:
 def document_text(data: bytes) -> Optional[str]:
     """None for what is no document; else its name and its text, a line apart."""
     if data.startswith(b"{\\rtf"):
-        return "an RTF document\n" + from_rtf(data.decode("latin-1"))
+        return "an RTF document\n" + extract_rtf_text(data.decode("latin-1"))
     if not data.startswith(b"PK\x03\x04"):
         return None
     try:
         with zipfile.ZipFile(io.BytesIO(data)) as archive:
-            for name, kind in PLACES:
+            for name, kind in TEXT_MEMBERS:
                 if name in archive.namelist():
                     with archive.open(name) as file:
-                        return kind + "\n" + from_xml(file.read(TEXT_MAX).decode("utf-8", "replace"))
+                        return kind + "\n" + extract_xml_text(file.read(TEXT_MAX).decode("utf-8", "replace"))
     except (zipfile.BadZipFile, zipfile.LargeZipFile, NotImplementedError, RuntimeError, EOFError, OSError, ValueError):
         pass
     return None

@@ -3,21 +3,21 @@ import ast
 import re
 from typing import Dict, Iterable, Iterator, List, NamedTuple, Optional, Set, Tuple
 
-from describe_project import JUNK
+from describe_project import INPUT_ERRORS
 
 # The result of reading a variable that is not set. ASKS is the condition of an `if` that goes on either way.
 # SETS is no read: the code gives the variable a value.
-RAISES, NONE, ASKS, DEFAULT, SETS = "raises", "none", "asks", "default", "sets"
+RAISES, NONE, TESTED, DEFAULT, SETS = "raises", "none", "asks", "default", "sets"
 # A SWITCH is read by a skip condition.
 NEEDED, SWITCH = "needed", "switch"
 
-GETS = re.compile(r"(^|\.)(getenv|environ\.get)$")
+GETENV_CALL = re.compile(r"(^|\.)(getenv|environ\.get)$")
 # python-decouple, Starlette, django-environ and environs
-DEMANDS = re.compile(r"(^|\.)(config|env|env\.\w+)$")
-HELPS = re.compile(r"(?i)(^|\.)_?(get|read|required?|must)_?\w*env\w*$|(^|\.)_?env_\w+$")  # require_env("KEY")
+RAISING_CALL = re.compile(r"(^|\.)(config|env|env\.\w+)$")
+HELPER_CALL = re.compile(r"(?i)(^|\.)_?(get|read|required?|must)_?\w*env\w*$|(^|\.)_?env_\w+$")  # require_env("KEY")
 IMPLIED = {"env.db": "DATABASE_URL", "env.db_url": "DATABASE_URL", "dj_database_url.config": "DATABASE_URL",
            "env.dj_db_url": "DATABASE_URL", "env.cache": "CACHE_URL", "env.email": "EMAIL_URL"}
-SKIPS = re.compile(r"(^|\.)(skip|skipif|skipIf|skipUnless|skipTest|SkipTest|xfail)$")
+SKIP_CALL = re.compile(r"(^|\.)(skip|skipif|skipIf|skipUnless|skipTest|SkipTest|xfail)$")
 SETTINGS_DEPTH = 5  # of classes that inherit from pydantic's BaseSettings
 
 
@@ -42,7 +42,7 @@ class Code:
                 if text not in self.parsed:
                     try:
                         self.parsed[text] = list(ast.walk(ast.parse(text)))
-                    except JUNK:
+                    except INPUT_ERRORS:
                         self.parsed[text] = []
                 yield from self.parsed[text]
 
@@ -52,23 +52,23 @@ def find_uses(code: Code, names: Set[str]) -> Dict[str, str]:
     needs a value only if no other read does without. No skip condition outweighs a read that raises on import."""
     kinds: Dict[str, Set[str]] = {name: set() for name in names}
     words = [*names, *(call for call, name in IMPLIED.items() if name in names)]
-    for read in reads(code.nodes(words)):
+    for read in find_reads(code.nodes(words)):
         kinds.get(read.name, set()).add(read.kind)
-    vital = set()
+    needed_on_import = set()
     for field in read_fields(code):
         for name in (name for name in names if (name.upper() + "__").startswith(field.name + "__")):  # or a part of it
             kinds[name].add(field.kind)
             if field.kind == RAISES:
-                vital.add(name)
-    vital.update(read.name for module in code.nodes(words) if isinstance(module, ast.Module)
-                 for line in module.body if isinstance(line, ast.Assign)
-                 for read in reads(ast.walk(line)) if read.kind == RAISES)
-    uses = {name: NEEDED if RAISES in found or found == {NONE} else DEFAULT if DEFAULT in found else ASKS
+                needed_on_import.add(name)
+    needed_on_import.update(read.name for module in code.nodes(words) if isinstance(module, ast.Module)
+                            for line in module.body if isinstance(line, ast.Assign)
+                            for read in find_reads(ast.walk(line)) if read.kind == RAISES)
+    uses = {name: NEEDED if RAISES in found or found == {NONE} else DEFAULT if DEFAULT in found else TESTED
             for name, found in kinds.items() if found and SETS not in found}
-    return {**uses, **dict.fromkeys(skip_switches(code, set(uses) - vital), SWITCH)}
+    return {**uses, **dict.fromkeys(skip_switches(code, set(uses) - needed_on_import), SWITCH)}
 
 
-def dotted(node: Optional[ast.AST]) -> str:
+def dotted_name(node: Optional[ast.AST]) -> str:
     """`os.getenv` for that expression; of others, the names at their end."""
     names = []
     while isinstance(node, ast.Attribute):
@@ -83,38 +83,38 @@ def text_of(node: Optional[ast.AST]) -> str:
     return node.value if isinstance(node, ast.Constant) and isinstance(node.value, str) else ""
 
 
-def reads(nodes: Iterable[ast.AST]) -> Iterator[Read]:
+def find_reads(nodes: Iterable[ast.AST]) -> Iterator[Read]:
     kinds: Dict[ast.AST, str] = {}  # of reads that would give None, by their context
     for node in nodes:
         if isinstance(node, ast.BoolOp) and isinstance(node.op, ast.Or):
             kinds.update((value, DEFAULT) for value in node.values[:-1] if value not in kinds)
         elif isinstance(node, (ast.If, ast.IfExp)):
-            ends = any(isinstance(part, ast.Raise) or last_name(part) == "exit"
-                       for line in (node.body if isinstance(node, ast.If) else []) for part in ast.walk(line))
-            kinds.update(dict.fromkeys(ast.walk(node.test), NONE if ends else ASKS))
+            aborts = any(isinstance(part, ast.Raise) or last_name(part) == "exit"
+                         for line in (node.body if isinstance(node, ast.If) else []) for part in ast.walk(line))
+            kinds.update(dict.fromkeys(ast.walk(node.test), NONE if aborts else TESTED))
         elif isinstance(node, ast.Call):
             read = read_of_call(node)
             if read:
                 yield Read(read.name, kinds.get(node, NONE)) if read.kind == NONE else read
-        elif isinstance(node, ast.Subscript) and dotted(node.value).endswith("environ"):
+        elif isinstance(node, ast.Subscript) and dotted_name(node.value).endswith("environ"):
             if isinstance(node.ctx, ast.Load):
                 yield Read(text_of(node.slice), RAISES)
-        elif isinstance(node, ast.Compare) and dotted(node.comparators[0]).endswith("environ"):
+        elif isinstance(node, ast.Compare) and dotted_name(node.comparators[0]).endswith("environ"):
             yield Read(text_of(node.left), kinds.get(node, NONE))
 
 
 def read_of_call(call: ast.Call) -> Optional[Read]:
-    function = dotted(call.func)
+    function = dotted_name(call.func)
     name = text_of(call.args[0]) if call.args else IMPLIED.get(function)
     if not name:
         return None
     default = next(iter(call.args[1:] + [word.value for word in call.keywords if word.arg == "default"]), None)
     if function.endswith("environ.setdefault"):
         return Read(name, SETS)
-    if GETS.search(function) or HELPS.search(function):
+    if GETENV_CALL.search(function) or HELPER_CALL.search(function):
         is_none = default is None or isinstance(default, ast.Constant) and default.value is None
         return Read(name, NONE if is_none else DEFAULT)
-    if DEMANDS.search(function):
+    if RAISING_CALL.search(function):
         return Read(name, DEFAULT if default else RAISES)
     return None
 
@@ -123,28 +123,28 @@ def read_of_call(call: ast.Call) -> Optional[Read]:
 
 def skip_switches(code: Code, names: Set[str]) -> Set[str]:
     """The names whose absence a skip condition may ask for: itself, or through a variable or a function."""
-    def optional(node: ast.AST) -> Set[str]:
-        return {read.name for read in reads(ast.walk(node)) if read.kind in (NONE, ASKS, DEFAULT)} & names
+    def optional_reads(node: ast.AST) -> Set[str]:
+        return {read.name for read in find_reads(ast.walk(node)) if read.kind in (NONE, TESTED, DEFAULT)} & names
 
-    def behind(node: ast.AST) -> Set[str]:
+    def variables_in(node: ast.AST) -> Set[str]:
         used = [part for part in ast.walk(node) if isinstance(part, (ast.Name, ast.Attribute))]
         # `URL.startswith("sqlite")` takes for granted that there is a value.
         present = {part.value for part in used if isinstance(part, ast.Attribute)}
-        return optional(node).union(*(holders.get(last_name(part), ()) for part in used if part not in present))
+        return optional_reads(node).union(*(holders.get(last_name(part), ()) for part in used if part not in present))
 
     holders: Dict[str, Set[str]] = {}
     if not names or not any("skip" in text.lower() or "xfail" in text for text in code.texts):
         return set()
     for node in code.nodes(names):
         for holder, value in bindings(node):
-            holders.setdefault(holder, set()).update(behind(value))
+            holders.setdefault(holder, set()).update(variables_in(value))
     words = [*names, *(holder for holder, found in holders.items() if found)]
     return {name for also in ("kip", "xfail") for node in code.nodes(words, also)
-            for condition in skip_conditions(node) for name in behind(condition)}
+            for condition in skip_conditions(node) for name in variables_in(condition)}
 
 
 def last_name(node: ast.AST) -> str:
-    return dotted(node).rpartition(".")[2]
+    return dotted_name(node).rpartition(".")[2]
 
 
 def bindings(node: ast.AST) -> List[Tuple[str, ast.AST]]:
@@ -158,7 +158,7 @@ def bindings(node: ast.AST) -> List[Tuple[str, ast.AST]]:
 
 
 def is_skip(node: ast.AST) -> bool:
-    return bool(SKIPS.search(dotted(node.func if isinstance(node, ast.Call) else node)))
+    return bool(SKIP_CALL.search(dotted_name(node.func if isinstance(node, ast.Call) else node)))
 
 
 def skip_conditions(node: ast.AST) -> List[ast.expr]:
@@ -191,7 +191,7 @@ def read_fields(code: Code) -> Iterator[Read]:
             for base in node.bases if last_name(base) in bases]
         for node, base in classes:
             prefix = prefixes[node.name] = env_prefix(node, prefixes[base])
-            fields = inherited[node.name] = with_fields(inherited.get(base, {}), node)
+            fields = inherited[node.name] = merge_fields(inherited.get(base, {}), node)
             for name, field in fields.items():
                 if field.kind == RAISES or re.search(r"\.%s\b(?!\s*=[^=])" % name, code.conftests):
                     yield from (Read(alias.upper(), field.kind) for alias in field.aliases or [prefix + name])
@@ -209,7 +209,7 @@ def env_prefix(settings: ast.ClassDef, default: str) -> str:
     return default
 
 
-def with_fields(inherited: Dict[str, Field], settings: ast.ClassDef) -> Dict[str, Field]:
+def merge_fields(inherited: Dict[str, Field], settings: ast.ClassDef) -> Dict[str, Field]:
     fields = dict(inherited)
     for line in settings.body:
         if isinstance(line, ast.AnnAssign):

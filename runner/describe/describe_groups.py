@@ -4,13 +4,13 @@ A node installs this list completely, or else uses the shorter ones (node/prepar
 import re
 from typing import Any, Dict, Iterator, List
 
-from describe_better import names_in
-from describe_developers import needed
-from describe_project import JUNK, Project, normalise, strings, table
-from describe_requirements import Lines, dependency_groups, expand_group, own_dependencies
+from describe_full import package_names
+from describe_developers import select_needed
+from describe_project import INPUT_ERRORS, Project, normalise, strings, table
+from describe_requirements import ListBuilder, dependency_groups, expand_group, own_dependencies
 from describe_sources import name_of, with_sources
 from describe_tests import find_pytest_settings
-from describe_tools import FOR_TESTS, Group, poetry_extras
+from describe_tools import TEST_NAMES, Group, poetry_extras
 from packaging.requirements import Requirement
 
 
@@ -26,21 +26,21 @@ def uses_uv(project: Project) -> bool:
 
 def read_group(project: Project, name: str) -> Group:
     """uv adds its older key to the group `dev`."""
-    older = strings(table(project.pyproject, "tool", "uv").get("dev-dependencies")) if name == "dev" else []
-    lines = expand_group(project, dependency_groups(project), name) + with_sources(project, older)
+    legacy = strings(table(project.pyproject, "tool", "uv").get("dev-dependencies")) if name == "dev" else []
+    lines = expand_group(project, dependency_groups(project), name) + with_sources(project, legacy)
     return Group("[dependency-groups] " + name, own_dependencies(project).resolve(lines), name)
 
 
 def read_extra(project: Project, name: str) -> Group:
-    is_poetrys = name in table(project.pyproject, "tool", "poetry", "extras")
+    is_poetry_extra = name in table(project.pyproject, "tool", "poetry", "extras")
     return Group("extra " + name,
-                 poetry_extras(project)[name] if is_poetrys else own_dependencies(project).expand(name), name)
+                 poetry_extras(project)[name] if is_poetry_extra else own_dependencies(project).expand(name), name)
 
 
 def read_hatch(project: Project) -> Iterator[Group]:
     """Hatch's environments for tests, and their extras. hatch.toml takes precedence over pyproject.toml."""
     environments = table(project.toml("hatch.toml") or {}, "envs") or table(project.pyproject, "tool", "hatch", "envs")
-    for name in ("hatch-test", *FOR_TESTS):
+    for name in ("hatch-test", *TEST_NAMES):
         found = table(environments, name)
         lines = strings(found.get("dependencies")) + strings(found.get("extra-dependencies"))
         yield Group("Hatch's environment " + name, lines, name)
@@ -49,19 +49,19 @@ def read_hatch(project: Project) -> Iterator[Group]:
 
 def choose_groups(project: Project, found: Dict[str, Any], text: str) -> Iterator[Group]:
     """Yields the groups that are installed whole, and then the needed part of each other `dev`."""
-    names = dict.fromkeys([*FOR_TESTS, *(uv_default_groups(project) if uses_uv(project) else ())])
-    whole = [read_group(project, name) for name in names] + [read_extra(project, name) for name in FOR_TESTS]
+    names = dict.fromkeys([*TEST_NAMES, *(uv_default_groups(project) if uses_uv(project) else ())])
+    whole = [read_group(project, name) for name in names] + [read_extra(project, name) for name in TEST_NAMES]
     whole += read_hatch(project)
     yield from whole
-    listed = names_in(text) | {name_of(line) for group in whole for line in group.lines}
+    listed = package_names(text) | {name_of(line) for group in whole for line in group.lines}
     has_test_list = "pytest" in listed or any("test" in name.lower() for name in found["files"]) or \
-        any(group.lines for group in whole if group.name in FOR_TESTS)
-    has_test_group = any(read_group(project, name).lines for name in FOR_TESTS)
+        any(group.lines for group in whole if group.name in TEST_NAMES)
+    has_test_group = any(read_group(project, name).lines for name in TEST_NAMES)
     for group in [read_extra(project, "dev")] + ([] if has_test_group else [read_group(project, "dev")]):
         lines = [line for line in group.lines if name_of(line) not in listed]
         if lines and has_test_list:
             project.unneeded.update(map(name_of, lines))
-            lines = needed(project, lines, listed, str(find_pytest_settings(project)[2]))
+            lines = select_needed(project, lines, listed, str(find_pytest_settings(project)[2]))
         yield group._replace(lines=lines)
 
 
@@ -72,13 +72,13 @@ def implies(line: str, other: str) -> bool:
         pins = [part.version for part in have.specifier if part.operator == "=="]
         return not have.marker and want.extras <= have.extras and \
             (not want.specifier or any(want.specifier.contains(pin, prereleases=True) for pin in pins))
-    except JUNK:
+    except INPUT_ERRORS:
         return False
 
 
 def find_grouped(project: Project, lists: List[Dict[str, Any]]) -> List[Dict[str, Any]]:
     """`lists` are the shorter lists, the fullest first. Returns one list, or none if it would add nothing."""
-    fullest, lines = lists[0], Lines(project)
+    fullest, lines = lists[0], ListBuilder(project)
     present: Dict[str, List[str]] = {}
     for line in fullest["text"].splitlines():
         present.setdefault(name_of(line), []).append(line)
@@ -88,7 +88,7 @@ def find_grouped(project: Project, lists: List[Dict[str, Any]]) -> List[Dict[str
             lines.put_list(group.lines, group.source)
     if not lines.files:
         return []
-    project.unneeded -= names_in(lines.text())
+    project.unneeded -= package_names(lines.text())
     lines.put_settings()
     named = ([fullest["source"]] if fullest["source"] != "none" else []) + lines.files
     return [{"source": " + ".join(named), "why": "%s in the project" % " and ".join(named),

@@ -14,53 +14,54 @@ from typing import Any, Callable, Dict, List, Optional
 
 from describe_project import Project, table
 from describe_settings import read_settings
-from describe_tests import walk_near
+from describe_tests import list_sources
 
 Description = Dict[str, Any]
 
 NAMES_SHOWN = 5
-LISTS = re.compile(r"(?i)requirements.*\.txt|requirements|pyproject\.toml|setup\.(py|cfg)|Pipfile|(uv|poetry)\.lock"
-                   r"|pylock\.toml|environment\.ya?ml")
+PACKAGE_LISTS = re.compile(
+    r"(?i)requirements.*\.txt|requirements|pyproject\.toml|setup\.(py|cfg)|Pipfile|(uv|poetry)\.lock"
+    r"|pylock\.toml|environment\.ya?ml")
 # With LISTS, at least the names of layout_is_settings() in runner/intake/layout_words.c.
 SETTINGS = re.compile(r"(?i)\.?pytest\.ini|tox\.ini|testmesh\.ini|noxfile\.py|manage\.py")
 TESTS = re.compile(r"(?:.*/)?(test_[^/]*|[^/]*_test|tests)\.py")
-PARTS = ("src", "test", "tests")  # of a project, whatever they contain
+INNER_FOLDERS = ("src", "test", "tests")  # of a project, whatever they contain
 
 
 def describe_upload(top: str, describe: Callable[[Project], Description], has_given_tests: bool) -> Description:
     """Describes the upload in the folder `top`. `describe` describes one of its folders. An instructor's tests always
     run from the top, and no note names them."""
-    whole = Project(top)
-    sources = [path for path in walk_near(whole) if path.endswith(".py")]
-    homes = {path: home_of(whole, path) for path in {os.path.dirname(source) for source in sources}}
-    tested = Counter(homes[os.path.dirname(path)] for path in sources if TESTS.fullmatch(path))
-    coded = Counter(homes[os.path.dirname(path)] for path in sources if not TESTS.fullmatch(path))
-    found = describe(whole)
-    folder = None if has_own_packages(whole, found) else majority(tested) or majority(coded)
+    upload = Project(top)
+    sources = [path for path in list_sources(upload) if path.endswith(".py")]
+    homes = {path: find_project_folder(upload, path) for path in {os.path.dirname(source) for source in sources}}
+    test_counts = Counter(homes[os.path.dirname(path)] for path in sources if TESTS.fullmatch(path))
+    code_counts = Counter(homes[os.path.dirname(path)] for path in sources if not TESTS.fullmatch(path))
+    found = describe(upload)
+    folder = None if has_own_packages(upload, found) else majority(test_counts) or majority(code_counts)
     if folder:
         project = Project(top, folder)
-        found = join(project, describe(project), found, has_given_tests)
+        found = merge_descriptions(project, describe(project), found, has_given_tests)
     read = found["requirements"]["files"] + (found["run"] or {}).get("paths", [])
-    unread = [home + "/" for home in sorted(tested) if home and has_file(whole, home, LISTS) and
+    unread = [home + "/" for home in sorted(test_counts) if home and has_file(upload, home, PACKAGE_LISTS) and
               home != folder and not any((path + "/").startswith(home + "/") for path in read)]
     if unread:
         found["notes"].append("any packages listed in %s were not installed; to test such a folder with its own "
-                              "packages, send it alone" % name_some(unread))
+                              "packages, send it alone" % abbreviate_list(unread))
     return found
 
 
-def has_file(whole: Project, folder: str, names: "re.Pattern[str]") -> bool:
-    return any(map(names.fullmatch, os.listdir(os.path.join(whole.root, folder))))
+def has_file(upload: Project, folder: str, names: "re.Pattern[str]") -> bool:
+    return any(map(names.fullmatch, os.listdir(os.path.join(upload.root, folder))))
 
 
-def home_of(whole: Project, folder: str) -> str:
+def find_project_folder(upload: Project, folder: str) -> str:
     """The outermost folder with settings or a list of packages on the way to `folder`; "" if there is none."""
     home = ""
     for name in folder.split("/"):
-        if not name or name.lower() in PARTS:
+        if not name or name.lower() in INNER_FOLDERS:
             break
         home = os.path.join(home, name)
-        if has_file(whole, home, LISTS) or has_file(whole, home, SETTINGS):
+        if has_file(upload, home, PACKAGE_LISTS) or has_file(upload, home, SETTINGS):
             return home
     return ""
 
@@ -69,22 +70,22 @@ def majority(counts: "Counter[str]") -> Optional[str]:
     return next((folder for folder, count in counts.items() if 2 * count > sum(counts.values())), None)
 
 
-def has_own_packages(whole: Project, found: Description) -> bool:
+def has_own_packages(upload: Project, found: Description) -> bool:
     """Whether the top is a project itself. A pyproject.toml that only configures tools or lists one member of a
     workspace does not make it one."""
     if found["tox"] or any(question["tool"] == "tox" for question in found["questions"]):
         return True
-    members = table(whole.pyproject, "tool", "uv", "workspace").get("members")
-    if members and "project" not in whole.pyproject:
+    members = table(upload.pyproject, "tool", "uv", "workspace").get("members")
+    if members and "project" not in upload.pyproject:
         return len((found["run"] or {}).get("paths", [])) > 1
-    tool = table(whole.pyproject, "tool")
-    return bool(found["name"] or found["requirements"]["files"] or whole.setup_py is not None or "poetry" in tool or
-                read_settings(whole).names_requirements or
-                any(LISTS.fullmatch(name) and name not in ("pyproject.toml", "setup.cfg")
-                    for name in os.listdir(whole.root)))
+    tool = table(upload.pyproject, "tool")
+    return bool(found["name"] or found["requirements"]["files"] or upload.setup_py is not None or "poetry" in tool or
+                read_settings(upload).names_requirements or
+                any(PACKAGE_LISTS.fullmatch(name) and name not in ("pyproject.toml", "setup.cfg")
+                    for name in os.listdir(upload.root)))
 
 
-def join(project: Project, inner: Description, outer: Description, has_given_tests: bool) -> Description:
+def merge_descriptions(project: Project, inner: Description, outer: Description, has_given_tests: bool) -> Description:
     """The description of the project's folder, as seen from the top, with the tests that only the top has."""
     def from_top(paths: List[str]) -> List[str]:
         return [os.path.normpath(os.path.join(project.folder, path)) for path in paths]
@@ -92,7 +93,7 @@ def join(project: Project, inner: Description, outer: Description, has_given_tes
     run = inner["run"] or {}
     outside = [path for path in outer["candidates"] if not path.startswith(project.folder + "/")]
     runs_there = bool(inner["tox"]) or bool(inner["candidates"]) and not outer["pytest"]["section"] and \
-        not project.exists(project.ups[-1] + "conftest.py")
+        not project.exists(project.ancestors[-1] + "conftest.py")
     run["home"] = {"folder": project.folder, "runs_there": runs_there, "outside": outside}
     run["paths"] = from_top(["."] + (["src"] if inner["src_layout"] else []) + run.get("paths", []))
     found: Description = dict(inner, run=run, simple=inner["simple"] and runs_there and not outside,
@@ -108,10 +109,10 @@ def join(project: Project, inner: Description, outer: Description, has_given_tes
             found[key]["source"] = "%s/: %s" % (project.folder, found[key]["source"])
     notes = ["the project is in %s/: its settings and packages are read there" % project.folder]
     if runs_there and outside and not has_given_tests:
-        notes.append("tests outside of %s/ run from the top folder: %s" % (project.folder, name_some(outside)))
+        notes.append("tests outside of %s/ run from the top folder: %s" % (project.folder, abbreviate_list(outside)))
     return dict(found, notes=notes + inner["notes"], test_files=outer["test_files"])
 
 
-def name_some(names: List[str]) -> str:
+def abbreviate_list(names: List[str]) -> str:
     more = len(names) - NAMES_SHOWN
     return ", ".join(names[:NAMES_SHOWN]) + (" and %d more" % more if more > 0 else "")

@@ -6,9 +6,9 @@ import json
 import os
 from typing import Any, Dict
 
-LIST = ".testmesh-mirror/tests.json"
+LIST_PATH = ".testmesh-mirror/tests.json"
 FIELDS = {"modules": dict, "read": list, "seeds": dict}
-ROW = [int, str, str, str, int, int]
+ROW_TYPES = [int, str, str, str, int, int]
 
 
 def is_module(root: str, path: Any) -> bool:
@@ -20,20 +20,20 @@ def is_well_formed(listed: Any) -> bool:
     if not isinstance(listed, dict) or not all(isinstance(listed.get(key), kind) for key, kind in FIELDS.items()):
         return False
     return all(isinstance(path, str) for path in listed["read"]) and all(
-        isinstance(rows, list) and all(isinstance(row, list) and list(map(type, row)) == ROW for row in rows)
+        isinstance(rows, list) and all(isinstance(row, list) and list(map(type, row)) == ROW_TYPES for row in rows)
         for rows in listed["modules"].values())
 
 
 def describe_listed(root: str) -> Dict[str, Any]:
     """The fields of the description that the list replaces. Without a list, pytest collects the tests on the mesh."""
     try:
-        with open(os.path.join(root, LIST), encoding="utf-8") as file:
+        with open(os.path.join(root, LIST_PATH), encoding="utf-8") as file:
             listed = json.load(file)
     except FileNotFoundError:
         return {"simple": False}
     except (OSError, ValueError, RecursionError):
         listed = None
     if not is_well_formed(listed):
-        return {"refusal": LIST + " is not a list of tests"}
+        return {"refusal": LIST_PATH + " is not a list of tests"}
     modules = [path for path in listed["modules"] if is_module(root, path)]
     return {"candidates": modules, "candidates_cut": False, "simple": True, "test_files": [], "near": None}

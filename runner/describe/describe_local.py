@@ -7,16 +7,16 @@ import os
 import re
 from typing import Dict, List, Optional
 
-from describe_project import JUNK, Project, normalise, strings, table
+from describe_project import INPUT_ERRORS, Project, normalise, strings, table
 from describe_requirements import own_dependencies
-from describe_sources import pipfile, with_sources
+from describe_sources import read_pipfile, with_sources
 
 MEMBERS_MAX = 100
 # `pytest --mesh` sends the dependency ../../lib as OUTSIDE/_/_/lib (python/testmesh/plugin/layout.py).
 OUTSIDE = ".testmesh-outside"
 
 
-class Part:
+class LocalPackage:
     """A folder of the upload that is a package: its name, where its code is, what it needs."""
 
     def __init__(self, project: Project, folder: str) -> None:
@@ -29,7 +29,7 @@ class Part:
         self.path = os.path.normpath(src if os.path.isdir(os.path.join(project.root, src)) else folder)
 
 
-def inside(project: Project, folder: object) -> Optional[str]:
+def resolve_folder(project: Project, folder: object) -> Optional[str]:
     """A folder below the root as it is called there, None for any other."""
     if not isinstance(folder, str):
         return None
@@ -48,7 +48,7 @@ def as_written(place: str) -> str:
     return found.group(1).replace("_", "..") + found.group(2) if found else place
 
 
-def only_folder(project: Project) -> List[str]:
+def find_sole_project(project: Project) -> List[str]:
     """A tree that is sent whole may have its only project in a folder."""
     if project.pyproject or project.setup_py is not None or project.setup_cfg is not None:
         return []
@@ -73,13 +73,13 @@ def member_folders(project: Project) -> List[str]:
     poetry = table(project.pyproject, "tool", "poetry")
     for sources in (table(uv, "sources"), table(poetry, "dependencies"), table(poetry, "dev-dependencies"),
                     *(table(group, "dependencies") for group in table(poetry, "group").values()),
-                    table(pipfile(project), "packages"), table(pipfile(project), "dev-packages")):
+                    table(read_pipfile(project), "packages"), table(read_pipfile(project), "dev-packages")):
         found += [value["path"] for value in sources.values() if isinstance(value, dict) and
                   isinstance(value.get("path"), str)]
     return found
 
 
-def folder_line(line: str) -> Optional[str]:
+def parse_folder_line(line: str) -> Optional[str]:
     """The folder of a line such as `-e ./lib`, `./lib[extra]` or `lib @ ./lib`."""
     named = re.match(r"[^@;#]+@ (\.{1,2}/.*?)(?: ;.*)?$", line)
     if named:
@@ -89,18 +89,18 @@ def folder_line(line: str) -> Optional[str]:
     return found.group(1) if found else None
 
 
-def find_parts(project: Project, text: str) -> List[Part]:
+def find_local_packages(project: Project, text: str) -> List[LocalPackage]:
     """The packages that the upload holds beside the project itself; `text` are requirement lines."""
-    parts: Dict[str, Part] = {}
-    folders = [*member_folders(project), *only_folder(project), *map(folder_line, text.splitlines())]
+    parts: Dict[str, LocalPackage] = {}
+    folders = [*member_folders(project), *find_sole_project(project), *map(parse_folder_line, text.splitlines())]
     for folder in folders:  # which grows by the dependencies of each
-        place = inside(project, folder)
+        place = resolve_folder(project, folder)
         if place is None or place == "." or place in parts or len(parts) >= MEMBERS_MAX:
             continue
         try:
-            part = parts[place] = Part(project, place)
+            part = parts[place] = LocalPackage(project, place)
             folders += [os.path.join(as_written(place), other) for other in member_folders(part.inner)]
-        except JUNK:
+        except INPUT_ERRORS:
             continue
     return list(parts.values())
 
@@ -118,7 +118,7 @@ def source_roots(project: Project) -> List[str]:
     folders = table(project.setup_py or {}, "package_dir")
     named += [folders.get("")] + re.findall(r"(?m)^[^\S\n]*=\s*(\S+)", (project.setup_cfg or {}).get(
         "options", {}).get("package_dir") or "")
-    places = [inside(project, folder) for folder in named[:MEMBERS_MAX]]
+    places = [resolve_folder(project, folder) for folder in named[:MEMBERS_MAX]]
     return sorted({place for place in places if place not in (None, "src")})  # type: ignore[type-var]
 
 
@@ -129,13 +129,13 @@ def has_module(project: Project, name: str) -> bool:
                for place in ("", "src") for end in ("", ".py"))
 
 
-def without(text: str, names: List[str], project: Project) -> str:
+def drop_local_lines(text: str, names: List[str], project: Project) -> str:
     """Requirement lines but for those of packages that the upload has, and of its folders."""
     kept = []
     for line in text.splitlines():
         found = re.match(r"\s*([A-Za-z0-9][\w.-]*)\s*(?:[\[<>=!~;@(#]|$)", line)
-        folder = folder_line(line)
-        if found and normalise(found.group(1)) in names or folder and inside(project, folder):
+        folder = parse_folder_line(line)
+        if found and normalise(found.group(1)) in names or folder and resolve_folder(project, folder):
             line = "#"  # the lines behind keep their numbers
         kept.append(line)
     return "\n".join(kept) + "\n" if kept else ""

@@ -4,7 +4,7 @@ import json
 import re
 from typing import Any, Dict, List, Set, Tuple, Union
 
-from describe_project import JUNK, Project, normalise, strings, table
+from describe_project import INPUT_ERRORS, Project, normalise, strings, table
 from describe_sources import tables
 
 PINS_MAX = 2000
@@ -12,34 +12,34 @@ VALUE = r"""(?:"[^"]*"|'[^']*'|\w+)"""
 COMPARISON = re.compile(r"(%s)\s*(not\s+in\b|\bin\b|[<>=!~]=*)\s*(%s)" % (VALUE, VALUE))
 
 
-def pin(name: str, version: str, marker: str) -> str:
+def format_pin(name: str, version: str, marker: str) -> str:
     return " ".join(("%s==%s%s" % (name, version, " ; " + marker if marker else "")).split())
 
 
-def named(packages: object) -> List[Dict[str, Any]]:
+def valid_packages(packages: object) -> List[Dict[str, Any]]:
     return [package for package in tables(packages)
             if isinstance(package.get("name"), str) and isinstance(package.get("version"), str)]
 
 
 def uv_pins(project: Project, lock: Dict[str, Any]) -> List[str]:
-    packages = named(lock.get("package"))
-    of_index = [package for package in packages if "registry" in table(package, "source")]
-    needed = {str(other.get("name")) for package in of_index for other in tables(package.get("dependencies"))}
+    packages = valid_packages(lock.get("package"))
+    from_index = [package for package in packages if "registry" in table(package, "source")]
+    needed = {str(other.get("name")) for package in from_index for other in tables(package.get("dependencies"))}
     for package in packages:
         if package["name"] in needed and {"git", "url"} & set(table(package, "source")):
             project.note("uv.lock takes %s from git or a URL; packages that depend on it get the one of the index"
                          % package["name"])
-    return [pin(package["name"], package["version"],
-                " or ".join("(%s)" % marker for marker in strings(package.get("resolution-markers"))))
-            for package in of_index][:PINS_MAX]
+    return [format_pin(package["name"], package["version"],
+                       " or ".join("(%s)" % marker for marker in strings(package.get("resolution-markers"))))
+            for package in from_index][:PINS_MAX]
 
 
-def select(marker: str, chosen: Dict[str, Set[str]]) -> Union[bool, str]:
+def reduce_marker(marker: str, chosen: Dict[str, Set[str]]) -> Union[bool, str]:
     """Evaluates the conditions `"x" in extras`, `"x" in dependency_groups` and `extra == "x"` in a marker, and returns
     the rest of it. Installers do not take these conditions, and `packaging` cannot evaluate a part of a marker."""
     values: List[Union[bool, str]] = []
 
-    def decide(found: "re.Match[str]") -> str:
+    def evaluate_comparison(found: "re.Match[str]") -> str:
         left, operator, right = found.groups()
         if left in chosen:
             left, operator, right = right, "in" if operator == "==" else "not in", left
@@ -58,8 +58,9 @@ def select(marker: str, chosen: Dict[str, Set[str]]) -> Union[bool, str]:
         return "(%s)" % (" or " if is_or else " and ").join(rest) if len(rest) > 1 else rest[0]
 
     try:
-        return reduce(ast.parse(COMPARISON.sub(decide, marker).strip(), mode="eval").body) if marker else True
-    except JUNK:
+        return reduce(ast.parse(COMPARISON.sub(evaluate_comparison, marker).strip(), mode="eval").body) \
+            if marker else True
+    except INPUT_ERRORS:
         return marker  # the reader of requirements reports it
 
 
@@ -70,38 +71,38 @@ def pylock_lines(lock: Dict[str, Any], for_tests: Tuple[str, ...]) -> List[str]:
     lines = []
     for package in tables(lock.get("packages")):
         name, version, marker = package.get("name"), package.get("version"), package.get("marker")
-        left = select(marker if isinstance(marker, str) else "", chosen)
+        left = reduce_marker(marker if isinstance(marker, str) else "", chosen)
         if not isinstance(name, str) or "directory" in package or left is False:
             continue
         vcs, archive = table(package, "vcs"), table(package, "archive")
         place = "%s+%s" % (vcs.get("type", "git"), vcs.get("url") or vcs.get("path")) if vcs else \
             archive.get("url") or archive.get("path")
-        what = " @ %s" % place if place else "==%s" % version if isinstance(version, str) else ""
-        lines.append("%s%s%s" % (name, what, "" if left is True else " ; %s" % left))
+        suffix = " @ %s" % place if place else "==%s" % version if isinstance(version, str) else ""
+        lines.append("%s%s%s" % (name, suffix, "" if left is True else " ; %s" % left))
     return lines
 
 
-def locked(project: Project) -> Tuple[str, List[str]]:
+def read_lock_pins(project: Project) -> Tuple[str, List[str]]:
     """(file, pins) of poetry.lock, pdm.lock or Pipfile.lock. Of several versions of a package, only those with a
     marker are pins."""
     for name in ("poetry.lock", "pdm.lock"):
         lock = project.toml(name) if project.exists(name) else None
         versions: Dict[str, Dict[str, object]] = {}
-        for package in named(table(lock).get("package")):
+        for package in valid_packages(table(lock).get("package")):
             if "git" not in package and table(package, "source").get("type", "legacy") == "legacy":
                 marker = package.get("markers") or package.get("marker")  # Poetry may have one for each group
                 if isinstance(marker, dict):
                     marker = " or ".join("(%s)" % part for part in marker.values())
                 versions.setdefault(package["name"], {})[package["version"]] = marker
         if versions:
-            return name, [pin(key, version, str(marker) if len(found) > 1 else "")
+            return name, [format_pin(key, version, str(marker) if len(found) > 1 else "")
                           for key, found in versions.items() for version, marker in found.items()
                           if len(found) == 1 or marker][:PINS_MAX]
     try:
         lock = json.loads(project.read("Pipfile.lock") or "{}") if project.exists("Pipfile.lock") else {}
-    except JUNK as error:
+    except INPUT_ERRORS as error:
         project.note("Pipfile.lock is not valid JSON, so its versions are not used: %s" % error)
         return "", []
-    return "Pipfile.lock", [pin(key, value["version"][2:], "") for key, value in
+    return "Pipfile.lock", [format_pin(key, value["version"][2:], "") for key, value in
                             {**table(lock, "develop"), **table(lock, "default")}.items()
                             if str(table(value).get("version")).startswith("==")][:PINS_MAX]

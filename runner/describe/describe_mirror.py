@@ -18,17 +18,17 @@ from typing import Any, Dict, List, Optional, Tuple
 from packaging.requirements import Requirement
 from packaging.version import Version
 
-from describe_asked import Asked, asked_python
+from describe_request import Request, requested_python
 from describe_listed import describe_listed
-from describe_project import JUNK, Project, normalise
+from describe_project import INPUT_ERRORS, Project, normalise
 from describe_reader import INDEX_MARK, ITEMS_MAX, read_lines
 from describe_recipe import quote_settings
 from describe_requirements import find_requirements
 from describe_services import find_services
 from describe_settings import Settings, nearest_files, read_settings, unquote
 from describe_setup import find_setup
-from describe_simple import count_python
-from describe_sources import PUBLIC, declared
+from describe_simple import count_source_bytes
+from describe_sources import PUBLIC_INDEX, declared_indexes
 from describe_tests import find_candidates, find_error_filter, pytest_settings
 from describe_variables import list_folder
 
@@ -38,30 +38,30 @@ IGNORED_KEYS = ("requirements", "dependencies", "constraints", "python", "instal
 NAME = r"[A-Za-z0-9]([\w.-]{0,200}[A-Za-z0-9])?"
 
 
-def describe_mirror(top: str, asked: Asked, ini_files: List[Dict[str, Any]]) -> Dict[str, Any]:
-    whole, project = Project(top), Project(top, asked.directory)
+def describe_mirror(top: str, request: Request, ini_files: List[Dict[str, Any]]) -> Dict[str, Any]:
+    upload, project = Project(top), Project(top, request.directory)
     project.notes.clear()  # They are about the files that detection reads.
     project.ini_files, project.has_recipes = ini_files, True
     try:
-        environment = json.loads(whole.read(ENVIRONMENT) or "")
-        requirements = read_packages(environment, list_folder(whole, SITE))
+        environment = json.loads(upload.read(ENVIRONMENT) or "")
+        requirements = read_packages(environment, list_folder(upload, SITE))
         unsuitable = check_native(environment.get("native"), platform.machine(), platform.libc_ver()[1])
-    except JUNK as error:
+    except INPUT_ERRORS as error:
         return {"requirements": {}, "refusal": "%s is missing or not valid: %.200r" % (ENVIRONMENT, error)}
     testmesh = read_settings(project)
-    note_keys(project, testmesh)
-    services = find_services(project, testmesh.services, asked, requirements["text"])
+    note_ignored_keys(project, testmesh)
+    services = find_services(project, testmesh.services, request, requirements["text"])
     listed = describe_listed(top)
-    candidates = listed["candidates"] if "candidates" in listed else find_candidates(whole, pytest_settings(whole))[0]
+    candidates = listed["candidates"] if "candidates" in listed else find_candidates(upload, pytest_settings(upload))[0]
     note_other_settings(project, candidates)
     return {
         "candidates": candidates,
-        "python_bytes": count_python(whole),
-        "error_filter": find_error_filter(whole, candidates),
-        "requirements": dict(requirements, rows=offer_indexes(project) if "+" in requirements["text"] else []),
+        "python_bytes": count_source_bytes(upload),
+        "error_filter": find_error_filter(upload, candidates),
+        "requirements": dict(requirements, rows=list_index_rows(project) if "+" in requirements["text"] else []),
         "run": {"env": {**services.env, **testmesh.env}, **testmesh.run},
         "services": services.wanted or None,
-        "python": asked_python(asked, None) or None,
+        "python": requested_python(request, None) or None,
         "divides": testmesh.divides,
         "setup": find_setup(project, testmesh, False),
         "settings": quote_settings(project, testmesh, False),
@@ -72,31 +72,31 @@ def describe_mirror(top: str, asked: Asked, ini_files: List[Dict[str, Any]]) -> 
     }
 
 
-def checked(pattern: str, text: str) -> str:
+def require_match(pattern: str, text: str) -> str:
     if not re.fullmatch(pattern, text, re.A):
         raise ValueError(text)
     return text
 
 
-def read_added(line: str) -> str:
+def normalise_added(line: str) -> str:
     found = Requirement(line)
     if found.url or found.marker:
         raise ValueError(found.name)
     extras = "[%s]" % ",".join(sorted(map(normalise, found.extras))) if found.extras else ""
-    return normalise(found.name) + extras + checked(r"[\w.,*+!<=>~-]*", str(found.specifier))
+    return normalise(found.name) + extras + require_match(r"[\w.,*+!<=>~-]*", str(found.specifier))
 
 
 def read_packages(environment: Dict[str, Any], sent_files: List[str]) -> Dict[str, Any]:
     """Equal sets give equal results, and so share an environment. Raises one of JUNK for invalid input."""
     wheels: Dict[str, Tuple[List[str], Optional[str]]] = {}
-    lines = set(map(read_added, environment.get("added", [])))
+    lines = set(map(normalise_added, environment.get("added", [])))
     sent = [normalise(name.partition("-")[0]) for name in sent_files if name.endswith("-info")] if lines else []
     for wheel in environment["wheels"]:
-        name, digest = normalise(checked(NAME, wheel["name"])), wheel.get("digest")
+        name, digest = normalise(require_match(NAME, wheel["name"])), wheel.get("digest")
         if name in wheels:
             raise ValueError("%s is listed twice" % name)
-        wheels[name] = (sorted({checked(r"[!-~]+", tag) for tag in wheel.get("tags", [])}),
-                        None if digest is None else checked(r"[0-9a-f]{64}", digest))
+        wheels[name] = (sorted({require_match(r"[!-~]+", tag) for tag in wheel.get("tags", [])}),
+                        None if digest is None else require_match(r"[0-9a-f]{64}", digest))
         lines.add("%s==%s" % (name, Version(wheel["version"])))
     if len(lines) > ITEMS_MAX:
         raise ValueError("more than %d packages" % ITEMS_MAX)
@@ -115,7 +115,7 @@ def check_native(needs: Optional[Dict[str, str]], machine: str, glibc: str) -> O
     return None
 
 
-def note_keys(project: Project, testmesh: Settings) -> None:
+def note_ignored_keys(project: Project, testmesh: Settings) -> None:
     ignored = [key for key in IGNORED_KEYS if unquote(testmesh.texts.get(key, "")).lower() not in ("", "none")]
     if ignored:
         project.note("testmesh.ini: mirror mode takes Python and the packages from your environment, and ignores: " +
@@ -134,14 +134,14 @@ def note_other_settings(project: Project, modules: List[str]) -> None:
             project.note("%s applies only if pytest starts in %s or below" % (file["path"], folder))
 
 
-def offer_indexes(project: Project) -> List[Dict[str, str]]:
+def list_index_rows(project: Project) -> List[Dict[str, str]]:
     """The rows for the indexes that the project names. Only those have a version such as 2.9.0+cpu, and the node uses
     them if its operator allows that."""
     urls = set()
-    for up in project.ups:
+    for up in project.ancestors:
         owner = Project(project.top, os.path.normpath("/%s/%s" % (project.folder, up)).strip("/"))
         rows = read_lines((find_requirements(owner) or {})["text"], [])[1]
         urls |= {row["value"].partition(" ")[0] for row in rows if row["kind"] in ("index", "offer")}
-        urls |= {index["url"] for _, index in declared(owner)}
-    rows = read_lines("".join(INDEX_MARK + url + "\n" for url in sorted(urls) if not PUBLIC.match(url)), [])[1]
+        urls |= {index["url"] for _, index in declared_indexes(owner)}
+    rows = read_lines("".join(INDEX_MARK + url + "\n" for url in sorted(urls) if not PUBLIC_INDEX.match(url)), [])[1]
     return [dict(row, place="the project's settings") for row in rows if row["kind"] == "offer"]

@@ -14,7 +14,7 @@ EXCLUDED_MAX = 30
 Release = Tuple[int, ...]
 
 
-def ranges(constraint: str) -> List[Any]:
+def parse_ranges(constraint: str) -> List[Any]:
     """The disjoint ranges of a constraint, in ascending order. Raises ValueError if there is none."""
     from poetry.core.constraints.version import parse_constraint  # slow, and most projects do not need it
 
@@ -26,25 +26,25 @@ def ranges(constraint: str) -> List[Any]:
     return found
 
 
-def with_stars(constraint: str) -> str:
+def normalise_wildcards(constraint: str) -> str:
     return re.sub(r"(?<=\d)(\.[xX*])+(?![\w.])", ".*", constraint.strip())
 
 
-def release(version: Any) -> Optional[Release]:
+def release_numbers(version: Any) -> Optional[Release]:
     """The numbers without final zeros; None for a pre-release, a post-release or a local version."""
     found = re.fullmatch(r"(\d+(?:\.\d+)*?)(?:\.0)*(?:\.dev0)?", version.text)
     return tuple(map(int, found.group(1).split("."))) if found else None
 
 
-def dotted(numbers: Release) -> str:
+def format_release(numbers: Release) -> str:
     return ".".join(map(str, numbers))
 
 
-def between(below: Any, above: Any) -> Tuple[List[str], bool]:
+def exclude_gap(below: Any, above: Any) -> Tuple[List[str], bool]:
     """Clauses that exclude the versions between two ranges, and whether they exclude all of them."""
     if below.max == above.min:
         return ["!=" + above.min.text], True
-    low, high = release(below.max), release(above.min)
+    low, high = release_numbers(below.max), release_numbers(above.min)
     if not low or not high or low == high:
         return [], False
     low += (0,) * (len(high) - len(low))
@@ -53,15 +53,15 @@ def between(below: Any, above: Any) -> Tuple[List[str], bool]:
     first = low[at] if is_whole else low[at] + 1
     series = (high[:place] + (number,) for place in range(at, len(high))
               for number in range(first if place == at else 0, high[place]))
-    clauses = ["!=%s.*" % dotted(numbers) for numbers in itertools.islice(series, EXCLUDED_MAX + 1)]
+    clauses = ["!=%s.*" % format_release(numbers) for numbers in itertools.islice(series, EXCLUDED_MAX + 1)]
     clauses += [] if above.include_min else ["!=" + above.min.text]
     return (clauses, is_whole) if len(clauses) <= EXCLUDED_MAX else ([], False)
 
 
-def specifier(constraint: str) -> Tuple[str, bool]:
+def to_specifier(constraint: str) -> Tuple[str, bool]:
     """"^1.2" is ">=1.2,<2". The second value is false if the result allows more, because PEP 440 has no "or". An
     invalid constraint is returned as it is, for the reader of requirements to report."""
-    text = with_stars(constraint)
+    text = normalise_wildcards(constraint)
     plain = re.sub(r"\s*,\s*", ",", re.sub(r"^=?\s*(?=\d)", "==", text))
     try:
         SpecifierSet(plain)
@@ -69,17 +69,18 @@ def specifier(constraint: str) -> Tuple[str, bool]:
     except InvalidSpecifier:
         pass
     try:
-        found = [] if text == "*" else ranges(text)
+        found = [] if text == "*" else parse_ranges(text)
     except ValueError:
         return " " + constraint, True
     clauses, is_exact = [], True
     if found and found[0].min is not None:
         clauses.append((">=" if found[0].include_min else ">") + found[0].min.text)
     if found and found[-1].max is not None:
-        numbers = release(found[-1].max)
-        clauses.append(("<=" if found[-1].include_max else "<") + (dotted(numbers) if numbers else found[-1].max.text))
+        numbers = release_numbers(found[-1].max)
+        clauses.append(("<=" if found[-1].include_max else "<") +
+                       (format_release(numbers) if numbers else found[-1].max.text))
     for below, above in zip(found, found[1:]):
-        more, is_whole = between(below, above)
+        more, is_whole = exclude_gap(below, above)
         clauses, is_exact = clauses + more, is_exact and is_whole
     return ",".join(clauses), is_exact
 
@@ -87,18 +88,18 @@ def specifier(constraint: str) -> Tuple[str, bool]:
 def python_marker(constraint: str) -> str:
     """The key `python` of a dependency as a marker; "" for any version. Raises ValueError."""
     def compare(operator: str, version: Any) -> str:
-        numbers = release(version) or ()
+        numbers = release_numbers(version) or ()
         is_minor = len(numbers) in (1, 2) and operator in (">=", "<") or operator == "==" and version.precision == 2
         name, size = ("python_version", 2) if is_minor else ("python_full_version", 3)
-        return '%s %s "%s"' % (name, operator, dotted((numbers + (0, 0))[:size]) if numbers else version.text)
+        return '%s %s "%s"' % (name, operator, format_release((numbers + (0, 0))[:size]) if numbers else version.text)
 
-    def within(part: Any) -> str:
+    def range_marker(part: Any) -> str:
         if part.min is not None and part.min == part.max:
             return compare("==", part.min)
         bounds = ((">=" if part.include_min else ">", part.min), ("<=" if part.include_max else "<", part.max))
         return " and ".join(compare(operator, version) for operator, version in bounds if version is not None)
 
-    return " or ".join(map(within, ranges(with_stars(constraint))))
+    return " or ".join(map(range_marker, parse_ranges(normalise_wildcards(constraint))))
 
 
 def platform_marker(constraint: str) -> str:

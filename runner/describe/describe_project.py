@@ -21,12 +21,12 @@ LIST_MAX = 8 << 20  # requirements with the hashes of all their files
 LINES_MAX = 10000
 NOTES_MAX = 40
 TEXT_MAX = 500
-COMPUTES = "setup.py computes %s, and testmesh does not run it; list the packages in a requirements-test.txt"
+COMPUTED_NOTE = "setup.py computes %s, and testmesh does not run it; list the packages in a requirements-test.txt"
 # Blanks that are none for an installer, and characters that nobody sees.
-UNSEEN = {0xa0: " ", 0x2007: " ", 0x202f: " ", 0x3000: " ", 0x200b: None, 0x200c: None, 0x200d: None,
-          0x2060: None, 0xfeff: None}
-JUNK = (OSError, ValueError, TypeError, KeyError, AttributeError, IndexError, RecursionError,
-        MemoryError, SyntaxError, configparser.Error)
+INVISIBLE_CHARACTERS = {0xa0: " ", 0x2007: " ", 0x202f: " ", 0x3000: " ", 0x200b: None, 0x200c: None, 0x200d: None,
+                        0x2060: None, 0xfeff: None}
+INPUT_ERRORS = (OSError, ValueError, TypeError, KeyError, AttributeError, IndexError, RecursionError,
+                MemoryError, SyntaxError, configparser.Error)
 
 
 class Project:
@@ -37,10 +37,10 @@ class Project:
         self.top = os.path.realpath(top)
         self.folder = folder
         self.root = os.path.join(self.top, folder) if folder else self.top
-        self.ups = ["../" * count for count in range(folder.count("/") + 2 if folder else 1)]  # up to the top
+        self.ancestors = ["../" * count for count in range(folder.count("/") + 2 if folder else 1)]  # up to the top
         self.notes: List[str] = []
         self.ini_files: List[Dict[str, Any]] = []  # every testmesh.ini of the upload, parsed (describe_settings.py)
-        self.has_recipes = False  # as in describe_asked.py; set only for the folder that is described
+        self.has_recipes = False  # as in describe_request.py; set only for the folder that is described
         self.answers: Dict[str, Dict[str, Any]] = {}  # these two by key, see describe_questions.py
         self.questions: Dict[str, Dict[str, Any]] = {}
         self.metadata: Dict[str, Any] = {}  # see describe_backend.py
@@ -62,7 +62,7 @@ class Project:
             return None
         try:
             path = os.path.realpath(os.path.join(self.root, name))
-        except JUNK:
+        except INPUT_ERRORS:
             return None
         return path if path.startswith(self.top + os.sep) else None
 
@@ -70,10 +70,10 @@ class Project:
         """The text of a file, or None where there is none that can be read."""
         if name in self.texts:
             return self.texts[name]
-        text = self.texts[name] = self.read_now(name)
+        text = self.texts[name] = self.read_uncached(name)
         return text
 
-    def read_now(self, name: str) -> Optional[str]:
+    def read_uncached(self, name: str) -> Optional[str]:
         path = self.resolve(name)
         if path is None:
             if os.path.lexists(os.path.join(self.root, name)):
@@ -81,7 +81,7 @@ class Project:
             return None
         try:
             fd = os.open(path, os.O_RDONLY | os.O_NONBLOCK | os.O_CLOEXEC)
-        except JUNK:
+        except INPUT_ERRORS:
             return None
         with os.fdopen(fd, "rb") as file:
             info = os.fstat(fd)
@@ -108,7 +108,7 @@ class Project:
             return None
         try:
             return tomllib.loads(text)
-        except JUNK as error:
+        except INPUT_ERRORS as error:
             self.note("%s is not valid TOML: %s" % (name, error))
             return None
 
@@ -121,7 +121,7 @@ class Project:
             return None
         try:
             parser.read_string(text)
-        except JUNK as error:
+        except INPUT_ERRORS as error:
             self.note("%s could not be read: %s" % (name, str(error).split("\n")[0]))
             return None
         return {section: dict(parser.items(section)) for section in parser.sections()}
@@ -132,7 +132,7 @@ class Project:
 
     def nearest(self, name: str) -> Optional[str]:
         """The file of that name in the project's folder, or else in the nearest folder above it."""
-        return next((up + name for up in self.ups if self.exists(up + name)), None)
+        return next((up + name for up in self.ancestors if self.exists(up + name)), None)
 
     def find(self, name: str) -> Optional[str]:
         """A file as it is really called, where only the letter case differs; None for none."""
@@ -192,7 +192,7 @@ def normalise(name: str) -> str:
 
 # ---------------------------------------------------------------- setup.py, never run
 
-def literal(node: ast.expr, names: Dict[str, ast.expr], depth: int = 0) -> Any:
+def evaluate_literal(node: ast.expr, names: Dict[str, ast.expr], depth: int = 0) -> Any:
     """The value of an expression made of constants, of names bound to such, of + and of calls
     that change nothing here; raises ValueError for any other."""
     if depth > 20:
@@ -201,20 +201,20 @@ def literal(node: ast.expr, names: Dict[str, ast.expr], depth: int = 0) -> Any:
         if node.id not in names:
             raise ValueError(node.id)
         others = {key: value for key, value in names.items() if key != node.id}
-        return literal(names[node.id], others, depth + 1)
+        return evaluate_literal(names[node.id], others, depth + 1)
     if isinstance(node, ast.BinOp) and isinstance(node.op, ast.Add):
-        return literal(node.left, names, depth + 1) + literal(node.right, names, depth + 1)
+        return evaluate_literal(node.left, names, depth + 1) + evaluate_literal(node.right, names, depth + 1)
     if isinstance(node, (ast.List, ast.Tuple, ast.Set)):
-        return [literal(item, names, depth + 1) for item in node.elts]
+        return [evaluate_literal(item, names, depth + 1) for item in node.elts]
     if isinstance(node, ast.Dict):
-        return {literal(key, names, depth + 1): literal(value, names, depth + 1)
+        return {evaluate_literal(key, names, depth + 1): evaluate_literal(value, names, depth + 1)
                 for key, value in zip(node.keys, node.values) if key is not None}
     if isinstance(node, ast.Call) and isinstance(node.func, ast.Name) and \
             node.func.id in ("list", "tuple", "sorted", "dict", "set"):
         if node.func.id == "dict" and not node.args:
-            return {word.arg: literal(word.value, names, depth + 1)
-                    for word in node.keywords if word.arg}
-        return literal(node.args[0], names, depth + 1)
+            return {keyword.arg: evaluate_literal(keyword.value, names, depth + 1)
+                    for keyword in node.keywords if keyword.arg}
+        return evaluate_literal(node.args[0], names, depth + 1)
     return ast.literal_eval(node)
 
 
@@ -225,7 +225,7 @@ def read_setup_py(project: Project) -> Optional[Dict[str, Any]]:
         return None
     try:
         tree = ast.parse(text)
-    except JUNK as error:
+    except INPUT_ERRORS as error:
         project.note("setup.py could not be read: %s" % error)
         return {}
     names = {}
@@ -240,26 +240,26 @@ def read_setup_py(project: Project) -> Optional[Dict[str, Any]]:
         called = node.func.attr if isinstance(node.func, ast.Attribute) else getattr(node.func, "id", "")
         if called != "setup":
             continue
-        for word in node.keywords:
-            take_keyword(project, word, names, found)
+        for keyword in node.keywords:
+            store_keyword(project, keyword, names, found)
     return found
 
 
-SETUP_WORDS = ("name", "version", "entry_points", "install_requires", "tests_require", "extras_require",
-               "python_requires", "package_dir")
+SETUP_KEYWORDS = ("name", "version", "entry_points", "install_requires", "tests_require", "extras_require",
+                  "python_requires", "package_dir")
 
 
-def take_keyword(project: Project, word: ast.keyword, names: Dict[str, ast.expr], found: Dict[str, Any]) -> None:
-    if word.arg is None:  # setup(**settings)
+def store_keyword(project: Project, keyword: ast.keyword, names: Dict[str, ast.expr], found: Dict[str, Any]) -> None:
+    if keyword.arg is None:  # setup(**settings)
         try:
-            more = literal(word.value, names)
-        except JUNK:
+            more = evaluate_literal(keyword.value, names)
+        except INPUT_ERRORS:
             return
         if isinstance(more, dict):
-            found.update((key, value) for key, value in more.items() if key in SETUP_WORDS)
-    elif word.arg in SETUP_WORDS:
+            found.update((key, value) for key, value in more.items() if key in SETUP_KEYWORDS)
+    elif keyword.arg in SETUP_KEYWORDS:
         try:
-            found[word.arg] = literal(word.value, names)
-        except JUNK:
-            if word.arg.endswith(("require", "requires")):
-                project.note(COMPUTES % word.arg)
+            found[keyword.arg] = evaluate_literal(keyword.value, names)
+        except INPUT_ERRORS:
+            if keyword.arg.endswith(("require", "requires")):
+                project.note(COMPUTED_NOTE % keyword.arg)

@@ -8,111 +8,111 @@ import symtable
 import warnings
 from typing import List, NamedTuple, Optional
 
-from describe_asked import Asked, asked_python
-from describe_conda import environment
+from describe_request import Request, requested_python
+from describe_conda import read_conda_environment
 from describe_date import minor_of
-from describe_poetry import specifier
-from describe_project import JUNK, Project, table
+from describe_poetry import to_specifier
+from describe_project import INPUT_ERRORS, Project, table
 from describe_reader import choose_python
 from describe_settings import Settings, read_python
 from describe_skip import is_searched
-from describe_sources import pipfile
+from describe_sources import read_pipfile
 
 SOURCE_MAX = 256 << 10  # bytes of a file whose syntax is checked; a larger one is generated data
 SOURCES_MAX = 4 << 20   # bytes of all such files
 
 
-class Python(NamedTuple):
+class PythonChoice(NamedTuple):
     version: str             # "" if no node has a suitable one
     requires: Optional[str]  # the specifier that selected it; None if nothing did, or the request
     is_wish: bool            # The default may replace it.
     is_unnamed: bool         # Neither the request, the instructor nor the project says anything about the version.
 
 
-def find_python(project: Project, asked: Asked, settings: Settings, declared: Optional[str],
-                versions: List[str]) -> Python:
+def find_python(project: Project, request: Request, settings: Settings, declared: Optional[str],
+                versions: List[str]) -> PythonChoice:
     """`declared` is requires-python. `versions` are in the order of the date, or else begin with the default."""
-    own = settings.python or declared
-    is_class = asked.class_python is not None
-    required = read_python(asked.class_python or "") or None if is_class else own
-    version = asked_python(asked, required) or python_of_tox(asked, settings, required)
-    if version or asked.python:
-        found = Python(version, None, False, False)
-    elif is_class or settings.python or required and not asked.has_recipes:
-        found = Python(choose_python(required, versions), required, False, False)
+    project_range = settings.python or declared
+    is_class = request.class_python is not None
+    required = read_python(request.class_python or "") or None if is_class else project_range
+    version = requested_python(request, required) or python_of_tox(request, settings, required)
+    if version or request.python:
+        found = PythonChoice(version, None, False, False)
+    elif is_class or settings.python or required and not request.has_recipes:
+        found = PythonChoice(choose_python(required, versions), required, False, False)
     else:
-        found = follow_project(project, asked, required, versions)
+        found = choose_by_project(project, request, required, versions)
 
-    releases = [release for release in asked.here if release.startswith(found.version + ".")]
+    releases = [release for release in request.here if release.startswith(found.version + ".")]
     if releases and not choose_python(required, releases):
         project.note("the project asks for Python %s; %s is used" % (required, releases[0]))
     version = choose_python(required, releases) or found.version
-    if is_class and version and not choose_python(own, [version]):
-        project.note("the project asks for Python %s, but the whole class runs on %s" % (own, version))
+    if is_class and version and not choose_python(project_range, [version]):
+        project.note("the project asks for Python %s, but the whole class runs on %s" % (project_range, version))
     return found._replace(version=version)
 
 
-def python_of_tox(asked: Asked, settings: Settings, required: Optional[str]) -> str:
+def python_of_tox(request: Request, settings: Settings, required: Optional[str]) -> str:
     """The version in the name of a selected environment, such as py312-django, if it can be used; else ""."""
-    factor = re.search(r"(?:^|-)(?:py3\.?|3\.)(\d+)(?:$|-)", asked.tox or settings.tox or "")
-    if not factor or asked.python or asked.given or not asked.has_recipes or settings.names_requirements:
+    factor = re.search(r"(?:^|-)(?:py3\.?|3\.)(\d+)(?:$|-)", request.tox or settings.tox or "")
+    if not factor or request.python or request.given or not request.has_recipes or settings.names_requirements:
         return ""
-    return asked_python(asked._replace(prefer_python="3." + factor[1]), required)
+    return requested_python(request._replace(prefer_python="3." + factor[1]), required)
 
 
-def follow_project(project: Project, asked: Asked, required: Optional[str], versions: List[str]) -> Python:
+def choose_by_project(project: Project, request: Request, required: Optional[str], versions: List[str]) -> PythonChoice:
     poetry = table(project.pyproject, "tool", "poetry", "dependencies").get("python")
-    ranges = ",".join(filter(None, (required, specifier(poetry)[0].strip() if isinstance(poetry, str) else "")))
+    ranges = ",".join(filter(None, (required, to_specifier(poetry)[0].strip() if isinstance(poetry, str) else "")))
     allowed = [version for version in versions if choose_python(ranges, [version])]
     if ranges and not allowed:
-        return Python("", ranges, not required, False)
-    pin = read_pin(project) if asked.has_recipes or not ranges else None
-    is_wish = not ranges or not asked.has_recipes or asked.versions[0] in allowed
+        return PythonChoice("", ranges, not required, False)
+    pin = read_pin(project) if request.has_recipes or not ranges else None
+    is_wish = not ranges or not request.has_recipes or request.versions[0] in allowed
     if pin is not None and not choose_python(ranges, ["3.%d" % pin]):
         project.note("the pinned Python 3.%d is ignored, because the project requires %s" % (pin, ranges))
         pin = None
     if pin is None:
-        return Python("".join(allowed[:1]), ranges or None, is_wish, not ranges)
+        return PythonChoice("".join(allowed[:1]), ranges or None, is_wish, not ranges)
     wanted = pin
     nearest = min(map(minor_of, allowed), key=lambda minor: (abs(minor - wanted), -minor), default=pin)
     if nearest != pin:
         project.note("the project asks for Python 3.%d; the nearest available version is 3.%d" % (pin, nearest))
     exact = "==3.%d.*" % nearest
-    return Python(choose_python(exact, allowed), exact, is_wish, False)
+    return PythonChoice(choose_python(exact, allowed), exact, is_wish, False)
 
 
 def read_pin(project: Project) -> Optional[int]:
     """The minor version in the files of Pipenv, pyenv, uv, Heroku or Conda."""
-    requires = table(pipfile(project), "requires")
+    requires = table(read_pipfile(project), "requires")
     texts = [str(requires.get("python_version") or requires.get("python_full_version") or "")] + [
         project.read(name) or "" for name in map(project.nearest, (".python-version", "runtime.txt")) if name]
-    texts += re.findall(r"(?m)^python[ =]+(3.*)", "\n".join(environment(project)[1]))
+    texts += re.findall(r"(?m)^python[ =]+(3.*)", "\n".join(read_conda_environment(project)[1]))
     found = next(filter(None, (re.search(r"(?m)^[^\S\n]*(?:c?python-)?3\.(\d{1,3})", text) for text in texts)), None)
     return int(found[1]) if found else None
 
 
-def may_need_newer(project: Project, asked: Asked, python: Python) -> bool:
+def may_need_newer(project: Project, request: Request, python: PythonChoice) -> bool:
     """Whether the node should import the test modules to decide on a newer Python (node/prepare/aged.h). That is too
     slow to do for every project."""
-    return python.is_unnamed and asked.has_recipes and \
-        any(minor_of(release) > minor_of(python.version) for release in asked.here) and has_syntax_error(project)
+    return python.is_unnamed and request.has_recipes and \
+        any(minor_of(release) > minor_of(python.version) for release in request.here) and has_syntax_error(project)
 
 
 def has_syntax_error(project: Project) -> bool:
     """For this interpreter, which is the node's default."""
-    left = SOURCES_MAX
+    budget = SOURCES_MAX
     for folder, folders, files in os.walk(project.root):
         folders[:] = sorted(filter(is_searched, folders))
         for path in (os.path.join(folder, name) for name in sorted(files) if name.endswith(".py")):
-            if os.path.islink(path) or not os.path.isfile(path) or os.path.getsize(path) > min(SOURCE_MAX, left):
+            if os.path.islink(path) or not os.path.isfile(path) or os.path.getsize(path) > min(SOURCE_MAX, budget):
                 continue
-            left -= os.path.getsize(path)
+            budget -= os.path.getsize(path)
             try:
                 with open(path, encoding="utf-8-sig") as file, warnings.catch_warnings():
                     warnings.simplefilter("ignore")
                     symtable.symtable(file.read(), path, "exec")  # It parses without building objects for the tree.
             except SyntaxError:
                 return True
-            except JUNK:
+            except INPUT_ERRORS:
                 pass
     return False

@@ -16,7 +16,7 @@ import os
 import zlib
 from typing import Any, Dict, Optional, Sequence
 
-from describe_project import JUNK, Project
+from describe_project import INPUT_ERRORS, Project
 from describe_reader import read_lines
 
 Answer = Dict[str, Any]
@@ -37,12 +37,12 @@ def parse_answer(text: str) -> Answer:
     try:
         answer = dict(json.loads(text))
         return {"error": str(answer["error"])} if "error" in answer else answer
-    except JUNK:
+    except INPUT_ERRORS:
         return {"error": "its answer cannot be read"}
 
 
-def ask(project: Project, tool: str, purpose: str, packages: Sequence[str],
-        arguments: Dict[str, Any]) -> Optional[Answer]:
+def ask_tool(project: Project, tool: str, purpose: str, packages: Sequence[str],
+             arguments: Dict[str, Any]) -> Optional[Answer]:
     """Returns the tool's answer, which is untrusted, or {"error": str} if the tool has failed. Returns None if the
     question is still open; the description then lists it."""
     identity = json.dumps([project.folder, list(packages), arguments], sort_keys=True)

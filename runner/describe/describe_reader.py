@@ -34,17 +34,17 @@ ITEMS_MAX = 2000
 ROWS_MAX = 100
 BYTES_MAX = 4 << 20
 
-SYNTAX = '(a line reads: name[extra]>=1.0 ; python_version > "3.8")'
-ELSEWHERE = "packages are not installed from %s: use a package of the index, or include the code in the project"
+SYNTAX_HINT = '(a line reads: name[extra]>=1.0 ; python_version > "3.8")'
+BAD_SOURCE = "packages are not installed from %s: use a package of the index, or include the code in the project"
 OUTSIDE = "the project does not contain this file"
 INDEX = "only the operator can select the package index"
-ALLOW = "a node uses another index than its own only if its operator allows that (--allow-index)"
+ALLOW_HINT = "a node uses another index than its own only if its operator allows that (--allow-index)"
 REFUSED = {"-r": OUTSIDE, "--requirement": OUTSIDE, "-c": OUTSIDE, "--constraint": OUTSIDE,
            "-f": INDEX, "--find-links": INDEX, "--no-index": INDEX}
 DROPPED = {"--prefer-binary": "wheels are preferred anyway", "--only-binary": "wheels are preferred anyway",
            "--no-binary": "a wheel is used if there is one", "--use-pep517": "this is always the case",
            "--trusted-host": "the configured index is used"}
-INDEXES = ("-i", "--index-url", "--extra-index-url")
+INDEX_OPTIONS = ("-i", "--index-url", "--extra-index-url")
 HASH = re.compile(r"\s--hash(?:=|\s+)"
                   r"((?:sha256:[0-9a-fA-F]{64}|sha384:[0-9a-fA-F]{96}|sha512:[0-9a-fA-F]{128}))(?=\s|$)")
 BUILD_OPTION = re.compile(r"\s--(?:no-binary|only-binary|global-option|install-option|config-settings?)(?:=|\s+)"
@@ -52,35 +52,35 @@ BUILD_OPTION = re.compile(r"\s--(?:no-binary|only-binary|global-option|install-o
 SOURCE = re.compile(r"[\w+.-]+:/|git\+|file:|[.~/]|[A-Za-z]:\\|[^\s@;\[<>=]*[/\\]"
                     r"|[^\s@;]+\.(?:whl|zip|tar\.\w+|tgz)\s*$")
 URL = re.compile(r"https://[^\s@/?#$'\"\\<>`{}|^;]+(?:[/?#][^\s$'\"\\<>`{}|^;]*)?$")
-PLAIN = re.compile(r"[ -~]*$")
+PRINTABLE = re.compile(r"[ -~]*$")
 
 
-class Wrong(Exception):
+class RejectedLine(Exception):
     """A line that is not installed from: (kind, reason, words, value)."""
 
 
 def logical_lines(text: str) -> Iterator[Tuple[str, str]]:
     """Lines without comments, those that end in a backslash joined, and where each is from; `#line 3 "name"` says
     that of the next one."""
-    place, number, held, first = "line", 0, "", 0
+    place, number, pending, first = "line", 0, "", 0
     for line in re.split(r"\r\n|\r|\n", text):
         mark = re.match(r'#line (\d+) "(.*)"$', line)
         if mark:
             place, number = mark.group(2) + " line", int(mark.group(1)) - 1
             continue
         number += 1
-        first = first if held else number
+        first = first if pending else number
         bare = line if re.search(r"(^| )%shttps?://\S+$" % INDEX_MARK, line) else re.sub(r"(^|\s)#.*", "", line)
         if bare == line and line.endswith("\\"):
-            held += line[:-1] + " "
+            pending += line[:-1] + " "
             continue
-        yield (held + bare).replace("\t", " ").strip(), "%s %d" % (place, first)
-        held = ""
-    if held.strip():
-        yield held.strip(), "%s %d" % (place, first)
+        yield (pending + bare).replace("\t", " ").strip(), "%s %d" % (place, first)
+        pending = ""
+    if pending.strip():
+        yield pending.strip(), "%s %d" % (place, first)
 
 
-def project_itself(line: str) -> Optional[List[str]]:
+def parse_self_install(line: str) -> Optional[List[str]]:
     """The extras of `-e .[a,b]` or `.`, None for any other line."""
     found = re.match(r"\s*(?:(?:-e|--editable)(?:\s+|=|(?<=-e)))?[\"']?(?:\./?|file:\.)(?:\[([\w\s,.-]*)\])?"
                      r"[\"']?\s*(?:#.*)?$", line)
@@ -93,51 +93,53 @@ def read_option(line: str) -> str:
     """What is to be said of a line that begins with an option and does no harm."""
     option, value = re.match(r"(-\w|--[\w-]+|-+)(?:\s*=\s*|\s+)?(.*)$", line).groups()  # type: ignore[union-attr]
     value = value.strip("\"'")
-    if option in INDEXES and value or option in ("-f", "--find-links") and re.match(r"https?://\S+\.html$", value):
-        raise Wrong("index", "requirement-option", "%s is refused: %s" % (line[:200], ALLOW), value)
+    if option in INDEX_OPTIONS and value or \
+            option in ("-f", "--find-links") and re.match(r"https?://\S+\.html$", value):
+        raise RejectedLine("index", "requirement-option", "%s is refused: %s" % (line[:200], ALLOW_HINT), value)
     if option in ("-e", "--editable"):
-        raise Wrong("source", "requirement-source", ELSEWHERE % value[:100], "")
+        raise RejectedLine("source", "requirement-source", BAD_SOURCE % value[:100], "")
     if option in DROPPED:
         return "%s was ignored: %s" % (option, DROPPED[option])
     if line in ("--pre", "--require-hashes"):
         return ""
-    raise Wrong("wrong", "requirement-option",
-                "%s is refused: %s" % (line[:100], REFUSED.get(option, "installer options are not supported")), "")
+    raise RejectedLine("wrong", "requirement-option", "%s is refused: %s" % (
+        line[:100], REFUSED.get(option, "installer options are not supported")), "")
 
 
-def read_offer(line: str, url: str, said: List[str]) -> None:
+def raise_index_offer(line: str, url: str, changes: List[str]) -> None:
     """Raises the row for an index, and for the requirement `line` that is bound to it unless that is ""."""
     if not line:
-        raise Wrong("offer", "requirement-option", "%s is named as an index; %s" % (url[:200], ALLOW), url)
-    item = read_item(line, said, {})
-    raise Wrong("offer", "requirement-source", "%s comes from the index %s; %s" % (
-        item[:100], url[:200], ALLOW), "%s %s" % (url, item))
+        raise RejectedLine("offer", "requirement-option", "%s is named as an index; %s" % (url[:200], ALLOW_HINT), url)
+    item = normalise_requirement(line, changes, {})
+    raise RejectedLine("offer", "requirement-source", "%s comes from the index %s; %s" % (
+        item[:100], url[:200], ALLOW_HINT), "%s %s" % (url, item))
 
 
-def read_item(line: str, said: List[str], least: Dict[str, str]) -> str:
+def normalise_requirement(line: str, changes: List[str], least: Dict[str, str]) -> str:
     """One requirement in its plain form; what was changed in it is `said`. A package of `least` gets at least that
     version."""
     hashes = sorted({found.lower() for found in HASH.findall(line)})
     line, dropped = BUILD_OPTION.subn("", HASH.sub("", line))
     if dropped:
-        said.append("options after a requirement were ignored: a wheel is used if there is one")
+        changes.append("options after a requirement were ignored: a wheel is used if there is one")
     if re.search(r"\s--[a-z]", line):
-        raise Wrong("wrong", "requirement-option", "options after a requirement are not supported", "")
+        raise RejectedLine("wrong", "requirement-option", "options after a requirement are not supported", "")
     if SOURCE.match(line):
-        raise Wrong("source", "requirement-source", ELSEWHERE % line[:100], "")
+        raise RejectedLine("source", "requirement-source", BAD_SOURCE % line[:100], "")
     try:
         found = Requirement(re.sub(r"\s*;\s*$", "", line))
     except (InvalidRequirement, RecursionError) as error:
         if re.match(r"[\w.-]+\s*(\[[^\]]*\])?\s*@", line):
-            raise Wrong("source", "requirement-source",
-                        ELSEWHERE % line[:100], "") from error
-        raise Wrong("syntax", "requirement-syntax", "%s %s" % (str(error).split("\n")[0][:200], SYNTAX), "") from error
+            raise RejectedLine("source", "requirement-source",
+                               BAD_SOURCE % line[:100], "") from error
+        raise RejectedLine("syntax", "requirement-syntax",
+                           "%s %s" % (str(error).split("\n")[0][:200], SYNTAX_HINT), "") from error
     if found.url and not URL.match(found.url):
-        raise Wrong("source", "requirement-source", ELSEWHERE % line[:100], "")
+        raise RejectedLine("source", "requirement-source", BAD_SOURCE % line[:100], "")
     text = str(canonicalize_name(found.name))
     if text in least and is_too_old(found.specifier, least[text]):
         if not found.marker or found.marker.evaluate():
-            said.append("%s%s is too old for %s; %s from %s on is used" % (
+            changes.append("%s%s is too old for %s; %s from %s on is used" % (
                 text, found.specifier, "testmesh" if text == "pytest" else "pytest",
                 "the nearest version" if text == "pytest" else "a version", least[text]))
         found.specifier = SpecifierSet(">=" + least[text] + (",<7" if text == "pytest" else ""))
@@ -147,13 +149,15 @@ def read_item(line: str, said: List[str], least: Dict[str, str]) -> str:
     text += ",".join(sorted(str(part) for part in found.specifier))
     text += " @ " + found.url if found.url else ""
     text += " ; %s" % found.marker if found.marker else ""
-    if not PLAIN.match(text) or re.search(r" [-#]|[$\\`]", text):
-        raise Wrong("syntax", "requirement-syntax", "a character that is not allowed in a requirement %s" % SYNTAX, "")
+    if not PRINTABLE.match(text) or re.search(r" [-#]|[$\\`]", text):
+        raise RejectedLine("syntax", "requirement-syntax",
+                           "a character that is not allowed in a requirement %s" % SYNTAX_HINT, "")
     text += "".join(" --hash=" + value for value in hashes)
     if found.url:
         host = re.match(r"https://([^/?#]*)", found.url).group(1)[:100]  # type: ignore[union-attr]
-        raise Wrong("url", "requirement-source", "packages from a URL, such as of %s, are not allowed on this node: "
-                    "use one from the index" % host, text)
+        raise RejectedLine("url", "requirement-source",
+                           "packages from a URL, such as of %s, are not allowed on this node: "
+                           "use one from the index" % host, text)
     return text
 
 
@@ -167,16 +171,16 @@ def is_too_old(wanted: SpecifierSet, least: str) -> bool:
 def least_versions(lines: List[str], usual: Dict[str, str]) -> Dict[str, str]:
     """When pytest is raised, so are its dependencies."""
     for line in lines:
-        said: List[str] = []
+        changes: List[str] = []
         if line[:6].lower() == "pytest":
-            with contextlib.suppress(Wrong):
-                read_item(line, said, LEAST)
-        if any("too old" in words for words in said):
+            with contextlib.suppress(RejectedLine):
+                normalise_requirement(line, changes, LEAST)
+        if any("too old" in message for message in changes):
             return {**LEAST, **PYTEST_NEEDS}
     return usual
 
 
-def hidden(text: str) -> str:
+def mask_credentials(text: str) -> str:
     """Without the user and password of any URL, also of one that is cut off."""
     return re.sub(r"(?<=://)(?:[^/\s]*@|[^/\s:]*:(?!\d+\b)[^/\s]*(?=:?\s|$))", "***@", text)
 
@@ -187,14 +191,14 @@ def read_lines(text: str, notes: List[str], least: Dict[str, str] = LEAST) -> Tu
     lines = list(logical_lines(text))
     least = least_versions([line for line, _ in lines], least)
     for line, place in lines:
-        said: List[str] = []
+        changes: List[str] = []
         try:
-            if not PLAIN.match(line):
-                raise Wrong("syntax", "requirement-syntax",
-                            "a control character or a letter outside of ASCII %s" % SYNTAX, "")
+            if not PRINTABLE.match(line):
+                raise RejectedLine("syntax", "requirement-syntax",
+                                   "a control character or a letter outside of ASCII %s" % SYNTAX_HINT, "")
             if INDEX_MARK in line:
-                read_offer(line.partition(INDEX_MARK)[0].strip(), line.partition(INDEX_MARK)[2], said)
-            elif project_itself(line) is not None:
+                raise_index_offer(line.partition(INDEX_MARK)[0].strip(), line.partition(INDEX_MARK)[2], changes)
+            elif parse_self_install(line) is not None:
                 notes.append("%s: the project itself is not installed; its root is on the path" % place)
             elif line.startswith("-"):
                 pre = "--pre\n" if line == "--pre" else pre
@@ -202,11 +206,12 @@ def read_lines(text: str, notes: List[str], least: Dict[str, str] = LEAST) -> Tu
                 if note:
                     notes.append("%s: %s" % (place, note))
             elif line:
-                items.add(read_item(line, said, least))
-                notes.extend("%s: %s" % (place, words) for words in said)
-        except Wrong as wrong:
-            kind, reason, words, value = wrong.args
-            row = {"kind": kind, "reason": reason, "place": place, "words": hidden(words), "value": hidden(value)}
+                items.add(normalise_requirement(line, changes, least))
+                notes.extend("%s: %s" % (place, message) for message in changes)
+        except RejectedLine as rejected:
+            kind, reason, message, value = rejected.args
+            row = {"kind": kind, "reason": reason, "place": place, "words": mask_credentials(message),
+                   "value": mask_credentials(value)}
             if row not in rows:
                 rows.append(row)
     plain = pre + "".join(item + "\n" for item in sorted(items))

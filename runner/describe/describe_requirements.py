@@ -6,17 +6,17 @@ from typing import Any, Dict, Iterator, List, Optional, Set, Tuple
 from describe_conda import conda_line
 from describe_locks import pylock_lines, uv_pins
 from describe_project import (
-    JUNK, LINES_MAX, LIST_MAX, UNSEEN, Project, normalise, strings, table, text_or_none,
+    INPUT_ERRORS, LINES_MAX, LIST_MAX, INVISIBLE_CHARACTERS, Project, normalise, strings, table, text_or_none,
 )
-from describe_reader import INDEX_MARK, project_itself
+from describe_reader import INDEX_MARK, parse_self_install
 from describe_settings import read_settings
 from describe_sources import NAME, general_indexes, name_of, with_sources
-from describe_tools import FOR_TESTS
+from describe_tools import TEST_NAMES
 
 INCLUDE_DEPTH = 8
 INCLUDE_FILES = 40
 
-TEST_GROUPS = FOR_TESTS + ("dev",)
+TEST_GROUPS = TEST_NAMES + ("dev",)
 TEST_FILES = tuple(
     name
     for kind in ("test", "tests", "testing", "dev")
@@ -39,7 +39,7 @@ OTHER_LOCKS = (
 NOT_INSTALLED = "belongs to another tool, so its packages are not installed"
 
 
-def as_elsewhere(line: str) -> Tuple[str, Optional[str]]:
+def make_portable(line: str) -> Tuple[str, Optional[str]]:
     """A line of `pip freeze`, `pip list` or `conda list` as it holds on other machines too: (line, what was
     changed or None)."""
     if re.match(r"\s*Package\s+Version\b[\w\s]*$|\s*-{3,}(\s+-{3,})+\s*$", line):
@@ -54,10 +54,10 @@ def as_elsewhere(line: str) -> Tuple[str, Optional[str]]:
     found = re.match(r"\s*([A-Za-z0-9][\w.-]*)\s*(==\s*[^;#\s]+|@\s*file:///\S+)?\s*(#.*)?$", line)
     if not found:
         return line, None
-    name, what = normalise(found.group(1)), found.group(2) or ""
-    if name == "pkg-resources" and what.replace(" ", "") == "==0.0.0":
+    name, suffix = normalise(found.group(1)), found.group(2) or ""
+    if name == "pkg-resources" and suffix.replace(" ", "") == "==0.0.0":
         return "#", "pkg-resources==0.0.0 is not a package; Debian's Python lists it by mistake"
-    if what.startswith("@"):
+    if suffix.startswith("@"):
         return found.group(1), ("%s was installed from a file on another machine; the package of the index is used"
                                 % found.group(1))
     return line, None
@@ -71,7 +71,7 @@ def document_kind(text: str) -> Optional[str]:
 
 # ---------------------------------------------------------------- lines for an installer
 
-class Lines:
+class ListBuilder:
     """Requirement lines and where each is from."""
 
     def __init__(self, project: Project) -> None:
@@ -122,46 +122,46 @@ class Lines:
 
     def put_text(self, text: str, name: str, depth: int, into_constraints: bool) -> None:
         """Adds lines in the format of a requirements file. Its includes are relative to the folder of `name`."""
-        held, first = [], 1
-        for number, line in enumerate(text.translate(UNSEEN).splitlines(), 1):
-            line, change = as_elsewhere(line)
+        pending, first = [], 1
+        for number, line in enumerate(text.translate(INVISIBLE_CHARACTERS).splitlines(), 1):
+            line, change = make_portable(line)
             if change:
                 self.project.note("%s line %d: %s" % (name, number, change))
-            self_extras = project_itself(line)
+            self_extras = parse_self_install(line)
             include = re.match(r"\s*(-r|--requirement|-c|--constraint)(?:\s*=\s*|\s+|(?<=-[rc]))"
                                r"(\"[^\"]+\"|'[^']+'|(?:\\.|\S)+)\s*(#.*)?$", line)
-            target = self.inside(name, include.group(2)) if include else None
+            target = self.resolve_include(name, include.group(2)) if include else None
             if target is None and self_extras is None:
-                held.append(line)  # an include that leaves the project is refused later, by name
+                pending.append(line)  # an include that leaves the project is refused later, by name
                 continue
-            self.flush(held, name, first, into_constraints)
-            held, first = [], number + 1
+            self.flush(pending, name, first, into_constraints)
+            pending, first = [], number + 1
             if self_extras is not None:
                 if not into_constraints:
                     self.put_project(self_extras, name, number)
             elif include and target:
                 self.put_file(target, depth + 1, into_constraints or include.group(1) in ("-c", "--constraint"))
-        self.flush(held, name, first, into_constraints)
+        self.flush(pending, name, first, into_constraints)
 
-    def flush(self, held: List[str], name: str, first: int, into_constraints: bool) -> None:
-        if not held:
+    def flush(self, pending: List[str], name: str, first: int, into_constraints: bool) -> None:
+        if not pending:
             return
         if into_constraints:
-            self.size += sum(len(line) + 1 for line in held)
+            self.size += sum(len(line) + 1 for line in pending)
             if self.size <= LIST_MAX:
-                self.constraints += [self.mark(first, name)] + held
+                self.constraints += [self.mark(first, name)] + pending
         else:
-            self.put(held, name, first)
+            self.put(pending, name, first)
 
-    def inside(self, name: str, target: str) -> Optional[str]:
+    def resolve_include(self, name: str, target: str) -> Optional[str]:
         """Where an include leads, None for out of the project. It may be quoted, have escaped blanks or
         the separators of Windows."""
         target = target.strip("\"'")
-        spelled = [os.path.join(os.path.dirname(name), way) for way in
-                   (target, target.replace("\\ ", " "), target.replace("\\", "/"))]
-        if "://" in target or self.project.resolve(spelled[0]) is None:
+        variants = [os.path.join(os.path.dirname(name), variant) for variant in
+                    (target, target.replace("\\ ", " "), target.replace("\\", "/"))]
+        if "://" in target or self.project.resolve(variants[0]) is None:
             return None
-        return next((way for way in spelled if self.project.exists(way)), None)
+        return next((variant for variant in variants if self.project.exists(variant)), None)
 
     def put_project(self, extras: List[str], name: str, number: int) -> None:
         self.project.note("%s line %d installs the project itself: its dependencies are installed, "
@@ -188,7 +188,7 @@ class Lines:
 
 # ---------------------------------------------------------------- what the project says itself
 
-class Own:
+class Dependencies:
     """A project's own dependencies, its extras and dependency groups."""
 
     def __init__(self, source: str, name: object, base: List[str], extras: Dict[str, List[str]],
@@ -217,11 +217,11 @@ class Own:
                     if not marker:
                         seen.add(extra)
                     inner = self.resolve(self.extras.get(extra, []), seen | {extra} if marker else seen, depth + 1)
-                    found += [only_if(other, marker) for other in inner]
+                    found += [add_marker(other, marker) for other in inner]
         return found[:LINES_MAX]
 
 
-def only_if(line: str, marker: str) -> str:
+def add_marker(line: str, marker: str) -> str:
     """A requirement with one more condition."""
     if not marker or not name_of(line):
         return line
@@ -255,21 +255,21 @@ def cfg_list(project: Project, value: Optional[str]) -> List[str]:
     return lines
 
 
-def own_dependencies(project: Project) -> Own:
+def own_dependencies(project: Project) -> Dependencies:
     """The project's dependencies, from its settings or, if it computes them, from describe_backend.py."""
     own = stated_dependencies(project)
     if not project.metadata:
         return own
     lists = {extra: with_sources(project, lines) for extra, lines in table(project.metadata, "requires").items()}
     base = lists.pop("", own.base)
-    return Own(own.source or "pyproject.toml", project.metadata.get("name", own.name), base, {**own.extras, **lists},
-               own.python)
+    return Dependencies(own.source or "pyproject.toml", project.metadata.get("name", own.name), base,
+                        {**own.extras, **lists}, own.python)
 
 
-def stated_dependencies(project: Project) -> Own:
+def stated_dependencies(project: Project) -> Dependencies:
     meta = table(project.pyproject, "project")
     if meta:
-        return own_from_pyproject(project, meta)
+        return pyproject_dependencies(project, meta)
     config = project.setup_cfg or {}
     if "options" in config or "options.extras_require" in config:
         options = config.get("options", {})
@@ -278,35 +278,35 @@ def stated_dependencies(project: Project) -> Own:
             extras.setdefault("test", strings(options["tests_require"]))
         base = cfg_list(project, options.get("install_requires"))
         keywords = project.setup_py or {}
-        return Own("setup.cfg", config.get("metadata", {}).get("name"),
-                   base or strings(keywords.get("install_requires")),
-                   extras or extras_of(keywords.get("extras_require")),
-                   text_or_none(options.get("python_requires") or keywords.get("python_requires")))
+        return Dependencies("setup.cfg", config.get("metadata", {}).get("name"),
+                            base or strings(keywords.get("install_requires")),
+                            extras or extras_of(keywords.get("extras_require")),
+                            text_or_none(options.get("python_requires") or keywords.get("python_requires")))
     if project.setup_py is not None:
         keywords = project.setup_py
         extras = extras_of(keywords.get("extras_require"))
         if strings(keywords.get("tests_require")):
             extras.setdefault("test", strings(keywords["tests_require"]))
-        return Own("setup.py", keywords.get("name"), strings(keywords.get("install_requires")), extras,
-                   text_or_none(keywords.get("python_requires")))
-    return Own("", None, [], {}, None)
+        return Dependencies("setup.py", keywords.get("name"), strings(keywords.get("install_requires")), extras,
+                            text_or_none(keywords.get("python_requires")))
+    return Dependencies("", None, [], {}, None)
 
 
-def own_from_pyproject(project: Project, meta: Dict[str, Any]) -> Own:
+def pyproject_dependencies(project: Project, meta: Dict[str, Any]) -> Dependencies:
     dynamic = strings(meta.get("dynamic"))
-    moving = table(project.pyproject, "tool", "setuptools", "dynamic")
+    dynamic_table = table(project.pyproject, "tool", "setuptools", "dynamic")
     base, extras = strings(meta.get("dependencies")), extras_of(meta.get("optional-dependencies"))
     if "dependencies" in dynamic:
-        base = dynamic_list(project, moving.get("dependencies")) or \
+        base = dynamic_list(project, dynamic_table.get("dependencies")) or \
             strings((project.setup_py or {}).get("install_requires"))
         if not base and "requires" not in project.metadata:
             project.note("pyproject.toml computes its dependencies, and testmesh does not run that code")
     if "optional-dependencies" in dynamic:
-        for key, value in table(moving, "optional-dependencies").items():
+        for key, value in table(dynamic_table, "optional-dependencies").items():
             extras[key] = dynamic_list(project, value)
-    return Own("pyproject.toml", meta.get("name"), with_sources(project, base),
-               {key: with_sources(project, lines) for key, lines in extras.items()},
-               text_or_none(meta.get("requires-python")))
+    return Dependencies("pyproject.toml", meta.get("name"), with_sources(project, base),
+                        {key: with_sources(project, lines) for key, lines in extras.items()},
+                        text_or_none(meta.get("requires-python")))
 
 
 def expand_group(project: Project, groups: Dict[str, Any], name: str, depth: int = 0) -> List[str]:
@@ -333,7 +333,7 @@ def dependency_groups(project: Project) -> Dict[str, Any]:
     return groups
 
 
-def test_groups(project: Project, own: Own) -> Iterator[Tuple[str, str, List[str]]]:
+def test_groups(project: Project, own: Dependencies) -> Iterator[Tuple[str, str, List[str]]]:
     """The groups, then the extras, with a name of TEST_GROUPS: how each is called, where it is and its lines."""
     groups = dependency_groups(project)
     for name in TEST_GROUPS:
@@ -346,7 +346,7 @@ def test_groups(project: Project, own: Own) -> Iterator[Tuple[str, str, List[str
             yield "extra %s" % name, "%s extra %s" % (own.source, name), found
 
 
-def put_own(project: Project, lines: Lines) -> List[str]:
+def put_dependencies(project: Project, lines: ListBuilder) -> List[str]:
     """The project's dependencies and its first set of test requirements. Returns what was used."""
     own = own_dependencies(project)
     used = []
@@ -360,14 +360,14 @@ def put_own(project: Project, lines: Lines) -> List[str]:
     return used + put_tox(project, lines)
 
 
-def put_tox(project: Project, lines: Lines) -> List[str]:
+def put_tox(project: Project, lines: ListBuilder) -> List[str]:
     """Older projects name what their tests need in tox.ini only. This reading applies if tox is not followed."""
     deps = (project.ini("tox.ini") or {}).get("testenv", {}).get("deps")
     plain = [line for line in strings(deps)
              if "{" not in line and not re.match(r"[\w.,!-]+:\s", line) and not line.startswith("#")]
     files = [re.match(r"-r\s*(\S+)$", line) for line in plain]
     for found in files:
-        if found and lines.inside("tox.ini", found.group(1)):
+        if found and lines.resolve_include("tox.ini", found.group(1)):
             lines.put_file(found.group(1))
     plain = [line for line in plain if not line.startswith("-")]
     if plain:
@@ -379,7 +379,7 @@ def put_tox(project: Project, lines: Lines) -> List[str]:
 
 Found = Optional[Tuple[str, str]]  # (source, why)
 
-def from_testmesh_ini(project: Project, lines: Lines) -> Found:
+def from_testmesh_ini(project: Project, lines: ListBuilder) -> Found:
     settings = read_settings(project)
     if not settings.names_requirements:
         return None
@@ -390,20 +390,20 @@ def from_testmesh_ini(project: Project, lines: Lines) -> Found:
     return "testmesh.ini", "testmesh.ini names them"
 
 
-def from_uv_lock(project: Project, lines: Lines) -> Found:
+def from_uv_lock(project: Project, lines: ListBuilder) -> Found:
     """The project's own lists decide what is installed, the lock which versions."""
     name = project.nearest("uv.lock")  # a workspace has one lock, above its members
     lock = project.toml(name) if name else None
     if lock is None or not table(project.pyproject, "project") and \
             "dependency-groups" not in project.pyproject:
         return None
-    used = put_own(project, lines)
+    used = put_dependencies(project, lines)
     lines.constraints += ['#line 1 "uv.lock"'] + uv_pins(project, lock)
     lines.files.append("uv.lock")
     return "uv.lock", "uv.lock pins the versions of %s" % (", ".join(used) or "nothing")
 
 
-def from_pylock(project: Project, lines: Lines) -> Found:
+def from_pylock(project: Project, lines: ListBuilder) -> Found:
     lock = project.toml("pylock.toml") if project.exists("pylock.toml") else None
     if lock is None:
         return None
@@ -411,7 +411,7 @@ def from_pylock(project: Project, lines: Lines) -> Found:
     return "pylock.toml", "pylock.toml lists every version"
 
 
-def from_requirements_files(project: Project, lines: Lines) -> Found:
+def from_requirements_files(project: Project, lines: ListBuilder) -> Found:
     tests = next(filter(None, map(project.find, TEST_FILES)), None)
     base = next(filter(None, map(project.find, BASE_FILES)), None)
     files = [name for name in (base, tests) if name]
@@ -427,8 +427,8 @@ def from_requirements_files(project: Project, lines: Lines) -> Found:
     return ", ".join(files), "%s in the project" % " and ".join(files)
 
 
-def from_own(project: Project, lines: Lines) -> Found:
-    used = put_own(project, lines)
+def from_own(project: Project, lines: ListBuilder) -> Found:
+    used = put_dependencies(project, lines)
     if not used:
         return None
     source = own_dependencies(project).source
@@ -440,10 +440,10 @@ RULES = (from_testmesh_ini, from_uv_lock, from_pylock, from_requirements_files, 
 
 def find_requirements(project: Project) -> Optional[Dict[str, Any]]:
     for rule in RULES:
-        lines = Lines(project)
+        lines = ListBuilder(project)
         try:
             found = rule(project, lines)
-        except JUNK as error:
+        except INPUT_ERRORS as error:
             project.note("%s: %s" % (rule.__name__.replace("_", " "), error))
             continue
         if found:
@@ -451,8 +451,8 @@ def find_requirements(project: Project) -> Optional[Dict[str, Any]]:
                 lines.put_settings()
             return {"source": found[0], "why": found[1], "files": lines.files, "text": lines.text(),
                     "constraints": "\n".join(lines.constraints) + "\n" if lines.constraints else ""}
-    for name, how in OTHER_LOCKS:
+    for name, command in OTHER_LOCKS:
         if project.exists(name):
-            project.note("%s %s; export it with: %s" % (name, NOT_INSTALLED, how))
+            project.note("%s %s; export it with: %s" % (name, NOT_INSTALLED, command))
     return {"source": "none", "why": "no file lists required packages; the base environment is used",
             "files": [], "text": "", "constraints": ""}

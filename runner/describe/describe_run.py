@@ -7,27 +7,28 @@ import re
 from typing import Any, Dict, List, Optional
 
 from describe_project import Project, strings, table, text_or_none
-from describe_tests import (NEAR_FILES, PYTHON_FILES, SET_UP_BY, TEST_FUNCTION, count_tests, find_candidates,
-                            walk_near, without_imported)
+from describe_tests import (SOURCES_MAX, PYTHON_FILES, CONFIG_FILES, TEST_FUNCTION, count_tests, find_candidates,
+                            list_sources, without_imported)
 from describe_workflow import find_test_jobs
 
-SETTINGS = re.compile(r"['\"]DJANGO_SETTINGS_MODULE['\"]\s*(?:,|\]\s*=)\s*['\"]([\w.]+)['\"]")
-DEFINES = re.compile(r"(?m)^[^\S\n]*(class|(async\s+)?def)\s")  # a class may have inherited its tests
-CALLED_TESTS = re.compile(r"(?i:tests?|pruebas?)|.*([^A-Za-z](?i:tests?|pruebas?)|Tests?|Pruebas?)\.py$")
+DJANGO_SETTINGS = re.compile(r"['\"]DJANGO_SETTINGS_MODULE['\"]\s*(?:,|\]\s*=)\s*['\"]([\w.]+)['\"]")
+DEFINITION = re.compile(r"(?m)^[^\S\n]*(class|(async\s+)?def)\s")  # a class may have inherited its tests
+TEST_LIKE_NAME = re.compile(r"(?i:tests?|pruebas?)|.*([^A-Za-z](?i:tests?|pruebas?)|Tests?|Pruebas?)\.py$")
 TEST_COMMAND = re.compile(r"manage\.py\s+test\b[^\n]*--settings[=\s]+([\w.]+)")
-COMMANDS = ("tox.ini", "Makefile", "makefile", ".travis.yml", ".gitlab-ci.yml", "README.md", "README.rst")
+COMMAND_FILES = ("tox.ini", "Makefile", "makefile", ".travis.yml", ".gitlab-ci.yml", "README.md", "README.rst")
 VERSION = re.compile(r"\d+(\.\d+)*[\w.+-]*$")
 
 
 def django_settings(project: Project) -> Optional[str]:
     """The module that the project's own command for its tests names, or else manage.py."""
-    named = next(filter(None, (SETTINGS.search(project.read(path) or "") for path in walk_near(project)
+    named = next(filter(None, (DJANGO_SETTINGS.search(project.read(path) or "") for path in list_sources(project)
                                if path.count("/") < 2 and path.rpartition("/")[2] == "manage.py")), None)
     if named is None:
         return None
-    flows = os.path.join(project.root, ".github", "workflows")
-    commands = [".github/workflows/" + name for name in sorted(os.listdir(flows))[:20]] if os.path.isdir(flows) else []
-    for name in COMMANDS + tuple(commands):
+    workflows = os.path.join(project.root, ".github", "workflows")
+    commands = [".github/workflows/" + name for name in sorted(os.listdir(workflows))[:20]] \
+        if os.path.isdir(workflows) else []
+    for name in COMMAND_FILES + tuple(commands):
         found = TEST_COMMAND.search(project.read(name) or "") if project.exists(name) else None
         if found and is_module(project, found.group(1)):
             return found.group(1)
@@ -49,7 +50,7 @@ def settings_of_workflow(project: Project) -> Optional[str]:
 
 def manifest_command(project: Project) -> Optional[str]:
     """The manage.py of a project whose pages find their static files by a manifest, which `collectstatic` writes."""
-    paths = [path for path in walk_near(project) if path.endswith(".py")]
+    paths = [path for path in list_sources(project) if path.endswith(".py")]
     if not any("ManifestStaticFilesStorage" in (project.read(path) or "") for path in paths if "settings" in path):
         return None
     return next((path for path in paths if path.count("/") < 2 and path.rpartition("/")[2] == "manage.py"), None)
@@ -57,7 +58,7 @@ def manifest_command(project: Project) -> Optional[str]:
 
 def django_version(project: Project) -> str:
     """Django as a requirement, in the version that `startproject` wrote into the settings."""
-    for path in walk_near(project):
+    for path in list_sources(project):
         found = re.search(r"startproject' using Django (\d+\.\d+)", project.read(path) or "") \
             if path.endswith("settings.py") else None
         if found:
@@ -65,20 +66,20 @@ def django_version(project: Project) -> str:
     return "Django"
 
 
-def is_set_up(project: Project) -> bool:
-    return any("DJANGO_SETTINGS_MODULE" in (project.read(name) or "") for name in SET_UP_BY if project.exists(name))
+def sets_django_settings(project: Project) -> bool:
+    return any("DJANGO_SETTINGS_MODULE" in (project.read(name) or "") for name in CONFIG_FILES if project.exists(name))
 
 
-def loose_tests(project: Project, settings: Dict[str, Any], is_django: bool) -> List[str]:
+def find_nonstandard_tests(project: Project, settings: Dict[str, Any], is_django: bool) -> List[str]:
     """Files that Django takes for tests, or a person: by their names, or since unittest's classes are in them.
     They lie where pytest searches."""
     found = []
-    for path in find_candidates(project, dict(settings, python_files=["*.py"]))[0][:NEAR_FILES]:
+    for path in find_candidates(project, dict(settings, python_files=["*.py"]))[0][:SOURCES_MAX]:
         text = project.read(path) or ""
         if is_django:
-            if path.rpartition("/")[2].startswith("test") and DEFINES.search(text):
+            if path.rpartition("/")[2].startswith("test") and DEFINITION.search(text):
                 found.append(path)
-        elif count_tests(text, only_unittest=not CALLED_TESTS.match(path.rpartition("/")[2])) > 0:
+        elif count_tests(text, only_unittest=not TEST_LIKE_NAME.match(path.rpartition("/")[2])) > 0:
             found.append(path)
     return found
 
@@ -122,13 +123,13 @@ def find_tests(project: Project, settings: Dict[str, Any], candidates: List[str]
     """The files to collect from in place of what pytest would look for; [] to leave it to pytest."""
     texts = (project.read(path) or "" for path in candidates)
     if settings["section"] is None and (is_django or not any(map(TEST_FUNCTION.search, texts))):
-        found = loose_tests(project, settings, is_django)
+        found = find_nonstandard_tests(project, settings, is_django)
         if not is_django and not set(found) - set(candidates):
             return []
     elif is_made_for_pytest(project, settings):
         return []
     elif is_django:
-        found = sorted(set(loose_tests(project, settings, True)) - set(candidates))
+        found = sorted(set(find_nonstandard_tests(project, settings, True)) - set(candidates))
     else:
         found = unittest_files(project, settings, candidates) if settings["section"] is None else []
     return sorted({*candidates, *found}) if found else []
@@ -136,9 +137,9 @@ def find_tests(project: Project, settings: Dict[str, Any], candidates: List[str]
 
 def is_made_for_pytest(project: Project, settings: Dict[str, Any]) -> bool:
     """Whether the project has a say in what pytest collects, or has set up pytest for Django."""
-    return settings["python_files"] != PYTHON_FILES or is_set_up(project) or \
+    return settings["python_files"] != PYTHON_FILES or sets_django_settings(project) or \
         bool(re.search(r"--(doctest|ignore-glob|ds\b)", settings["addopts"])) or \
-        any(path.rpartition("/")[2] == "conftest.py" for path in walk_near(project))
+        any(path.rpartition("/")[2] == "conftest.py" for path in list_sources(project))
 
 
 def unittest_files(project: Project, settings: Dict[str, Any], candidates: List[str]) -> List[str]:
@@ -146,7 +147,7 @@ def unittest_files(project: Project, settings: Dict[str, Any], candidates: List[
     are often kept apart on purpose, as tests that need a network are."""
     folders = {"", *map(os.path.dirname, candidates)}
     paths = set(find_candidates(project, dict(settings, python_files=["test*.py"]))[0]) - set(candidates)
-    found = [path for path in sorted(paths)[:NEAR_FILES]
+    found = [path for path in sorted(paths)[:SOURCES_MAX]
              if os.path.dirname(path) in folders and count_tests(project.read(path) or "", only_unittest=True)]
     return without_imported(project, found, candidates)
 
@@ -155,6 +156,6 @@ def find_run(project: Project, settings: Dict[str, Any], candidates: List[str], 
     """{"env": variables, "tests": see find_tests(), "own": the project's metadata}"""
     django = django_settings(project)
     env = {}
-    if django and not is_set_up(project):
+    if django and not sets_django_settings(project):
         env["DJANGO_SETTINGS_MODULE"] = (not is_given and settings_of_workflow(project)) or django
     return {"env": env, "tests": find_tests(project, settings, candidates, bool(django)), "own": own_metadata(project)}

@@ -4,12 +4,12 @@ import re
 from typing import Any, Dict, List, NamedTuple, Optional, Tuple
 from urllib.parse import quote
 
-from describe_asked import Asked
+from describe_request import Request
 from describe_project import Project, strings, table
 from describe_servers import SERVERS, Server
 from describe_settings import read_own_key
 from describe_variables import read_dotenv
-from describe_workflow import find_test_jobs, items, load_yaml, text_of
+from describe_workflow import find_test_jobs, as_list, load_yaml, text_of
 
 COMPOSE_FOLDERS = ("", "tests", "test", "docker", ".devcontainer")
 COMPOSE = re.compile(r"(?i)(?!.*(prod|stag|deploy))((docker-)?compose([._-].*)?|local)\.ya?ml")
@@ -29,7 +29,7 @@ class Container(NamedTuple):
     image: str
     settings: Dict[str, str]  # its variables, and the flags of its command
     ports: List[str]
-    is_own: bool = False  # the project builds its image
+    is_built: bool = False  # the project builds its image
 
 
 class Account(NamedTuple):
@@ -44,21 +44,21 @@ class Services(NamedTuple):
     stopped: List[Server]  # by `services = none`
 
 
-def find_services(project: Project, key: Optional[str], asked: Asked, requirements: str) -> Services:
+def find_services(project: Project, key: Optional[str], request: Request, requirements: str) -> Services:
     """`key` is the value of `services` in the project's testmesh.ini, None if it has none."""
-    own = read_names(key or "")
-    is_class = asked.given
-    if is_class and set(read_names(read_own_key(project, "services") or "")) - set(asked.services):
+    ini_names = read_names(key or "")
+    is_class = request.given
+    if is_class and set(read_names(read_own_key(project, "services") or "")) - set(request.services):
         project.note("testmesh.ini: with an instructor's tests only their key services applies")
-    explicit = list(dict.fromkeys(asked.services + ([] if is_class else own)))[:NAMES_MAX]
+    explicit = list(dict.fromkeys(request.services + ([] if is_class else ini_names)))[:NAMES_MAX]
     containers = [] if is_class or (key is not None and not explicit) else find_containers(project)
-    is_none = project.has_recipes and key is not None and not own
+    is_none = project.has_recipes and key is not None and not ini_names
     found = Services([], {}, [server for server in SERVERS if is_none and server.name not in explicit])
     for server in SERVERS:
-        of_server = [container for container in containers if server_of(container) is server]
-        if server.name in explicit or (of_server and key is None):
-            add_service(project, found, server, of_server, server.name in explicit)
-    others = sorted({image_name(one.image) for one in containers if one.image and not (one.is_own or server_of(one))})
+        matching = [container for container in containers if server_of(container) is server]
+        if server.name in explicit or (matching and key is None):
+            add_service(project, found, server, matching, server.name in explicit)
+    others = sorted({image_name(one.image) for one in containers if one.image and not (one.is_built or server_of(one))})
     if others and key is None and (found.wanted or not COMPOSE.fullmatch(os.path.basename(containers[0].file))):
         project.note("these containers are not supported as services, so they are not started: %s" % ", ".join(others))
     known = [server.name for server in SERVERS]
@@ -103,15 +103,15 @@ def add_service(project: Project, found: Services, server: Server, containers: L
 
 
 def account_of(project: Project, server: Server, settings: Dict[str, str], file: str) -> Account:
-    def find(part: str, default: str) -> str:
+    def read_part(part: str, default: str) -> str:
         value = next(filter(None, map(settings.get, server.account.get(part, ()))), default)
         if value == default or (len(value) <= 256 if part == "password" else NAME.fullmatch(value)):
             return value
         project.note("%s: the %s of %s is not valid, so the default is used" % (file, part, server.name))
         return default
 
-    user = find("user", server.default)
-    return Account(user, find("password", server.default), find("database", user))
+    user = read_part("user", server.default)
+    return Account(user, read_part("password", server.default), read_part("database", user))
 
 
 def image_name(image: str) -> str:
@@ -132,7 +132,7 @@ def find_containers(project: Project) -> List[Container]:
 def compose_files(project: Project) -> List[str]:
     """Each main file comes before the files that add to it."""
     paths: List[str] = []
-    for folder in (up + name for up in project.ups for name in COMPOSE_FOLDERS):
+    for folder in (up + name for up in project.ancestors for name in COMPOSE_FOLDERS):
         try:
             names = os.listdir(os.path.join(project.root, folder))
         except OSError:
@@ -152,7 +152,7 @@ def read_compose(project: Project) -> List[Container]:
             old = found.get((folder, name))
             found[folder, name] = new if old is None else Container(
                 old.file, old.hosts + new.hosts, new.image or old.image, {**old.settings, **new.settings},
-                old.ports + new.ports, old.is_own or new.is_own)
+                old.ports + new.ports, old.is_built or new.is_built)
     return list(found.values())
 
 
@@ -162,7 +162,7 @@ def read_container(project: Project, file: str, name: str, service: Dict[str, An
         return REFERENCE.sub(lambda at: "$" if at[0] == "$$" else values.get(at[1] or at[2]) or at[3] or "", text)
 
     settings: Dict[str, str] = {}
-    for entry in items(service.get("env_file"))[:COMPOSE_MAX]:
+    for entry in as_list(service.get("env_file"))[:COMPOSE_MAX]:
         settings.update(read_variables(project, os.path.normpath(os.path.join(os.path.dirname(file),
                                                                            text_of(entry, "path")))))
     written = service.get("environment")
@@ -171,11 +171,11 @@ def read_container(project: Project, file: str, name: str, service: Dict[str, An
     command = expand(" ".join(strings(service.get("command"))))
     for flag, value in re.findall(r"""(--[\w-]+)[ =]+["']?([^\s"'-][^\s"']*)""", command):
         settings[flag] = settings.get(value.strip("${}"), "") if value.startswith("$") else value
-    if any("/docker-entrypoint-initdb.d" in text_of(volume, "target") for volume in items(service.get("volumes"))):
+    if any("/docker-entrypoint-initdb.d" in text_of(volume, "target") for volume in as_list(service.get("volumes"))):
         project.note("%s: the scripts in docker-entrypoint-initdb.d of %s are not run" % (file, name))
     return Container(file, [name, text_of(service, "container_name"), text_of(service, "hostname")],
                      expand(text_of(service, "image")), settings,
-                     [expand(text_of(port, "published")) for port in items(service.get("ports"))], "build" in service)
+                     [expand(text_of(port, "published")) for port in as_list(service.get("ports"))], "build" in service)
 
 
 def read_variables(project: Project, path: str) -> Dict[str, str]:

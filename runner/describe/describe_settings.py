@@ -32,7 +32,7 @@ from packaging.specifiers import InvalidSpecifier, SpecifierSet
 NAME = "testmesh.ini"
 PACKAGE_KEYS = ("requirements", "dependencies")
 RECIPE_KEYS = ("tox", "setup", "as_of", "constraints")
-SWITCHES = {**dict.fromkeys(("yes", "true", "on", "1"), "yes"), **dict.fromkeys(("no", "false", "off", "0"), "no")}
+BOOLEANS = {**dict.fromkeys(("yes", "true", "on", "1"), "yes"), **dict.fromkeys(("no", "false", "off", "0"), "no")}
 QUOTES = "\"'`«»‘’‚“”„"
 
 
@@ -70,7 +70,7 @@ def load_files(root: str, path: str) -> List[Dict[str, Any]]:
         return list(json.load(file))
 
 
-def raise_given(files: List[Dict[str, Any]]) -> None:
+def promote_given(files: List[Dict[str, Any]]) -> None:
     """The instructor's file applies as if it were at the top, also from a folder such as tests/. It is the file that
     runner/intake/given.c has chosen."""
     path = min((file["path"] for file in files if file["is_given"] and file["path"].count("/") <= 1),
@@ -82,7 +82,7 @@ def raise_given(files: List[Dict[str, Any]]) -> None:
 
 def nearest_files(project: Project) -> List[Dict[str, Any]]:
     """The parsed files at the path that applies to this folder. The last one has replaced the others."""
-    for up in project.ups:
+    for up in project.ancestors:
         place = os.path.normpath(os.path.join(project.folder, up + NAME))
         files = [file for file in project.ini_files if file.get("place", file["path"]) == place]
         if files:
@@ -108,7 +108,7 @@ def read_settings(project: Project) -> Settings:
     if any(read_own_key(project, key) not in (None, "", found.get(key)) for key in PACKAGE_KEYS):
         project.note("testmesh.ini: its packages are ignored, because the instructor's testmesh.ini replaces it")
     files, items = read_requirements(project, found.get("requirements", ""))
-    preload = SWITCHES.get(unquote(found.get("preload", "")).lower())
+    preload = BOOLEANS.get(unquote(found.get("preload", "")).lower())
     return Settings(
         names_requirements=any(key in found for key in PACKAGE_KEYS),
         files=files,
@@ -157,7 +157,7 @@ def check_value(row: Row) -> Optional[str]:
         return "install = %s is not valid; the only value is editable" % value
     if key == "dist" and value.lower() not in ("load", "loadfile", ""):
         return "dist = %s is not valid; the values are load and loadfile" % value
-    if key == "preload" and value and value.lower() not in SWITCHES:
+    if key == "preload" and value and value.lower() not in BOOLEANS:
         return "preload = %s is not valid; the values are yes and no" % value
     if key == "tox" and not re.fullmatch(r"[\w.-]*", value, re.A):
         return "tox = %s is not valid; name one environment, or none" % value
@@ -236,10 +236,10 @@ def read_requirements(project: Project, text: str) -> Tuple[List[str], List[str]
     files: List[str] = []
     items: List[str] = []
     for line in strings(text):
-        whole = find(project, line) or is_requirement(unquote(line))
+        whole = find_named_file(project, line) or is_requirement(unquote(line))
         for part in [line] if whole else re.split(r"[,\s]+", line):
             name = unquote(part)
-            path = find(project, name)
+            path = find_named_file(project, name)
             if path or not is_requirement(name):
                 files.append(path or name)
             else:
@@ -247,10 +247,10 @@ def read_requirements(project: Project, text: str) -> Tuple[List[str], List[str]
     return [name for name in files if name], items
 
 
-def find(project: Project, name: str) -> Optional[str]:
+def find_named_file(project: Project, name: str) -> Optional[str]:
     """A file beside the instructor's settings comes first."""
     name = unquote(name)
-    beside = [os.path.join(project.ups[-1], os.path.dirname(file["path"])) for file in nearest_files(project)[-1:]
+    beside = [os.path.join(project.ancestors[-1], os.path.dirname(file["path"])) for file in nearest_files(project)[-1:]
               if file.get("place", file["path"]) != file["path"]]
     paths = (os.path.join(folder, path) for folder in [*beside, ""] for path in (name, name.replace("\\", "/")))
     return next(filter(None, map(project.find, paths)), None)

@@ -14,7 +14,7 @@ HOOK = re.compile(r"pytest_|collect_ignore|import\s*\*")
 DOCTEST = re.compile(r"test.*\.txt", re.S)  # what it reads for examples, whatever the settings
 
 
-def count_python(project: Project) -> int:
+def count_source_bytes(project: Project) -> int:
     """The bytes of its sources; of the first ones, where there are many files."""
     size = seen = 0
     for folder, _, files in os.walk(project.root):
@@ -25,7 +25,7 @@ def count_python(project: Project) -> int:
     return size
 
 
-def has_say(project: Project, folder: str, name: str) -> bool:
+def may_affect_collection(project: Project, folder: str, name: str) -> bool:
     """Whether what lies there may change what pytest finds."""
     path = os.path.join(folder, name)
     if name == "conftest.py":
@@ -42,6 +42,6 @@ def is_simple(project: Project, settings: Dict[str, Any], run: Dict[str, Any], l
     seen = 0
     for folder, folders, files in os.walk(project.root):
         seen += len(folders) + len(files)
-        if seen > ENTRIES_MAX or any(has_say(project, folder, name) for name in folders + files):
+        if seen > ENTRIES_MAX or any(may_affect_collection(project, folder, name) for name in folders + files):
             return False
     return True

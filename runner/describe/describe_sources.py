@@ -8,10 +8,10 @@ from typing import Any, Dict, List, Tuple
 
 from packaging.markers import Marker
 
-from describe_project import JUNK, Project, normalise, table
+from describe_project import INPUT_ERRORS, Project, normalise, table
 from describe_reader import INDEX_MARK
 
-PUBLIC = re.compile(r"https?://pypi\.(python\.)?org(/|$)")
+PUBLIC_INDEX = re.compile(r"https?://pypi\.(python\.)?org(/|$)")
 # Its makers publish the same packages on the public index, so those may stand in.
 ALSO_PUBLIC = "https://download.pytorch.org/"
 NAME = re.compile(r"\s*([A-Za-z0-9][\w.-]*)\s*(\[[^\]]*\])?")
@@ -28,11 +28,11 @@ def tables(value: object) -> List[Dict[str, Any]]:
     return [item for item in (value if isinstance(value, list) else [value]) if isinstance(item, dict)]
 
 
-def pipfile(project: Project) -> Dict[str, Any]:
+def read_pipfile(project: Project) -> Dict[str, Any]:
     return table(project.toml("Pipfile") if project.exists("Pipfile") else None)
 
 
-def declared(project: Project) -> List[Tuple[str, Dict[str, Any]]]:
+def declared_indexes(project: Project) -> List[Tuple[str, Dict[str, Any]]]:
     """The indexes of a project, each with the place of its settings."""
     tool = table(project.pyproject, "tool")
     uv = table(tool, "uv")
@@ -40,29 +40,29 @@ def declared(project: Project) -> List[Tuple[str, Dict[str, Any]]]:
     places = (("[tool.uv.index]", tables(uv.get("index")) + [{"url": url} for url in urls]),
               ("[tool.poetry.source]", table(tool, "poetry").get("source")),
               ("[tool.pdm.source]", table(tool, "pdm").get("source")),
-              ("Pipfile [source]", pipfile(project).get("source")))
+              ("Pipfile [source]", read_pipfile(project).get("source")))
     return [(place, index) for place, found in places for index in tables(found)
             if isinstance(index.get("url"), str) and re.fullmatch(r"\S+", index["url"])]
 
 
 def general_indexes(project: Project) -> List[Tuple[str, str]]:
     """(place, line) of the indexes that are searched for all packages."""
-    return [(place, INDEX_MARK + index["url"]) for place, index in declared(project)
-            if not PUBLIC.match(index["url"]) and index.get("explicit") is not True
+    return [(place, INDEX_MARK + index["url"]) for place, index in declared_indexes(project)
+            if not PUBLIC_INDEX.match(index["url"]) and index.get("explicit") is not True
             and index.get("priority") != "explicit"]
 
 
-def from_index(project: Project, line: str, name: object) -> List[str]:
+def bind_to_index(project: Project, line: str, name: object) -> List[str]:
     """The lines for a requirement that is bound to the index with this name."""
-    for at, (place, index) in enumerate(declared(project)):
+    for at, (place, index) in enumerate(declared_indexes(project)):
         is_main = at == 0 and place.startswith("Pipfile")  # Pipenv binds every package to its first source
-        if str(index.get("name")).lower() == str(name).lower() and not is_main and not PUBLIC.match(index["url"]):
+        if str(index.get("name")).lower() == str(name).lower() and not is_main and not PUBLIC_INDEX.match(index["url"]):
             mark = INDEX_MARK + index["url"]
             return [line, mark] if index["url"].startswith(ALSO_PUBLIC) else ["%s %s" % (line, mark)]
     return [line]
 
 
-def from_source(project: Project, line: str, source: Dict[str, Any]) -> List[str]:
+def apply_source(project: Project, line: str, source: Dict[str, Any]) -> List[str]:
     """The lines for a requirement with a table such as {git = "…", tag = "v1"} or {index = "…"}."""
     texts = {key: value for key, value in source.items() if isinstance(value, str)}
     place = texts.get("url") or texts.get("file")
@@ -79,16 +79,16 @@ def from_source(project: Project, line: str, source: Dict[str, Any]) -> List[str
         marker = line.partition(";")[2].strip()
         return ["%s @ %s%s" % (name.group().strip(), place, " ; " + marker if marker else "")]
     index = texts.get("index") or texts.get("source")
-    return from_index(project, line, index) if index else [line]
+    return bind_to_index(project, line, index) if index else [line]
 
 
-def applies(source: Dict[str, Any]) -> bool:
+def is_applicable(source: Dict[str, Any]) -> bool:
     """Whether one of several sources of a package is for this machine, without an extra."""
     try:
         marker = source.get("marker") or source.get("markers")
         return "extra" not in source and (not marker or Marker(marker).evaluate({"extra": ""})) and \
             "linux" in source.get("platform", "linux")
-    except JUNK:
+    except INPUT_ERRORS:
         return False
 
 
@@ -98,4 +98,4 @@ def with_sources(project: Project, lines: List[str]) -> List[str]:
     sources = {normalise(name): value for found in (table(tool, "poetry", "dependencies"), table(tool, "uv", "sources"))
                for name, value in found.items()}
     return [new for line in lines for new in
-            from_source(project, line, next(filter(applies, tables(sources.get(name_of(line)))), {}))]
+            apply_source(project, line, next(filter(is_applicable, tables(sources.get(name_of(line)))), {}))]

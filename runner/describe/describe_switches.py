@@ -5,7 +5,7 @@ that it was assigned to. In doubt a variable is no switch."""
 import ast
 from typing import Dict, Iterable, Iterator, List, Set, Tuple
 
-from describe_environ import DEFAULT, IMPLIED, RAISES, Code, bindings, last_name, read_fields, reads
+from describe_environ import DEFAULT, IMPLIED, RAISES, Code, bindings, last_name, read_fields, find_reads
 
 
 def find_switches(code: Code, names: Set[str]) -> Set[str]:
@@ -13,12 +13,12 @@ def find_switches(code: Code, names: Set[str]) -> Set[str]:
     return {name for name in names if name.upper() not in fields and Variable(code, name).is_switch()}
 
 
-def stops(lines: Iterable[ast.AST]) -> bool:
+def may_abort(lines: Iterable[ast.AST]) -> bool:
     return any(isinstance(part, ast.Raise) or last_name(part) in ("exit", "fail")
                for line in lines for part in ast.walk(line))
 
 
-def assigned(lines: Iterable[ast.AST]) -> Set[str]:
+def assigned_names(lines: Iterable[ast.AST]) -> Set[str]:
     return {name for line in lines for name, _ in bindings(line)}
 
 
@@ -36,34 +36,34 @@ class Variable:
         self.code = code
         self.parents: Dict[ast.AST, ast.AST] = {}
         words = [name, *(call for call, implied in IMPLIED.items() if implied == name)]
-        self.kinds = {node: read.kind for node in self.load(words) if not isinstance(node, ast.If)
-                      for read in reads([node]) if read.name == name}
-        self.uses = {use for read in self.kinds for use in self.follow(read)}
+        self.kinds = {node: read.kind for node in self.load_nodes(words) if not isinstance(node, ast.If)
+                      for read in find_reads([node]) if read.name == name}
+        self.uses = {use for read in self.kinds for use in self.find_uses(read)}
 
     def is_switch(self) -> bool:
         return bool(self.uses) and all(self.kinds.get(use) == DEFAULT or self.is_tested(use) or self.is_guarded(use)
                                        for use in self.uses)
 
-    def load(self, words: List[str]) -> List[ast.AST]:
+    def load_nodes(self, words: List[str]) -> List[ast.AST]:
         nodes = list(self.code.nodes(words))
         self.parents.update((child, node) for node in nodes for child in ast.iter_child_nodes(node))
         return nodes
 
-    def climb(self, node: ast.AST) -> Iterator[Tuple[ast.AST, ast.AST]]:
+    def walk_up(self, node: ast.AST) -> Iterator[Tuple[ast.AST, ast.AST]]:
         """Each node on the way to the module, with its parent."""
         while node in self.parents:
             yield node, self.parents[node]
             node = self.parents[node]
 
-    def follow(self, read: ast.AST) -> List[ast.AST]:
+    def find_uses(self, read: ast.AST) -> List[ast.AST]:
         """The uses of the name that a read is assigned to, or else the read itself."""
-        holders = assigned([self.parents[read]])
+        holders = assigned_names([self.parents[read]])
         if not holders or self.kinds[read] in (RAISES, DEFAULT):
             return [read]
         is_local = not any(isinstance(target, ast.Attribute) for target in ast.iter_child_nodes(self.parents[read]))
-        functions = [parent for _, parent in self.climb(read)
+        functions = [parent for _, parent in self.walk_up(read)
                      if isinstance(parent, (ast.FunctionDef, ast.AsyncFunctionDef))]
-        scope = ast.walk(functions[0]) if functions and is_local else self.load(list(holders))
+        scope = ast.walk(functions[0]) if functions and is_local else self.load_nodes(list(holders))
         return [node for node in scope if isinstance(node, (ast.Name, ast.Attribute)) and
                 isinstance(node.ctx, ast.Load) and last_name(node) in holders] or [read]
 
@@ -72,7 +72,7 @@ class Variable:
         if self.kinds.get(use) == RAISES:
             return False
         is_negated, is_optional = negates(use), isinstance(use, ast.Compare)
-        for node, parent in self.climb(use):
+        for node, parent in self.walk_up(use):
             if isinstance(parent, ast.BoolOp):
                 is_optional |= isinstance(parent.op, ast.Or) and node is not parent.values[-1]
             elif isinstance(parent, ast.UnaryOp) or isinstance(parent, ast.Compare) and node is parent.left or \
@@ -81,29 +81,29 @@ class Variable:
             elif isinstance(parent, ast.If):
                 absent, present = (parent.body, parent.orelse) if is_negated else (parent.orelse, parent.body)
                 only_warns = not present and all(isinstance(line, ast.Expr) for line in absent)
-                only_repairs = not absent and last_name(use) in assigned(present)
-                return not (stops(absent) or only_warns or only_repairs)
+                only_repairs = not absent and last_name(use) in assigned_names(present)
+                return not (may_abort(absent) or only_warns or only_repairs)
             else:
                 break
         is_choice = isinstance(parent, ast.IfExp) and node is parent.test
         return is_choice or is_optional and not isinstance(parent, ast.Assert)
 
-    def asks(self, node: ast.AST) -> bool:
+    def tests_variable(self, node: ast.AST) -> bool:
         return isinstance(node, (ast.If, ast.IfExp)) and \
             any(part in self.uses and self.is_tested(part) for part in ast.walk(node.test))
 
     def is_guarded(self, use: ast.AST) -> bool:
         """Whether a condition or a handler has dealt with the absence before the use."""
-        for node, parent in self.climb(use):
-            if self.asks(parent):
+        for node, parent in self.walk_up(use):
+            if self.tests_variable(parent):
                 return True
             lines = getattr(parent, "body", None)
             if not isinstance(lines, list) or node not in lines:
                 continue
-            if any(last_name(handler.type) == "KeyError" and not stops(handler.body)
+            if any(last_name(handler.type) == "KeyError" and not may_abort(handler.body)
                    for handler in getattr(parent, "handlers", ())):
                 return True
-            for line in filter(self.asks, lines[:lines.index(node)]):
-                if isinstance(line.body[-1], ast.Return) or last_name(use) in assigned(line.body + line.orelse):
+            for line in filter(self.tests_variable, lines[:lines.index(node)]):
+                if isinstance(line.body[-1], ast.Return) or last_name(use) in assigned_names(line.body + line.orelse):
                     return True
         return False

@@ -8,14 +8,14 @@ import re
 import shlex
 from typing import Any, Dict, Iterator, List, Optional, Sequence, Set, Tuple
 
-from describe_project import JUNK, Project, strings, table
+from describe_project import INPUT_ERRORS, Project, strings, table
 from describe_skip import NOT_COLLECTED, is_searched
 
 WALK_ENTRIES = 200000
 WALK_DEPTH = 64
 CANDIDATES_MAX = 20000
 PYTHON_FILES = ["test_*.py", "*_test.py"]
-SET_UP_BY = ("pytest.ini", "tox.ini", "setup.cfg", "pyproject.toml", "conftest.py")
+CONFIG_FILES = ("pytest.ini", "tox.ini", "setup.cfg", "pyproject.toml", "conftest.py")
 ASSERTS = r"\bassert|\braises\("
 ASSERTS_OR_IS_PLAIN = ASSERTS + r"|def test\w*\((self)?\)"
 TEST_FUNCTION = re.compile(r"def[ \t]+test")
@@ -25,7 +25,7 @@ ERROR_ACTION = r"""\((\s*|[^()]{0,200}action ?= ?)["']error["']"""
 
 # ---------------------------------------------------------------- pytest's configuration
 
-def pytest_words(value: object) -> List[str]:
+def split_setting(value: object) -> List[str]:
     """What pytest calls an "args" setting: shell words in an ini file, a list in TOML."""
     if isinstance(value, str):
         try:
@@ -66,9 +66,9 @@ def pytest_settings(project: Project) -> Dict[str, Any]:
     return {
         "config_file": name,
         "section": section,
-        "testpaths": pytest_words(settings.get("testpaths")),
-        "python_files": pytest_words(settings.get("python_files")) or list(PYTHON_FILES),
-        "norecursedirs": pytest_words(settings.get("norecursedirs")) or list(NOT_COLLECTED),
+        "testpaths": split_setting(settings.get("testpaths")),
+        "python_files": split_setting(settings.get("python_files")) or list(PYTHON_FILES),
+        "norecursedirs": split_setting(settings.get("norecursedirs")) or list(NOT_COLLECTED),
         "addopts": addopts[:4096],
     }
 
@@ -91,7 +91,7 @@ def start_points(project: Project, settings: Dict[str, Any]) -> List[str]:
             continue
         try:
             hits = sorted(glob.glob(os.path.join(glob.escape(project.root), pattern), recursive=True))
-        except JUNK:
+        except INPUT_ERRORS:
             hits = []
         found += [os.path.relpath(hit, project.root) for hit in hits[:1000]]
     return found or ["."]
@@ -99,7 +99,7 @@ def start_points(project: Project, settings: Dict[str, Any]) -> List[str]:
 
 def ignored_paths(settings: Dict[str, Any]) -> Set[str]:
     """--ignore in addopts; a project's conftest may ignore more, which only pytest knows."""
-    words = pytest_words(settings["addopts"])
+    words = split_setting(settings["addopts"])
     found = [word.split("=", 1)[1] for word in words if word.startswith("--ignore=")]
     found += [after for word, after in zip(words, words[1:]) if word == "--ignore"]
     return {os.path.normpath(path) for path in found}
@@ -110,7 +110,8 @@ def is_virtualenv(path: str) -> bool:
         os.path.lexists(os.path.join(path, "conda-meta", "history"))
 
 
-def walk(project: Project, start: str, settings: Dict[str, Any], ignored: Set[str], budget: List[int]) -> Iterator[str]:
+def walk_candidates(project: Project, start: str, settings: Dict[str, Any], ignored: Set[str],
+                    budget: List[int]) -> Iterator[str]:
     """Yields the .py files below a start that the patterns name."""
     top = project.resolve(start) if start != "." else project.root
     if top is None:
@@ -143,7 +144,7 @@ def find_candidates(project: Project, settings: Dict[str, Any]) -> Tuple[List[st
     cut, budget = False, [WALK_ENTRIES]
     ignored = ignored_paths(settings)
     for start in start_points(project, settings):
-        for path in walk(project, start, settings, ignored, budget):
+        for path in walk_candidates(project, start, settings, ignored, budget):
             if not is_utf8(path):
                 project.note("a file whose name is not UTF-8 was left out: %r" % path)
             elif len(found) >= CANDIDATES_MAX:
@@ -163,8 +164,8 @@ def is_utf8(text: str) -> bool:
 
 # ---------------------------------------------------------------- what comes near
 
-NEAR_FILES = 2000
-NEAR_SHOWN = 3
+SOURCES_MAX = 2000
+NEAR_MISSES_SHOWN = 3
 
 
 def count_tests(text: str, only_unittest: bool = False) -> int:
@@ -175,7 +176,7 @@ def list_tests(text: str, only_unittest: bool = False) -> List[ast.stmt]:
     """Test functions, by pytest's names and unittest's; none for a file that is no Python."""
     try:
         body = ast.parse(text).body
-    except JUNK:
+    except INPUT_ERRORS:
         return []
     functions = [] if only_unittest else [node for node in body if not isinstance(node, ast.ClassDef)]
     for node in body:
@@ -189,19 +190,19 @@ def list_tests(text: str, only_unittest: bool = False) -> List[ast.stmt]:
 
 
 @functools.lru_cache(maxsize=2)
-def walk_near(project: Project) -> Sequence[str]:
+def list_sources(project: Project) -> Sequence[str]:
     """Sources and notebooks, also where pytest does not search."""
     found: List[str] = []
     for folder, folders, files in os.walk(project.root):
         folders[:] = sorted(name for name in folders if is_searched(name)
                             and not is_virtualenv(os.path.join(folder, name)))
         for name in sorted(files):
-            if name.lower().endswith((".py", ".ipynb")) and len(found) < NEAR_FILES:
+            if name.lower().endswith((".py", ".ipynb")) and len(found) < SOURCES_MAX:
                 found.append(os.path.normpath(os.path.join(os.path.relpath(folder, project.root), name)))
     return found
 
 
-def say_near(project: Project, settings: Dict[str, Any], path: str) -> Optional[Tuple[int, str]]:
+def describe_near_miss(project: Project, settings: Dict[str, Any], path: str) -> Optional[Tuple[int, str]]:
     """What is to be said of one file, and how near it comes; None for nothing."""
     name = os.path.basename(path)
     if name.lower().endswith(".ipynb"):
@@ -217,15 +218,15 @@ def say_near(project: Project, settings: Dict[str, Any], path: str) -> Optional[
     return 2 if "test" in name.lower() else 1, has
 
 
-def find_near(project: Project, settings: Dict[str, Any], candidates: List[str]) -> Optional[str]:
+def explain_no_tests(project: Project, settings: Dict[str, Any], candidates: List[str]) -> Optional[str]:
     """For a project in which pytest finds no module: what it looks for, and what comes near."""
     if candidates:
         return None
-    paths = walk_near(project)
-    near = [near for near in (say_near(project, settings, path) for path in paths) if near]
+    paths = list_sources(project)
+    near = [near for near in (describe_near_miss(project, settings, path) for path in paths) if near]
     found = [words for _, words in sorted(near, key=lambda one: -one[0])]
-    if len(found) > NEAR_SHOWN:
-        found[NEAR_SHOWN:] = ["and %d more files" % (len(found) - NEAR_SHOWN)]
+    if len(found) > NEAR_MISSES_SHOWN:
+        found[NEAR_MISSES_SHOWN:] = ["and %d more files" % (len(found) - NEAR_MISSES_SHOWN)]
     if not found:
         found = ["no file has a test function" if paths else "the project has no Python file"]
     return "no tests found: %s; pytest collects %s" % (", ".join(found),
@@ -237,7 +238,7 @@ def find_near(project: Project, settings: Dict[str, Any], candidates: List[str])
 def without_imported(project: Project, paths: List[str], modules: List[str]) -> List[str]:
     """Drops the files whose tests run as a part of one of `modules`, which imports all of them or one by its name."""
     importers: Dict[str, List[str]] = {}  # a word of an import statement -> the texts that have it
-    for text in (project.read(module) or "" for module in modules[:NEAR_FILES] if paths):
+    for text in (project.read(module) or "" for module in modules[:SOURCES_MAX] if paths):
         for word in set(re.findall(r"\w+", " ".join(re.findall(r"(?m)^[ \t]*(?:from|import) .*", text)))):
             importers.setdefault(word, []).append(text)
 
@@ -265,12 +266,12 @@ def sets_error_filter(node: ast.AST) -> bool:
 
 def find_error_filter(project: Project, candidates: List[str]) -> Optional[str]:
     """A module that turns warnings into errors for the rest of pytest's collection."""
-    for path in candidates[:NEAR_FILES]:
+    for path in candidates[:SOURCES_MAX]:
         text = project.read(path) or ""
         try:
             if any(re.search(name + ERROR_ACTION, text) for name in FILTERS) and sets_error_filter(ast.parse(text)):
                 return path
-        except JUNK:
+        except INPUT_ERRORS:
             continue
     return None
 
@@ -285,7 +286,7 @@ def find_test_files(project: Project, candidates: List[str]) -> List[str]:
         sign = ASSERTS_OR_IS_PLAIN if "test" in os.path.basename(path).lower() else ASSERTS
         return any(re.search(sign, "\n".join(lines[test.lineno - 1:test.end_lineno])) for test in tests)
 
-    others = [path for path in sorted(set(walk_near(project)) - set(candidates))
+    others = [path for path in sorted(set(list_sources(project)) - set(candidates))
               if path.lower().endswith(".py") and os.path.basename(path) != "conftest.py" and has_tests(path)]
-    return [path for path in candidates[:NEAR_FILES] if TEST_FUNCTION.search(project.read(path) or "")] + \
+    return [path for path in candidates[:SOURCES_MAX] if TEST_FUNCTION.search(project.read(path) or "")] + \
         without_imported(project, others, candidates)

@@ -1,11 +1,11 @@
 """The lists of Poetry, Pipenv, PDM and Hatch as plain requirements: a part of describe.py."""
 from typing import Any, Dict, Iterator, List, NamedTuple
 
-from describe_poetry import platform_marker, python_marker, specifier
+from describe_poetry import platform_marker, python_marker, to_specifier
 from describe_project import Project, normalise, strings, table
-from describe_sources import from_source, pipfile, tables
+from describe_sources import apply_source, read_pipfile, tables
 
-FOR_TESTS = ("test", "tests", "testing")
+TEST_NAMES = ("test", "tests", "testing")
 # Pipenv has a key for each variable of a marker: sys_platform = "== 'win32'".
 MARKER_KEYS = ("os_name", "sys_platform", "platform_machine", "platform_python_implementation", "platform_release",
                "platform_system", "platform_version", "python_version", "python_full_version", "implementation_name",
@@ -18,11 +18,11 @@ class Group(NamedTuple):
     name: str = ""  # "" for the dependencies of the project itself
 
 
-def requirement(project: Project, name: str, entry: Dict[str, Any]) -> List[str]:
+def convert_entry(project: Project, name: str, entry: Dict[str, Any]) -> List[str]:
     """The lines for one entry of a table of Poetry or Pipenv."""
     texts = {key: value for key, value in entry.items() if isinstance(value, str)}
     extras = ",".join(strings(entry.get("extras")))
-    versions, is_exact = specifier(texts.get("version", "*"))
+    versions, is_exact = to_specifier(texts.get("version", "*"))
     if not is_exact:
         project.note('%s "%s" is installed as %s%s: an installer takes only one range' % (
             name, texts["version"], name, versions))
@@ -33,43 +33,45 @@ def requirement(project: Project, name: str, entry: Dict[str, Any]) -> List[str]
     except ValueError:
         project.note('%s: python = "%s" is not a valid constraint, so it was ignored' % (name, texts["python"]))
     marker = " and ".join("(%s)" % marker for marker in markers if marker)
-    return from_source(project, name + (extras and "[%s]" % extras) + versions + (marker and " ; " + marker), entry)
+    return apply_source(project, name + (extras and "[%s]" % extras) + versions + (marker and " ; " + marker), entry)
 
 
-def entries(project: Project, found: Dict[str, Any], optional: bool = False) -> List[str]:
+def convert_table(project: Project, found: Dict[str, Any], optional: bool = False) -> List[str]:
     """A package may have a list of entries, one for each of several systems or Pythons."""
     return [line for name, value in found.items() if name.lower() != "python"
             for entry in tables({"version": value} if isinstance(value, str) else value)
-            if optional or entry.get("optional") is not True for line in requirement(project, name, entry)]
+            if optional or entry.get("optional") is not True for line in convert_entry(project, name, entry)]
 
 
 def poetry_extras(project: Project) -> Dict[str, List[str]]:
     poetry = table(project.pyproject, "tool", "poetry")
     packages = {normalise(name): value for name, value in table(poetry, "dependencies").items()}
-    return {normalise(extra): entries(project, {name: packages.get(normalise(name)) for name in strings(names)}, True)
+    return {normalise(extra):
+            convert_table(project, {name: packages.get(normalise(name)) for name in strings(names)}, True)
             for extra, names in table(poetry, "extras").items()}
 
 
 def from_poetry(project: Project) -> Iterator[Group]:
     poetry = table(project.pyproject, "tool", "poetry")
-    yield Group("[tool.poetry.dependencies]", entries(project, table(poetry, "dependencies")))
-    for name in FOR_TESTS:
+    yield Group("[tool.poetry.dependencies]", convert_table(project, table(poetry, "dependencies")))
+    for name in TEST_NAMES:
         if name in table(poetry, "extras"):
             yield Group("[tool.poetry.extras] %s" % name, poetry_extras(project)[name], name)
-    yield Group("[tool.poetry.dev-dependencies]", entries(project, table(poetry, "dev-dependencies")), "dev")
+    yield Group("[tool.poetry.dev-dependencies]", convert_table(project, table(poetry, "dev-dependencies")), "dev")
     for name, group in table(poetry, "group").items():
-        if table(group).get("optional") is not True or name in FOR_TESTS + ("dev",):
+        if table(group).get("optional") is not True or name in TEST_NAMES + ("dev",):
             yield Group("[tool.poetry.group.%s.dependencies]" % name,
-                        entries(project, table(group, "dependencies")), name)
+                        convert_table(project, table(group, "dependencies")), name)
 
 
 def from_pipfile(project: Project) -> Iterator[Group]:
-    found = pipfile(project)
-    for key, name in (("packages", ""), ("dev-packages", "dev"), ("test-packages", "test"), *zip(FOR_TESTS, FOR_TESTS)):
-        yield Group("Pipfile [%s]" % key, entries(project, table(found, key)), name)
+    found = read_pipfile(project)
+    for key, name in (("packages", ""), ("dev-packages", "dev"), ("test-packages", "test"),
+                      *zip(TEST_NAMES, TEST_NAMES)):
+        yield Group("Pipfile [%s]" % key, convert_table(project, table(found, key)), name)
 
 
-def from_others(project: Project) -> Iterator[Group]:
+def from_pdm_and_hatch(project: Project) -> Iterator[Group]:
     """PDM's groups for developers, and what Hatch's environments for tests have besides."""
     for name, group in table(project.pyproject, "tool", "pdm", "dev-dependencies").items():
         yield Group("[tool.pdm.dev-dependencies] %s" % name, [line for line in strings(group) if line[0] != "-"], name)
@@ -79,4 +81,4 @@ def from_others(project: Project) -> Iterator[Group]:
                     strings(found.get("dependencies")) + strings(found.get("extra-dependencies")), name)
 
 
-TOOLS = (from_poetry, from_pipfile, from_others)
+TOOL_READERS = (from_poetry, from_pipfile, from_pdm_and_hatch)

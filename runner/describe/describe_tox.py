@@ -5,19 +5,19 @@ import fnmatch
 import re
 from typing import Any, Dict, List, NamedTuple, Optional, Tuple
 
-from describe_asked import Asked
-from describe_command import COVERAGE, is_installer, read_launch
+from describe_request import Request
+from describe_command import COVERAGE, is_installer, parse_invocation
 from describe_project import TEXT_MAX, Project, strings, table
-from describe_questions import ask
+from describe_questions import ask_tool
 from describe_run import own_metadata
 from describe_settings import Settings
-from describe_tox_run import Run, read_run, show
+from describe_tox_run import Run, read_run, format_command
 from describe_variables import note_names
 
 # 4.25 is the last version for Python 3.8. The script uses internals of tox, so test a version before you admit it.
 TOX = "tox>=4.25,<4.72"
-WORDS_MAX = 1000
-INSTEAD = ". testmesh.ini can name packages (dependencies), steps (setup) and variables ([env]) instead"
+ITEMS_MAX = 1000
+INI_ADVICE = ". testmesh.ini can name packages (dependencies), steps (setup) and variables ([env]) instead"
 # With these keys, mostly of plugins, an environment has packages that the answer lacks.
 PACKAGE_KEY = re.compile(r"(?!(deps|dependency_groups|no_default_groups|constrain_package_deps)$)"
                          r"(\w*deps|\w*groups|pylock)")
@@ -36,11 +36,11 @@ class Tox(NamedTuple):
         return {"env": {}, "tests": [], "own": own_metadata(project), "command": self.run.command,
                 "paths": self.run.import_paths}
 
-    def variables(self, project: Project, of_services: Dict[str, str]) -> Dict[str, str]:
+    def variables(self, project: Project, service_env: Dict[str, str]) -> Dict[str, str]:
         """The variables of a service win, because only the request or testmesh.ini can have asked for them."""
-        note_names(project, (name for name, value in self.run.env.items() if of_services.get(name, value) != value),
+        note_names(project, (name for name, value in self.run.env.items() if service_env.get(name, value) != value),
                    "{names} from the named service, not from " + self.file)
-        return {**self.run.env, **of_services}
+        return {**self.run.env, **service_env}
 
     def passes(self, variable: str) -> bool:
         """Whether tox would hand a variable of its caller to the tests."""
@@ -61,17 +61,17 @@ def find_file(project: Project) -> Optional[str]:
     return "tox.toml" if project.exists("tox.toml") else None
 
 
-def find_tox(project: Project, settings: Settings, asked: Asked) -> Tuple[Optional[Tox], Optional[str]]:
+def find_tox(project: Project, settings: Settings, request: Request) -> Tuple[Optional[Tox], Optional[str]]:
     """Returns the environment, if one is used, and a refusal if the request names one that cannot be used."""
-    name = asked.tox or settings.tox or ""
-    if not asked.has_recipes or asked.given or name.lower() == "none":
+    name = request.tox or settings.tox or ""
+    if not request.has_recipes or request.given or name.lower() == "none":
         return None, None
     file = find_file(project)
     if file and not settings.names_requirements:
-        answer = ask(project, "tox", "the packages, variables and command of the tests", [TOX],
-                     {"file": file, "name": name})
+        answer = ask_tool(project, "tox", "the packages, variables and command of the tests", [TOX],
+                          {"file": file, "name": name})
         try:
-            return None if answer is None else choose(project, file, answer, bool(name), asked), None
+            return None if answer is None else choose_environment(project, file, answer, bool(name), request), None
         except ValueError as error:
             why = "%s is not followed: %s" % (file, error)
     elif name:
@@ -79,42 +79,43 @@ def find_tox(project: Project, settings: Settings, asked: Asked) -> Tuple[Option
             name, "testmesh.ini names the packages" if file else "the project has no settings for tox")
     else:
         return None, None
-    if asked.tox and not settings.names_requirements:
+    if request.tox and not settings.names_requirements:
         return None, why
-    project.note(why if settings.names_requirements else why[:TEXT_MAX - len(INSTEAD)] + INSTEAD)
+    project.note(why if settings.names_requirements else why[:TEXT_MAX - len(INI_ADVICE)] + INI_ADVICE)
     return None, None
 
 
-def choose(project: Project, file: str, answer: Dict[str, Any], is_named: bool, asked: Asked) -> Tox:
+def choose_environment(project: Project, file: str, answer: Dict[str, Any], is_named: bool, request: Request) -> Tox:
     """Returns the first environment that qualifies. Raises ValueError with the reason if none does."""
     if "error" in answer:
         raise ValueError("tox failed, so none of its commands ran: %s" % answer["error"])
     refused = []
-    for values in map(table, items(answer.get("environments"))):
+    for values in map(table, bounded_list(answer.get("environments"))):
         name = " ".join(str(values.get("name")).split())[:100]
         try:
-            run = qualify(project, values, is_named, asked)
+            run = check_environment(project, values, is_named, request)
         except ValueError as error:
             refused.append((values, "its environment %s %s" % (name, error)))
             continue
         if not values.get("fits"):
             project.note("the tox environment %s is meant for another Python or platform; see --python" % name)
         left_out = run.left_out + [key for key in UNUSED_KEYS if key in strings(values.get("keys"))] + [
-            show(command) for command in commands_of(values, "commands", "commands_post") if may_fail_too(command)]
+            format_command(command) for command in commands_of(values, "commands", "commands_post")
+            if may_fail_too(command)]
         if left_out:
             project.note("left out of the tox environment %s: %s" % (name, "; ".join(left_out)))
         return Tox(file, name, values, run)
-    values, why = max(refused, key=lambda one: nearness(one[0]), default=({}, "it has no environment"))
-    commands = "; ".join(map(show, commands_of(values, "commands_pre", "commands")))
+    values, why = max(refused, key=lambda one: rank_refused(one[0]), default=({}, "it has no environment"))
+    commands = "; ".join(map(format_command, commands_of(values, "commands_pre", "commands")))
     raise ValueError(why + (commands and ". These commands did not run: " + commands))
 
 
-def qualify(project: Project, values: Dict[str, Any], is_named: bool, asked: Asked) -> Run:
+def check_environment(project: Project, values: Dict[str, Any], is_named: bool, request: Request) -> Run:
     """Raises ValueError with the end of a sentence about the environment."""
     if "error" in values:
         raise ValueError("cannot be read: %s" % values["error"])
     commands, before = commands_of(values, "commands"), commands_of(values, "commands_pre")
-    tests = [at for at, command in enumerate(commands) if read_launch(command).is_test]
+    tests = [at for at, command in enumerate(commands) if parse_invocation(command).is_test]
     if len(tests) != 1:
         raise ValueError("has %s pytest or Django test command" % ("more than one" if tests else "no"))
     if any(map(is_installer, before + commands[:tests[0]])):
@@ -124,25 +125,27 @@ def qualify(project: Project, values: Dict[str, Any], is_named: bool, asked: Ask
         raise ValueError("selects packages with the key %s" % key)
     if not values.get("fits") and not is_named:
         raise ValueError("is meant for another Python or platform (--tox NAME selects it anyway)")
-    return read_run(project, values, before, read_launch(commands[tests[0]]), asked)
+    return read_run(project, values, before, parse_invocation(commands[tests[0]]), request)
 
 
-def nearness(values: Dict[str, Any]) -> Tuple[bool, bool]:
+def rank_refused(values: Dict[str, Any]) -> Tuple[bool, bool]:
     """Orders the refused environments, so that a note speaks of the tests and not of a linter, which may
     name the folder `tests`."""
     commands = str(values.get("commands", "test"))
     return bool(re.search(r"test\b|\wtests", commands)), bool(values.get("fits"))
 
 
-def items(value: object) -> List[Any]:
-    return value[:WORDS_MAX] if isinstance(value, list) else []
+def bounded_list(value: object) -> List[Any]:
+    return value[:ITEMS_MAX] if isinstance(value, list) else []
 
 
 def commands_of(values: Dict[str, Any], *keys: str) -> List[List[str]]:
-    return [list(map(str, items(command))) for key in keys for command in items(values.get(key)) if items(command)]
+    return [list(map(str, bounded_list(command))) for key in keys
+            for command in bounded_list(values.get(key)) if bounded_list(command)]
 
 
 def may_fail_too(command: List[str]) -> bool:
     """Whether the command is neither the test command nor bookkeeping of coverage.py."""
-    launch = read_launch(command)
-    return not launch.is_test and not (COVERAGE.fullmatch(launch.name) and "".join(launch.words[:1]) in ALWAYS_PASSES)
+    invocation = parse_invocation(command)
+    return not invocation.is_test and not (COVERAGE.fullmatch(invocation.name) and
+                                           "".join(invocation.words[:1]) in ALWAYS_PASSES)

@@ -3,12 +3,12 @@ import contextlib
 import re
 from typing import Any, Dict, Iterator, List, Tuple
 
-from describe_asked import extras_of, groups_of
+from describe_request import extras_of, groups_of
 from describe_groups import uv_default_groups
-from describe_locks import locked, pylock_lines, uv_pins
-from describe_project import JUNK, Project, normalise, strings
+from describe_locks import read_lock_pins, pylock_lines, uv_pins
+from describe_project import INPUT_ERRORS, Project, normalise, strings
 from describe_reader import read_lines
-from describe_requirements import TEST_GROUPS, Lines, from_requirements_files, own_dependencies
+from describe_requirements import TEST_GROUPS, ListBuilder, from_requirements_files, own_dependencies
 from describe_tools import from_poetry
 from describe_tox import Tox
 from describe_tox_run import ROOT
@@ -18,13 +18,13 @@ from packaging.specifiers import SpecifierSet
 
 def tox_requirements(project: Project, tox: Tox) -> Dict[str, Any]:
     """Returns a list like that of find_requirements()."""
-    lines, values = Lines(project), tox.values
+    lines, values = ListBuilder(project), tox.values
     lines.files.append(tox.file)
     if not values.get("is_synced"):  # tox-uv ignores them for `uv sync`.
         for key in ("deps", "constraints"):
             rows = [re.sub(r"(file://)?" + re.escape(ROOT), ".", row) for row in strings(values.get(key))]
             lines.put_text("\n".join(rows), "%s %s" % (tox.file, key), 0, key == "constraints")
-    put_own(project, tox, lines)
+    put_project_lists(project, tox, lines)
     if tox.run.is_django:
         lines.put(["pytest-django"], "Django's test command")
     lines.put_settings()
@@ -33,7 +33,7 @@ def tox_requirements(project: Project, tox: Tox) -> Dict[str, Any]:
             "files": lines.files, "text": lines.text(), "constraints": "".join(row + "\n" for row in lines.constraints)}
 
 
-def put_own(project: Project, tox: Tox, lines: Lines) -> None:
+def put_project_lists(project: Project, tox: Tox, lines: ListBuilder) -> None:
     """Adds the project's dependencies, extras and dependency groups, as far as the environment installs them."""
     def put(kind: str, names: List[str], known: Dict[str, List[str]]) -> None:
         for name in names:
@@ -60,16 +60,16 @@ def find_pins(project: Project) -> Tuple[str, List[str]]:
         return "uv.lock", uv_pins(project, project.toml(name) or {})
     if project.exists("pylock.toml"):
         return "pylock.toml", pylock_lines(project.toml("pylock.toml") or {}, TEST_GROUPS)
-    name, pins = locked(project)
+    name, pins = read_lock_pins(project)
     if pins:
         return name, pins
-    lines, count = Lines(project), len(project.notes)
+    lines, count = ListBuilder(project), len(project.notes)
     from_requirements_files(project, lines)
     del project.notes[count:]  # These lists are not installed, so their flaws do not matter.
     return "pinned requirements", lines.parts + lines.constraints
 
 
-def put_pins(project: Project, lines: Lines, python: str) -> str:
+def put_pins(project: Project, lines: ListBuilder, python: str) -> str:
     """Adds the pins as constraints, unless the environment asks for another version. Returns their source, or ""."""
     source, rows = find_pins(project)
     wanted: Dict[str, SpecifierSet] = {}
@@ -94,7 +94,7 @@ def read_active(rows: List[str], python: str) -> Iterator[Requirement]:
     """Yields the valid requirements whose markers hold for this release of Python, such as 3.11.7."""
     environment = {"python_version": python.rpartition(".")[0], "python_full_version": python}
     for line in read_lines("\n".join(rows), [])[0].splitlines():
-        with contextlib.suppress(*JUNK):
+        with contextlib.suppress(*INPUT_ERRORS):
             found = Requirement(line.partition(" --hash")[0])
             if not found.marker or found.marker.evaluate(environment):
                 yield found

@@ -11,20 +11,20 @@ import re
 import shlex
 from typing import Any, Dict, List, NamedTuple, Optional
 
-from describe_asked import Asked
-from describe_command import Argument, Launch, Tests, read_django, read_pytest
+from describe_request import Request
+from describe_command import Argument, Invocation, TestCommand, read_django, read_pytest
 from describe_local import source_roots
 from describe_project import Project, table
-from describe_reader import hidden
-from describe_run import SETTINGS
-from describe_tests import pytest_words
+from describe_reader import mask_credentials
+from describe_run import DJANGO_SETTINGS
+from describe_tests import split_setting
 from describe_variables import NAMES_MAX, VALUE_MAX
 
 ROOT = "{tox:root}"
-OWN_FOLDER = re.compile(r"\{tox:(bin|site|work)\}")
+TOX_FOLDER = re.compile(r"\{tox:(bin|site|work)\}")
 TOP = "{testmesh:root}"  # payload.py replaces it in variables.
 # tox adds these variables itself, or they are for its installer or its reports.
-OWN_VARIABLE = re.compile(r"(TOX_(ENV_NAME|ENV_DIR|WORK_DIR)|VIRTUAL_ENV|(PIP|UV|VIRTUALENV)_\w+"
+TOX_VARIABLE = re.compile(r"(TOX_(ENV_NAME|ENV_DIR|WORK_DIR)|VIRTUAL_ENV|(PIP|UV|VIRTUALENV)_\w+"
                           r"|COVERAGE_(FILE|PROCESS_START))=|PYTHONIOENCODING=utf-8$")
 COVERAGE_SETTINGS = (".coveragerc", "setup.cfg", "tox.ini", "pyproject.toml")
 
@@ -39,14 +39,14 @@ class Run(NamedTuple):
     left_out: List[str]
 
 
-class Place:
+class WorkDir:
     """The folder in which the commands run. The project's folder stands in for a folder of tox."""
 
     def __init__(self, project: Project, change_dir: str) -> None:
         self.project = project
         self.roots = [".", "src", *source_roots(project)]
         self.path = project.resolve(self.to_sources(change_dir).replace(ROOT, ".")) or project.root
-        if OWN_FOLDER.search(self.path):
+        if TOX_FOLDER.search(self.path):
             self.path = project.root
 
     def exists(self, path: str) -> bool:
@@ -70,46 +70,48 @@ class Place:
         return self.to_sources(word).replace("{tox:bin}/", "").replace(ROOT, up)
 
 
-def show(command: List[str]) -> str:
+def format_command(command: List[str]) -> str:
     """The command for a note."""
-    return hidden(shlex.join(OWN_FOLDER.sub(".tox", re.sub(r"\{tox:(bin|root)\}/", "", word)).replace(ROOT, ".")
-                             for word in command))
+    return mask_credentials(shlex.join(
+        TOX_FOLDER.sub(".tox", re.sub(r"\{tox:(bin|root)\}/", "", word)).replace(ROOT, ".") for word in command))
 
 
-def read_run(project: Project, values: Dict[str, Any], before: List[List[str]], launch: Launch, asked: Asked) -> Run:
+def read_run(project: Project, values: Dict[str, Any], before: List[List[str]], invocation: Invocation,
+             request: Request) -> Run:
     """`before` is commands_pre, and `launch` the test command. Raises ValueError if the tests cannot be found."""
-    place = Place(project, str(values.get("change_dir")))
+    cwd = WorkDir(project, str(values.get("change_dir")))
     set_env = {name: str(value) for name, value in table(values, "set_env").items()}
-    tests = read_tests(place, launch, set_env)
+    tests = read_tests(cwd, invocation, set_env)
     left_out = list(tests.left_out)
-    env = read_variables(place, {**set_env, **tests.env}, left_out)
-    arguments = choose_arguments(place, tests.arguments, asked, left_out)
-    directory = place.path[len(project.top) + 1:]
+    env = read_variables(cwd, {**set_env, **tests.env}, left_out)
+    arguments = choose_arguments(cwd, tests.arguments, request, left_out)
+    directory = cwd.path[len(project.top) + 1:]
     command = {"args": [word for one in arguments for word in one.words],
                "options": [word for one in arguments if one.name for word in one.words], "directory": directory}
-    is_bare = asked.has_own_command or not arguments and place.path == project.root
+    is_bare = request.has_own_command or not arguments and cwd.path == project.root
     paths = [one.value.partition("::")[0] for one in arguments if not one.name]
-    steps = read_steps(place, before, left_out)
+    steps = read_steps(cwd, before, left_out)
     setup = {"commands": steps, "folder": directory, "is_of_tox": True} if steps else None
     return Run(setup, env, {} if is_bare else command,
-               list(filter(project.resolve, map(place.from_project, paths))),
-               list(filter(project.resolve, map(place.from_project, tests.import_paths))), launch.is_django, left_out)
+               list(filter(project.resolve, map(cwd.from_project, paths))),
+               list(filter(project.resolve, map(cwd.from_project, tests.import_paths))), invocation.is_django, left_out)
 
 
-def read_tests(place: Place, launch: Launch, set_env: Dict[str, str]) -> Tests:
-    project = place.project
-    added = [] if launch.is_django else pytest_words(set_env.get("PYTEST_ADDOPTS"))
-    launch = Launch(place.localise(launch.program), list(map(place.localise, added + launch.words)), launch.flags)
-    if not launch.is_django:
-        tests = read_pytest(launch, place.exists)
-        if any(word.partition("=")[0] == "--cov" for word in launch.words) and has_threshold(project, launch):
+def read_tests(cwd: WorkDir, invocation: Invocation, set_env: Dict[str, str]) -> TestCommand:
+    project = cwd.project
+    added = [] if invocation.is_django else split_setting(set_env.get("PYTEST_ADDOPTS"))
+    invocation = Invocation(cwd.localise(invocation.program), list(map(cwd.localise, added + invocation.words)),
+                            invocation.flags)
+    if not invocation.is_django:
+        tests = read_pytest(invocation, cwd.exists)
+        if any(word.partition("=")[0] == "--cov" for word in invocation.words) and has_threshold(project, invocation):
             tests.left_out.append("--cov, and so its threshold (testmesh run --cov checks it)")
         return tests
-    roots = [ROOT + "/" + root for root in place.roots] + set_env.get("PYTHONPATH", "").replace(
-        ROOT, place.localise(ROOT)).split(":")
-    tests = read_django(launch, place.exists, list(map(place.localise, roots)))
-    script = place.from_project(launch.program)
-    default = SETTINGS.search(project.read(script) or "") if project.exists(script) else None
+    roots = [ROOT + "/" + root for root in cwd.roots] + set_env.get("PYTHONPATH", "").replace(
+        ROOT, cwd.localise(ROOT)).split(":")
+    tests = read_django(invocation, cwd.exists, list(map(cwd.localise, roots)))
+    script = cwd.from_project(invocation.program)
+    default = DJANGO_SETTINGS.search(project.read(script) or "") if project.exists(script) else None
     if "DJANGO_SETTINGS_MODULE" not in {**set_env, **tests.env}:
         if not default:
             raise ValueError("does not name Django's settings")
@@ -117,51 +119,51 @@ def read_tests(place: Place, launch: Launch, set_env: Dict[str, str]) -> Tests:
     return tests
 
 
-def has_threshold(project: Project, launch: Launch) -> bool:
-    texts = launch.words + [project.read(name) or "" for name in COVERAGE_SETTINGS if project.exists(name)]
+def has_threshold(project: Project, invocation: Invocation) -> bool:
+    texts = invocation.words + [project.read(name) or "" for name in COVERAGE_SETTINGS if project.exists(name)]
     return any(re.search(r"(?m)^(fail_under|--cov-fail-under)", text) for text in texts)
 
 
-def read_variables(place: Place, set_env: Dict[str, str], left_out: List[str]) -> Dict[str, str]:
+def read_variables(cwd: WorkDir, set_env: Dict[str, str], left_out: List[str]) -> Dict[str, str]:
     found: Dict[str, str] = {}
     for name, value in set_env.items():
-        if OWN_VARIABLE.match("%s=%s" % (name, value)) or name == "PYTEST_ADDOPTS":
+        if TOX_VARIABLE.match("%s=%s" % (name, value)) or name == "PYTEST_ADDOPTS":
             continue
-        value = place.to_sources(value)
+        value = cwd.to_sources(value)
         if name == "PYTHONPATH":  # Python would resolve a relative folder before payload.py changes the directory.
             parts = re.split(r"(?<!\{tox):", value)
-            value = ":".join(part if part.startswith((ROOT, "/")) else ROOT + "/" + place.from_project(part)
-                             for part in parts if part and not OWN_FOLDER.search(part))
-        if name == "PATH" or OWN_FOLDER.search(value) or not re.fullmatch(r"[A-Za-z_]\w*", name, re.A) or \
+            value = ":".join(part if part.startswith((ROOT, "/")) else ROOT + "/" + cwd.from_project(part)
+                             for part in parts if part and not TOX_FOLDER.search(part))
+        if name == "PATH" or TOX_FOLDER.search(value) or not re.fullmatch(r"[A-Za-z_]\w*", name, re.A) or \
                 len(value) > VALUE_MAX or len(found) >= NAMES_MAX:
             left_out.append("the variable " + name)
         else:
-            found[name] = value.replace(ROOT, os.path.normpath(os.path.join(TOP, place.project.folder)))
+            found[name] = value.replace(ROOT, os.path.normpath(os.path.join(TOP, cwd.project.folder)))
     return found
 
 
-def choose_arguments(place: Place, arguments: List[Argument], asked: Asked, left_out: List[str]) -> List[Argument]:
-    if asked.has_own_command:
+def choose_arguments(cwd: WorkDir, arguments: List[Argument], request: Request, left_out: List[str]) -> List[Argument]:
+    if request.has_own_command:
         return []
     for one in arguments:
-        if OWN_FOLDER.search(one.value) and not one.name:
+        if TOX_FOLDER.search(one.value) and not one.name:
             raise ValueError("runs tests in a folder of tox")
-        if OWN_FOLDER.search(one.value):
-            left_out.append(show(one.words))
-    kept = [one for one in arguments if not OWN_FOLDER.search(one.value)]
-    paths = [os.path.relpath(os.path.join(place.project.top, path), place.path) for path in asked.paths]
-    wanted = [Argument("", path, [os.path.join(".", path)]) for path in paths if place.exists(path)]
+        if TOX_FOLDER.search(one.value):
+            left_out.append(format_command(one.words))
+    kept = [one for one in arguments if not TOX_FOLDER.search(one.value)]
+    paths = [os.path.relpath(os.path.join(cwd.project.top, path), cwd.path) for path in request.paths]
+    wanted = [Argument("", path, [os.path.join(".", path)]) for path in paths if cwd.exists(path)]
     options = [one for one in kept if one.name]
-    is_narrowed = options != kept or place.path != place.project.root
+    is_narrowed = options != kept or cwd.path != cwd.project.root
     return options + wanted if wanted and is_narrowed else kept
 
 
-def read_steps(place: Place, commands: List[List[str]], left_out: List[str]) -> List[str]:
+def read_steps(cwd: WorkDir, commands: List[List[str]], left_out: List[str]) -> List[str]:
     found = []
     for command in commands:
-        words = list(map(place.localise, command))
-        if any(map(OWN_FOLDER.search, words)):
-            left_out.append(show(command))
+        words = list(map(cwd.localise, command))
+        if any(map(TOX_FOLDER.search, words)):
+            left_out.append(format_command(command))
         elif words[0] in ("-", "!"):
             found.append(("%s || true" if words[0] == "-" else "! %s") % shlex.join(words[1:]))
         else:

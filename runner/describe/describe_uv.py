@@ -10,17 +10,17 @@ from typing import Any, Dict, FrozenSet, List, Optional, Set, Tuple
 from packaging.requirements import Requirement
 from packaging.specifiers import SpecifierSet
 
-from describe_local import find_parts
-from describe_project import JUNK, Project, normalise, strings, table
-from describe_questions import ask
+from describe_local import find_local_packages
+from describe_project import INPUT_ERRORS, Project, normalise, strings, table
+from describe_questions import ask_tool
 from describe_reader import INDEX_MARK, choose_python, read_lines
-from describe_requirements import Lines, dependency_groups, expand_group, own_dependencies
-from describe_sources import applies, name_of, tables
+from describe_requirements import ListBuilder, dependency_groups, expand_group, own_dependencies
+from describe_sources import is_applicable, name_of, tables
 
 PIN = re.compile(r"[\w.-]+==")
 FALLBACK = "uv.lock only constrains the versions, and the packages are resolved again: %s"
 
-Wish = Tuple[str, FrozenSet[str], SpecifierSet]  # the name, extras and versions of a requirement
+RequirementKey = Tuple[str, FrozenSet[str], SpecifierSet]  # the name, extras and versions of a requirement
 
 
 def follow_uv(project: Project, lists: List[Dict[str, Any]], python: str) -> None:
@@ -31,7 +31,7 @@ def follow_uv(project: Project, lists: List[Dict[str, Any]], python: str) -> Non
 
 
 def add_overrides(project: Project, lists: List[Dict[str, Any]]) -> None:
-    lines = Lines(project)
+    lines = ListBuilder(project)
     lines.put_list(strings(table(project.pyproject, "tool", "uv").get("override-dependencies")),
                    "[tool.uv] override-dependencies")
     text, rows = read_lines(lines.text(), project.notes)
@@ -48,7 +48,7 @@ def apply_export(project: Project, lists: List[Dict[str, Any]], python: str) -> 
         return
     platforms = strings(lock.get("supported-markers")) or [""]
     if python and not choose_python(lock.get("requires-python"), [python]) or \
-            not any(applies({"marker": marker}) for marker in platforms):
+            not any(is_applicable({"marker": marker}) for marker in platforms):
         project.note(FALLBACK % "it is for another Python or platform")
         return
     for found in lists:
@@ -63,11 +63,11 @@ def export_list(project: Project, lock: Dict[str, Any], found: Dict[str, Any]) -
     options, covered = choose_export(project, lock, set(lines))
     if not covered:
         return None
-    recorded = recorded_wishes(lock)
-    changed = sorted(line for line in covered if read_wish(line) not in recorded)
+    recorded = recorded_requirements(lock)
+    changed = sorted(line for line in covered if requirement_key(line) not in recorded)
     if changed:
         return "it was not made for the requirement %s; run `uv lock`" % changed[0].partition("#")[0].strip()
-    answer = ask(project, "uv", "the packages of uv.lock", ["uv"], {"options": options})
+    answer = ask_tool(project, "uv", "the packages of uv.lock", ["uv"], {"options": options})
     if answer is None:
         return None
     if not isinstance(answer.get("text"), str):
@@ -92,37 +92,37 @@ def is_part_of_pytest(project: Project, lock: Dict[str, Any]) -> bool:
 def choose_export(project: Project, lock: Dict[str, Any], wanted: Set[str]) -> Tuple[List[str], Set[str]]:
     """Returns the options that select the extras and groups whose lines are all `wanted`, and the lines that this
     export covers. Packages from git, URLs and folders keep their own lines, for the rules about such sources."""
-    elsewhere = {str(package.get("name")) for package in tables(lock.get("package"))
-                 if "registry" not in table(package, "source")}
+    not_on_index = {str(package.get("name")) for package in tables(lock.get("package"))
+                    if "registry" not in table(package, "source")}
 
-    def of_index(lines: List[str]) -> Set[str]:
-        return {line for line in lines if name_of(line) and name_of(line) not in elsewhere and "@" not in
+    def index_lines(lines: List[str]) -> Set[str]:
+        return {line for line in lines if name_of(line) and name_of(line) not in not_on_index and "@" not in
                 line.partition(INDEX_MARK)[0]}
 
     own, groups = own_dependencies(project), dependency_groups(project)
-    members = [line for part in find_parts(project, "") if part.name in elsewhere for line in part.needs]
-    if not of_index(own.base) <= wanted:
+    members = [line for part in find_local_packages(project, "") if part.name in not_on_index for line in part.needs]
+    if not index_lines(own.base) <= wanted:
         return [], set()
     choices = {"--group=" + name: own.resolve(expand_group(project, groups, name)) for name in groups}
     choices.update(("--extra=" + name, own.expand(name)) for name in own.extras)
     options = ["--all-packages"] if project.exists("uv.lock") else []
-    covered = of_index(own.base + members) & wanted
+    covered = index_lines(own.base + members) & wanted
     for option, lines in choices.items():
-        if of_index(lines) <= wanted and not of_index(lines) <= covered:
+        if index_lines(lines) <= wanted and not index_lines(lines) <= covered:
             options.append(option)
-            covered |= of_index(lines)
+            covered |= index_lines(lines)
     return options, covered
 
 
-def read_wish(line: str) -> Optional[Wish]:
+def requirement_key(line: str) -> Optional[RequirementKey]:
     try:
         found = Requirement(re.split(r"[;#]", line)[0])
-    except JUNK:
+    except INPUT_ERRORS:
         return None
     return normalise(found.name), frozenset(map(normalise, found.extras)), found.specifier
 
 
-def recorded_wishes(lock: Dict[str, Any]) -> Set[Wish]:
+def recorded_requirements(lock: Dict[str, Any]) -> Set[RequirementKey]:
     """The requirements for which the lock was made. uv's own check of them may need the network, or a build."""
     manifest = table(lock, "manifest")
     lists = [manifest.get("requirements"), *table(manifest, "dependency-groups").values()]
@@ -131,4 +131,4 @@ def recorded_wishes(lock: Dict[str, Any]) -> Set[Wish]:
         lists += [metadata.get("requires-dist"), *table(metadata, "requires-dev").values()]
     lines = ("%s[%s]%s" % (row.get("name"), ",".join(strings(row.get("extras"))), row.get("specifier", ""))
              for rows in lists for row in tables(rows))
-    return set(filter(None, map(read_wish, lines)))
+    return set(filter(None, map(requirement_key, lines)))

@@ -7,12 +7,12 @@ import os
 import re
 from typing import Callable, Dict, Iterable, List, NamedTuple, Optional, Sequence, Set
 
-from describe_environ import ASKS, DEFAULT, NEEDED, SWITCH, Code, find_uses
+from describe_environ import TESTED, DEFAULT, NEEDED, SWITCH, Code, find_uses
 from describe_project import Project, strings, table
 from describe_servers import Server
 from describe_settings import Settings
 from describe_switches import find_switches
-from describe_tests import SET_UP_BY, find_pytest_settings, walk_near
+from describe_tests import CONFIG_FILES, find_pytest_settings, list_sources
 from describe_workflow import find_test_jobs
 
 VALUE_MAX = 8192
@@ -21,7 +21,7 @@ NOTE_NAMES = 10
 RESERVED = re.compile(r"PYTEST_|PYTHON|LD_|(PATH|HOME)$")
 KINDS = r"(?:(tests?|testing|ci)|example|sample|template|dist|default)"
 EXAMPLE = re.compile(r"(?i)\.?env(?:[._-](?:local|dev))?[._-]%s(?:\.txt)?|\.?%s\.env" % (KINDS, KINDS))
-OF_CODE = re.compile(r"(src|app|tests?)/|[^/]+/(__init__|manage|settings)\.py$")
+CODE_PATH = re.compile(r"(src|app|tests?)/|[^/]+/(__init__|manage|settings)\.py$")
 ROW = re.compile(r"""(?m)^[ \t]*(?:export[ \t]+)?([A-Za-z_][A-Za-z0-9_]*)[ \t]*="""
                  r"""(?:[ \t]*"((?:\\.|[^"\\]){0,%d})"|[ \t]*'([^']{0,%d})'|(.*))""" % (VALUE_MAX, VALUE_MAX))
 ESCAPES = {"n": "\n", "t": "\t", '"': '"', "\\": "\\"}
@@ -45,19 +45,19 @@ def find_variables(project: Project, stated: Dict[str, str], own: Settings, is_g
     if is_given and own.has_own_env:
         project.note("testmesh.ini: with an instructor's tests only their section [env] applies")
     if sources:
-        found.update(guess(project, sources, set(found), is_given, stopped))
+        found.update(guess_values(project, sources, set(found), is_given, stopped))
     return found
 
 
-def guess(project: Project, sources: List[Source], known: Set[str], is_given: bool,
-          stopped: Sequence[Server]) -> Dict[str, str]:
+def guess_values(project: Project, sources: List[Source], known: Set[str], is_given: bool,
+                 stopped: Sequence[Server]) -> Dict[str, str]:
     code = Code(python_texts(project), "\n".join(python_texts(project, "conftest.py")))
     uses = find_uses(code, {name for source in sources for name in source.values} - known)
     own = set_by_project(project, code) if uses else set()
-    needed, switches, asked, optional = ({name for name in uses if uses[name] == use} - own
-                                         for use in (NEEDED, SWITCH, ASKS, DEFAULT))
-    of_jobs = {name for source in sources if source.is_job for name in source.values}
-    needed |= asked & of_jobs  # an example's value would turn on a part of the deployment, such as another database
+    needed, switches, tested, optional = ({name for name in uses if uses[name] == use} - own
+                                          for use in (NEEDED, SWITCH, TESTED, DEFAULT))
+    from_jobs = {name for source in sources if source.is_job for name in source.values}
+    needed |= tested & from_jobs  # an example's value would turn on a part of the deployment, such as another database
     branches = find_switches(code, needed) if project.has_recipes else set()
     needed -= branches
     if is_given:
@@ -66,7 +66,8 @@ def guess(project: Project, sources: List[Source], known: Set[str], is_given: bo
     reserved = set(filter(RESERVED.match, needed))
     found: Dict[str, str] = {}
     for source in sources:
-        names = sorted(needed.intersection(source.values) - reserved - set(found) - of_servers(source.values, stopped))
+        names = sorted(needed.intersection(source.values) - reserved - set(found) -
+                       server_variables(source.values, stopped))
         cause = "" if source.is_job else "the project has no .env; "
         note_names(project, names, cause + "{names} from " + source.name)
         found.update((name, source.values[name]) for name in names)
@@ -74,17 +75,17 @@ def guess(project: Project, sources: List[Source], known: Set[str], is_given: bo
                           (needed - reserved - set(found), "for a service and not guessed with services = none"),
                           (branches, "read only to choose a branch and not guessed"),
                           (switches, "read by a skip condition and not guessed"),
-                          (optional & of_jobs, "read with a default and not taken from the CI workflow")):
+                          (optional & from_jobs, "read with a default and not taken from the CI workflow")):
         note_names(project, left_out, "{names} %s; to set a value, use [env] in testmesh.ini" % why)
     return found
 
 
-def of_servers(values: Dict[str, str], servers: Sequence[Server]) -> Set[str]:
+def server_variables(values: Dict[str, str], servers: Sequence[Server]) -> Set[str]:
     return {name for name, value in values.items() for server in servers if re.search(server.signs, name + "=" + value)}
 
 
 def python_texts(project: Project, end: str = ".py") -> List[str]:
-    return [project.read(path) or "" for path in walk_near(project) if path.endswith(end)]
+    return [project.read(path) or "" for path in list_sources(project) if path.endswith(end)]
 
 
 def find_sources(project: Project, passes: Optional[Callable[[str], bool]]) -> List[Source]:
@@ -107,8 +108,8 @@ def list_folder(project: Project, folder: str) -> List[str]:
 
 def env_folders(project: Project) -> List[str]:
     """Where .env files are kept: the project's folder, the folders above it, and its folders of code."""
-    below = {path.partition("/")[0] + "/" for path in walk_near(project) if OF_CODE.match(path)}
-    return project.ups + sorted(below)
+    below = {path.partition("/")[0] + "/" for path in list_sources(project) if CODE_PATH.match(path)}
+    return project.ancestors + sorted(below)
 
 
 def example_files(project: Project) -> List[str]:
@@ -178,7 +179,7 @@ def class_variables(project: Project, known: Set[str]) -> Dict[str, str]:
         return {}
     values = {key: value.strip("\"'") for key, value in re.findall(CLASS_ROW, top.read(name) or "")}
     texts = python_texts(top)
-    settings = [top.read(path) or "" for path in SET_UP_BY if top.exists(path)]
+    settings = [top.read(path) or "" for path in CONFIG_FILES if top.exists(path)]
     wanted = {key for text in texts for key in re.findall(CLASS_READ, text)} - known
     found = {key: value for key, value in values.items() if key in wanted and not RESERVED.match(key) and
              not any(re.search(r"\b%s\b" % key, text) for text in settings) and

@@ -7,7 +7,7 @@ import os
 import re
 from typing import Any, Dict, Iterator, List, NamedTuple, Optional
 
-from describe_project import JUNK, Project, strings, table
+from describe_project import INPUT_ERRORS, Project, strings, table
 
 YAML_MAX = 128 << 10  # characters
 NODES_MAX = 50000  # with aliases expanded
@@ -47,18 +47,18 @@ def load_yaml(project: Project, name: str) -> Dict[str, Any]:
         if len(text) > YAML_MAX:
             raise ValueError("it is larger than %d KiB" % (YAML_MAX >> 10))
         node = next(yaml.compose_all(text, Loader=yaml.BaseLoader), None)
-        return table(plain_data(node, 0, [NODES_MAX])) if node else {}
+        return table(convert_node(node, 0, [NODES_MAX])) if node else {}
     except yaml.MarkedYAMLError as error:
         line = error.problem_mark.line + 1 if error.problem_mark else 1
         project.note("%s is not valid YAML: line %d: %s" % (name, line, error.problem))
     except RecursionError:
         project.note("%s could not be read: it is nested too deeply" % name)
-    except (yaml.YAMLError, OverflowError, *JUNK) as error:
+    except (yaml.YAMLError, OverflowError, *INPUT_ERRORS) as error:
         project.note("%s could not be read: %s" % (name, str(error).split("\n")[0]))
     return {}
 
 
-def plain_data(node: Any, depth: int, budget: List[int]) -> Any:
+def convert_node(node: Any, depth: int, budget: List[int]) -> Any:
     budget[0] -= 1
     if budget[0] < 0:
         raise ValueError("it has more than %d values" % NODES_MAX)
@@ -67,14 +67,14 @@ def plain_data(node: Any, depth: int, budget: List[int]) -> Any:
     if node.id == "scalar":
         return "" if node.style is None and node.value in ("~", "null") else node.value
     if node.id == "sequence":
-        return [plain_data(item, depth + 1, budget) for item in node.value]
-    found = {key.value: plain_data(value, depth + 1, budget) for key, value in node.value if key.id == "scalar"}
-    for base in items(found.pop("<<", [])):
+        return [convert_node(item, depth + 1, budget) for item in node.value]
+    found = {key.value: convert_node(value, depth + 1, budget) for key, value in node.value if key.id == "scalar"}
+    for base in as_list(found.pop("<<", [])):
         found = {**table(base), **found}
     return found
 
 
-def items(value: object) -> List[Any]:
+def as_list(value: object) -> List[Any]:
     """A list, where one item may be written without it."""
     return value if isinstance(value, list) else [value] if value else []
 
@@ -87,7 +87,7 @@ def find_test_jobs(project: Project) -> List[Job]:
     found = []
     for name in workflow_files(project):
         text = project.read(name) or ""
-        if re.search("env|variables|services", text) and rank(text):
+        if re.search("env|variables|services", text) and rank_script(text):
             read = github_jobs if WORKFLOWS in name else gitlab_jobs
             found += list(read(name, load_yaml(project, name)))
     return [one.job for one in sorted(found, key=lambda one: -one.rank) if one.rank]
@@ -95,12 +95,12 @@ def find_test_jobs(project: Project) -> List[Job]:
 
 def workflow_files(project: Project) -> List[str]:
     paths = []
-    for up in project.ups:
+    for up in project.ancestors:
         with contextlib.suppress(OSError):
             names = os.listdir(os.path.join(project.root, up + WORKFLOWS))
             paths += [up + WORKFLOWS + "/" + name for name in names if name.endswith((".yml", ".yaml"))]
     paths.sort(key=lambda path: ("test" not in path, path))
-    return [path for path in paths[:WORKFLOWS_MAX] + [up + GITLAB for up in project.ups] if project.exists(path)]
+    return [path for path in paths[:WORKFLOWS_MAX] + [up + GITLAB for up in project.ancestors] if project.exists(path)]
 
 
 class Ranked(NamedTuple):
@@ -108,7 +108,7 @@ class Ranked(NamedTuple):
     job: Job
 
 
-def rank(script: str) -> int:
+def rank_script(script: str) -> int:
     """2 for commands that run Python's tests, 1 for commands that probably do, otherwise 0."""
     commands = [command for command in re.split(r"\n|&&|;", script.replace("\\\n", " ")) if not NO_RUN.match(command)]
     if any(map(RUNS_PYTHON_TESTS.search, commands)):
@@ -131,28 +131,29 @@ def text_of(value: object, key: str) -> str:
 def github_jobs(file: str, workflow: Dict[str, Any]) -> Iterator[Ranked]:
     for name, job in table(workflow, "jobs").items():
         job = table(job)
-        step = max(map(table, items(job.get("steps"))), key=lambda step: rank(text_of(step, "run")), default={})
+        step = max(map(table, as_list(job.get("steps"))), key=lambda step: rank_script(text_of(step, "run")),
+                   default={})
         env = literal_values(workflow.get("env"), table(job, "container", "env"), job.get("env"), step.get("env"),
                              computed="${{")
         services = [Service(host, text_of(service, "image"), literal_values(table(service, "env"), computed="${{"),
                             strings(table(service).get("ports"))) for host, service in table(job, "services").items()]
-        yield Ranked(rank(text_of(step, "run")), Job(file, name, env, services))
+        yield Ranked(rank_script(text_of(step, "run")), Job(file, name, env, services))
 
 
 def gitlab_jobs(file: str, pipeline: Dict[str, Any]) -> Iterator[Ranked]:
     for name in pipeline:
         if name.startswith("."):
             continue
-        levels = [pipeline, table(pipeline, "default")] + extended(pipeline, name)
+        levels = [pipeline, table(pipeline, "default")] + inheritance_chain(pipeline, name)
         job = {key: value for level in levels for key, value in level.items()}
         variables = [{key: text_of(value, "value") for key, value in table(level, "variables").items()}
                      for level in levels]
-        services = list(filter(None, (gitlab_service(service, variables) for service in items(job.get("services")))))
-        script = "\n".join(line for part in items(job.get("script")) for line in strings(part))
-        yield Ranked(rank(script), Job(file, name, literal_values(*variables, computed="$"), services))
+        services = list(filter(None, (gitlab_service(service, variables) for service in as_list(job.get("services")))))
+        script = "\n".join(line for part in as_list(job.get("script")) for line in strings(part))
+        yield Ranked(rank_script(script), Job(file, name, literal_values(*variables, computed="$"), services))
 
 
-def extended(pipeline: Dict[str, Any], name: str) -> List[Dict[str, Any]]:
+def inheritance_chain(pipeline: Dict[str, Any], name: str) -> List[Dict[str, Any]]:
     """A job after the jobs that it extends."""
     names = [name]
     for child in names:

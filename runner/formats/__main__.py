@@ -34,14 +34,14 @@ def run(module: str, arguments: Sequence[str], grades: Any, plugins: Sequence[ob
             index = json.load(file)
         has_real_runners = index.get("has_real_runners", False)
         modules = [other for other in jobs.find_run(index, module) if other not in left_out] or modules
-    more = surveys.survey_project(root, has_real_runners)[0]
-    state = jobs.read_vault(root, modules, has_vault, more, has_real_runners)
+    project_formats = surveys.survey_project(root, has_real_runners)[0]
+    state = jobs.read_vault(root, modules, has_vault, project_formats, has_real_runners)
     if not keeps_vault:
         jobs.delete_vault(root)
     jobs.prepare(root, state)
     frame = frames.Frame(root, state, grades, lambda item, may_interrupt=False: None)
 
-    class Part:
+    class PartFilter:
         @pytest.hookimpl(tryfirst=True)
         def pytest_collection_finish(self, session: pytest.Session) -> None:
             session.items[:] = filter(frame.is_in_part, session.items)
@@ -52,7 +52,7 @@ def run(module: str, arguments: Sequence[str], grades: Any, plugins: Sequence[ob
         plugins = [*plugins, *importlib.import_module(PACKAGE + "._own_plugins").list_plugins(
             root, list(map(jobs.untwin, modules)), False, own_plugins == "yes", state["notes"].append)]
     status = pytest.main(["--rootdir", root, *(["--noconftest"] if state["is_isolated"] else []), *paths, *arguments],
-                         plugins=[Part(), *plugins, *frame.list_plugins()])
+                         plugins=[PartFilter(), *plugins, *frame.list_plugins()])
     return int(status), state["notes"]
 
 

@@ -12,14 +12,14 @@ from collections import Counter
 from typing import Any, Callable, Container, Iterable, Iterator, Mapping, Sequence
 
 from . import AFTER_PUBLISHED, HIDDEN, NO_MESSAGES, VISIBLE, Found, Module, Test
-from ._python import FUNCTIONS, Entry, Suite, dotted, has_hook
-from ._shell import name_some
+from ._python import FUNCTIONS, Entry, Suite, name_parts, has_load_tests
+from ._shell import abbreviate_list
 
 STRICTNESS = (VISIBLE, NO_MESSAGES, AFTER_PUBLISHED, HIDDEN).index
 CALLED_BY_RUNNERS = re.compile(r"(set_?up|tear_?down|pytest|load_tests|test|__)", re.IGNORECASE)
 
 
-def find_row(rows: Mapping[str, str], path: str, name: str = "") -> str | None:
+def find_visibility(rows: Mapping[str, str], path: str, name: str = "") -> str | None:
     """The visibility that [hidden] gives a function or a whole module, by the rule of doc_names_test()."""
     found = []
     for row, visibility in rows.items():
@@ -29,8 +29,8 @@ def find_row(rows: Mapping[str, str], path: str, name: str = "") -> str | None:
     return max(found, key=STRICTNESS, default=None)
 
 
-def split(suite: Suite, paths: Sequence[str], describe: Callable[[Entry], Test], default: str = VISIBLE,
-          run: str = "") -> Found:
+def split_modules(suite: Suite, paths: Sequence[str], describe: Callable[[Entry], Test], default: str = VISIBLE,
+                  run: str = "") -> Found:
     """Returns `modules`, `written` and `warnings` for the modules at `paths`. `default` is the visibility of a module
     in which no test can be seen. [hidden] wins over `describe` and `default`. `run` is that of Module."""
     rows = suite.tree.hidden
@@ -38,53 +38,54 @@ def split(suite: Suite, paths: Sequence[str], describe: Callable[[Entry], Test],
     hidden: list[Entry] = []  # they run only in hidden modules and parts
     shown: list[Entry] = []   # they run in visible ones
     exposed: set[str] = set()
-    whole = set()
+    fully_hidden = set()
     for path in paths:
         tests = {entry: describe(entry) for entry in suite.list_tests(path)}
-        tests = {entry: test._replace(visibility=find_row(rows, path, entry.name) or test.visibility)
+        tests = {entry: test._replace(visibility=find_visibility(rows, path, entry.name) or test.visibility)
                  for entry, test in tests.items()}
-        visibility = find_row(rows, path) or find_least(tests.values(), default)
-        apart = list(tests) if visibility != VISIBLE else [
+        visibility = find_visibility(rows, path) or least_strict(tests.values(), default)
+        separated = list(tests) if visibility != VISIBLE else [
             entry for entry, test in tests.items()
             if test.visibility != VISIBLE and entry.is_certain and (run or not shares_state(entry))]
-        hidden += apart
-        shown += [entry for entry in tests if entry not in apart]
-        exposed.update(entry.name for entry in tests if entry not in apart and tests[entry].visibility != VISIBLE)
-        twin = [tests.pop(entry) for entry in apart if visibility == VISIBLE]
+        hidden += separated
+        shown += [entry for entry in tests if entry not in separated]
+        exposed.update(entry.name for entry in tests if entry not in separated and tests[entry].visibility != VISIBLE)
+        hidden_part = [tests.pop(entry) for entry in separated if visibility == VISIBLE]
         modules.append(Module(path, [test for entry, test in tests.items() if entry.is_certain],
                               visibility=visibility, is_ordinary=True, run=run))
-        if twin:
-            modules.append(Module(path, twin, visibility=find_least(twin, HIDDEN), is_ordinary=True,
+        if hidden_part:
+            modules.append(Module(path, hidden_part, visibility=least_strict(hidden_part, HIDDEN), is_ordinary=True,
                                   replays=not run, run=run))
         if visibility != VISIBLE:
-            whole.add(path)
+            fully_hidden.add(path)
 
     # The harness deletes a wholly hidden module unless another file imports it.
-    present = [path for path in suite.files if path not in whole]
+    present = [path for path in suite.files if path not in fully_hidden]
     imported: set[str] = set()
     for path in present:
         imported |= suite.list_imported(path)
         present += sorted(imported.difference(present))
     # load_tests() may ask for a hidden test by its name, so that name must stay.
-    hooked = [suite.files[path] for path in present if run and has_hook(suite.files[path])]
+    hooked = [suite.files[path] for path in present if run and has_load_tests(suite.files[path])]
     stubs = {entry.node for entry in hidden if hooked}
-    asked = Counter(node.value for file in hooked for node in ast.walk(file)
-                    if isinstance(node, ast.Constant) and node.value in {stub.name for stub in stubs})
-    blanked = choose({path: suite.files[path] for path in present}, paths, hidden, shown, asked)
-    gone = {part for nodes in blanked.values() for node in nodes for part in ast.walk(node)}
-    exposed.update(entry.name for entry in hidden if entry.path in present and entry.node not in gone
+    named_by_hooks = Counter(node.value for file in hooked for node in ast.walk(file)
+                             if isinstance(node, ast.Constant) and node.value in {stub.name for stub in stubs})
+    blanked = choose_blanked({path: suite.files[path] for path in present}, paths, hidden, shown, named_by_hooks)
+    removed = {part for nodes in blanked.values() for node in nodes for part in ast.walk(node)}
+    exposed.update(entry.name for entry in hidden if entry.path in present and entry.node not in removed
                    and entry.node not in {other.node for other in shown})
     modules = [module if module.visibility == VISIBLE else module._replace(
         files={path: suite.tree.read(path) for path in blanked if path == module.path or path not in paths
                or any(path in suite.list_imported(other) for other in suite.files)}) for module in modules]
     return Found("", modules,
-                 written={path: blank(suite.tree.read(path), nodes, stubs) for path, nodes in blanked.items()},
+                 written={path: blank_statements(suite.tree.read(path), nodes, stubs)
+                          for path, nodes in blanked.items()},
                  warnings=["a submission can read these hidden tests while the visible ones run, because they are "
-                           "generated, set shared state or are used by other code: " + name_some(sorted(exposed))
+                           "generated, set shared state or are used by other code: " + abbreviate_list(sorted(exposed))
                            ] if exposed else [])
 
 
-def find_least(tests: Iterable[Test], default: str) -> str:
+def least_strict(tests: Iterable[Test], default: str) -> str:
     return min((test.visibility for test in tests), key=STRICTNESS, default=default)
 
 
@@ -92,7 +93,7 @@ def shares_state(entry: Entry) -> bool:
     """It assigns to a global or to its class, so a visible test may need it to have run."""
     classes = {"__class__", "type", *entry.name.split("::")[:-1]}
     return any(isinstance(node, ast.Global) or (isinstance(node, ast.Attribute) and isinstance(node.ctx, ast.Store)
-                                                and classes.intersection(dotted(node.value)))
+                                                and classes.intersection(name_parts(node.value)))
                for node in ast.walk(entry.node))
 
 
@@ -119,8 +120,8 @@ def name_of(node: ast.stmt) -> str:
     return ""
 
 
-def choose(files: Mapping[str, ast.Module], modules: Sequence[str], hidden: Sequence[Entry],
-           shown: Sequence[Entry], ignored: Counter[Any]) -> dict[str, list[ast.stmt]]:
+def choose_blanked(files: Mapping[str, ast.Module], modules: Sequence[str], hidden: Sequence[Entry],
+                   shown: Sequence[Entry], ignored: Counter[Any]) -> dict[str, list[ast.stmt]]:
     """The statements to blank, by file: hidden tests, classes with only such tests, and the helpers and constants of
     test modules that only they use. Whatever the remaining code names stays, apart from the uses in `ignored`."""
     uses = Counter(name for tree in files.values() for name in list_uses(tree)) - ignored
@@ -150,7 +151,7 @@ def choose(files: Mapping[str, ast.Module], modules: Sequence[str], hidden: Sequ
     return {path: [node for node in outer if chosen[node] == path] for path in paths}
 
 
-def blank(data: bytes, nodes: Iterable[ast.stmt], stubs: Container[object] = ()) -> bytes:
+def blank_statements(data: bytes, nodes: Iterable[ast.stmt], stubs: Container[object] = ()) -> bytes:
     """Replaces each statement by `pass` and empty lines, with its decorators and the comments directly above it and at
     its end. The file keeps its encoding and its line numbers. Each of `stubs` leaves an empty function."""
     data = re.sub(rb"\r\n?", b"\n", data)

@@ -13,11 +13,11 @@ import traceback
 from types import FrameType
 from typing import Iterator, NamedTuple
 
-AGAIN_S = 0.05  # a bare `except` in a loop catches the first interruptions
+REPEAT_S = 0.05  # a bare `except` in a loop catches the first interruptions
 CELL = ", cell "
 INTERRUPTED = "interrupted at the time limit"
-RING = re.compile(r'  File ".*_cells\.pyc?", line \d+, in ring\n(    .*\n)*')  # our frame in a traceback
-OURS = "testmesh"  # our key in the metadata of requests to a kernel, and the type of its messages to us
+HANDLER_FRAME = re.compile(r'  File ".*_cells\.pyc?", line \d+, in ring\n(    .*\n)*')  # our frame in a traceback
+MESSAGE_KEY = "testmesh"  # our key in the metadata of requests to a kernel, and the type of its messages to us
 
 
 class TimeLimit(KeyboardInterrupt):
@@ -32,7 +32,7 @@ class Outcome(NamedTuple):
     stdout: str = ""          # likewise, unless the cell has printed it in this process
 
 
-def remember(name: str, source: str) -> None:
+def register_source(name: str, source: str) -> None:
     """Lets tracebacks and `inspect` find the lines of code that has no file."""
     linecache.cache[name] = (len(source), None, [line + "\n" for line in source.split("\n")], name)
 
@@ -44,7 +44,7 @@ def time_limit(root: str, first: signal.Signals) -> Iterator[None]:
     def ring(number: int, frame: FrameType | None) -> None:
         if number == first:
             before.setdefault(signal.SIGALRM, signal.signal(signal.SIGALRM, ring))
-            signal.setitimer(signal.ITIMER_REAL, AGAIN_S, AGAIN_S)
+            signal.setitimer(signal.ITIMER_REAL, REPEAT_S, REPEAT_S)
         while frame:
             if number == signal.SIGINT or frame.f_code.co_filename.startswith((root + os.sep, "<doctest ")):
                 raise TimeLimit(INTERRUPTED)
@@ -60,13 +60,13 @@ def time_limit(root: str, first: signal.Signals) -> Iterator[None]:
             signal.signal(number, handler)
 
 
-def summarise(error: BaseException, root: str, otherwise: str) -> str:
+def summarise_error(error: BaseException, root: str, default_place: str) -> str:
     """One line: "hw1.ipynb, cell 3, line 2: KeyError: 'a'". `otherwise` is the place if no cell was running."""
     frames = [frame for frame in traceback.extract_tb(error.__traceback__) if CELL in frame.filename]
     if isinstance(error, SyntaxError) and CELL in (error.filename or ""):
         place, text = "%s, line %s" % (error.filename, error.lineno), error.msg
     else:
-        place = "%s, line %s" % (frames[-1].filename, frames[-1].lineno) if frames else otherwise
+        place = "%s, line %s" % (frames[-1].filename, frames[-1].lineno) if frames else default_place
         try:
             text = str(error).strip() or (frames[-1].line or "" if frames else "")
         except Exception:  # the project's exception may fail to describe itself
@@ -76,17 +76,17 @@ def summarise(error: BaseException, root: str, otherwise: str) -> str:
     return line.replace(root + os.sep, "")
 
 
-def explain(error: BaseException, root: str, otherwise: str) -> str:
+def format_error(error: BaseException, root: str, default_place: str) -> str:
     """The summary, and the traceback from the first code below `root` on."""
     trace = error.__traceback__
     while trace and not trace.tb_frame.f_code.co_filename.startswith(root + os.sep):
         trace = trace.tb_next
     details = "".join(traceback.format_exception(type(error), error, trace))
-    details = RING.sub("", details).replace(__name__ + ".", "")
-    return "%s\n\n%s" % (summarise(error, root, otherwise), details.replace(root + os.sep, ""))
+    details = HANDLER_FRAME.sub("", details).replace(__name__ + ".", "")
+    return "%s\n\n%s" % (summarise_error(error, root, default_place), details.replace(root + os.sep, ""))
 
 
-def recall(errors: list[str]) -> str:
+def list_earlier_errors(errors: list[str]) -> str:
     """For the end of a message: earlier cells that raised are often the cause, a failed import above all."""
     lines = [error.partition("\n")[0] for error in errors]
     summaries = [line for line in lines[:-5] if "ModuleNotFoundError" in line][:1] + lines[-5:]

@@ -14,14 +14,14 @@ from typing import Any, Dict, NamedTuple
 from . import Refusal, Tree, _installation
 
 # Graders: the action education/autograding, the actions classroom-resources/autograding-*-grader, and Classroom 50.
-JSON, ACTION, FIFTY = "autograding.json", "classroom.yml", "Classroom 50"
+JSON, ACTION, CLASSROOM50 = "autograding.json", "classroom.yml", "Classroom 50"
 # Kinds of steps. PREPARE is a step of a workflow that is no test.
 PREPARE, RUN, IO, PYTEST = "prepare", "run", "io", "python"
 
 GRADER = re.compile(r"(?i)(?:classroom-resources|education)/autograding"
                     r"(?:-(command|io|python)-grader|-(grading-reporter))?@")
 OTHER_GRADER = re.compile(r"(?i)(?!.*(gradescope|reporter))[^@]*(autograd|(?<![a-z])grad(e|er|ing)(?![a-z]))")
-NEEDLESS = re.compile(r"actions/(checkout|cache|upload-artifact|setup-\w+)@")
+IGNORED_ACTION = re.compile(r"actions/(checkout|cache|upload-artifact|setup-\w+)@")
 WORKSPACE = "/github/workspace"
 JS_SPACE = " \t\n\v\f\r\xa0\u1680\u2028\u2029\u202f\u205f\u3000\ufeff" + "".join(map(chr, range(0x2000, 0x200b)))
 
@@ -141,7 +141,7 @@ def list_fields(path: str, tests: object) -> list[Fields]:
     return [Fields(path, number, test) for number, test in enumerate(tests, 1)]
 
 
-def say_unread(path: str, tests: list[Fields]) -> list[str]:
+def warn_of_unread(path: str, tests: list[Fields]) -> list[str]:
     keys = {key for test in tests for key in test.table if key not in test.read}
     keys -= {"description", "show-output", "show-command"}  # they change no mark
     return ["%s: unknown fields are ignored: %s" % (path, ", ".join(sorted(keys)))] if keys else []
@@ -153,17 +153,17 @@ def read_autograding(tree: Tree, path: str, warnings: list[str]) -> list[Step]:
     tests = list_fields(path, table(load_json(tree, path)).get("tests"))
     steps = []
     for test in tests:
-        given, expected, comparison = test.text("input"), test.text("output"), test.text("comparison")
-        kind = IO if given or expected else RUN
+        stdin, expected, comparison = test.text("input"), test.text("output"), test.text("comparison")
+        kind = IO if stdin or expected else RUN
         if comparison not in ("exact", "included", "regex", "") and kind == IO:
             warnings.append('%s: the comparison "%s" is unknown, and counts as "included"' % (test.place, comparison))
         pattern = test.pattern("output", from_javascript(expected)) if comparison == "regex" else ""
         if not pattern:
             expected = expected.replace("\r\n", "\n").strip(JS_SPACE)
         steps.append(Step(JSON, kind, test.name, test.text("run", is_needed=True), test.text("setup"),
-                          60 * (test.number("timeout") or 1), test.number("points"), given, expected,
+                          60 * (test.number("timeout") or 1), test.number("points"), stdin, expected,
                           comparison if comparison in ("exact", "regex") else "included", pattern))
-    warnings += say_unread(path, tests)
+    warnings += warn_of_unread(path, tests)
     return steps
 
 
@@ -285,7 +285,7 @@ def read_job(tree: Tree, path: str, job: Table, variables: Table, classic: list[
                               "to a step without `if`, `shell`, expressions and GitHub's variables")
             steps += [step] if step else []
             skipped += [] if step else [name]
-        elif not grader and not NEEDLESS.match(uses):
+        elif not grader and not IGNORED_ACTION.match(uses):
             skipped.append(name)
         elif re.fullmatch(r"3\.\d+", str(inputs.get("python-version"))) and "python" not in tree.options:
             warnings.append("%s: python-version is ignored; set python = %s in testmesh.ini if the tests need it" % (
@@ -318,7 +318,8 @@ def choose_assignment(tree: Tree, path: str) -> Table:
     return next(iter(named.values()))
 
 
-def read_fifty(tree: Tree, path: str, entry: Table, bundle: str, fixtures: set[str], warnings: list[str]) -> list[Step]:
+def read_classroom50(tree: Tree, path: str, entry: Table, bundle: str, fixtures: set[str],
+                     warnings: list[str]) -> list[Step]:
     """`bundle` is the folder of the assignment's files, with its slash. Adds the files that it reads to `fixtures`."""
     def read_text(test: Fields, key: str) -> str:
         name, text = test.text(key + "-file"), test.text(key)
@@ -334,7 +335,7 @@ def read_fifty(tree: Tree, path: str, entry: Table, bundle: str, fixtures: set[s
     details = str(table(entry.get("test_defaults") or entry.get("defaults")).get("failure-details") or "full")
     steps = []
     for test in tests:
-        step = Step(FIFTY, test.choice("type", (RUN, IO, PYTEST)), test.name, test.text("run", is_needed=True),
+        step = Step(CLASSROOM50, test.choice("type", (RUN, IO, PYTEST)), test.name, test.text("run", is_needed=True),
                     test.text("setup"), test.number("timeout") or 10, test.number("points"),
                     read_text(test, "input"), read_text(test, "expected"), exit_code=int(test.number("exit-code")),
                     details=test.choice("failure-details", ("full", "actual-only", "none"), details))
@@ -343,6 +344,6 @@ def read_fifty(tree: Tree, path: str, entry: Table, bundle: str, fixtures: set[s
         if step.comparison == "regex":
             step = step._replace(pattern=test.pattern("expected", "(?m)" + step.expected))
         steps.append(step)
-    warnings += say_unread(path, tests)
+    warnings += warn_of_unread(path, tests)
     warnings += ["%s: %s is ignored" % (path, key) for key in ("runtime", "allowed_files") if entry.get(key)]
     return steps

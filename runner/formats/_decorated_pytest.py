@@ -28,7 +28,7 @@ def plugin(job: Job) -> object:
                                *(path for path in sys.path if path not in others)]
 
         def pytest_itemcollected(self, item: Any) -> None:
-            tell(job, item, None)
+            record_grade(job, item, None)
 
         def pytest_runtest_setup(self, item: Any) -> None:
             if job.data["needs_home"] and not _gradescope.has_home():
@@ -39,14 +39,14 @@ def plugin(job: Job) -> object:
         def pytest_runtest_makereport(self, item: Any) -> Generator[None, Any, None]:
             report = (yield).get_result()
             if report.when == "call" and not report.skipped:
-                problem = tell(job, item, report.passed)
+                problem = record_grade(job, item, report.passed)
                 if problem:
                     report.outcome, report.longrepr = "failed", problem
 
     return Scores()
 
 
-def tell(job: Job, item: Any, has_passed: bool | None) -> str:
+def record_grade(job: Job, item: Any, has_passed: bool | None) -> str:
     """When the test is collected (None), and when it has run. Returns a message if its numbers are invalid."""
     if not any(os.path.join(job.root, module.path) == str(getattr(item, "path", None) or item.fspath)
                for module in job.modules):

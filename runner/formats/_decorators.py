@@ -9,7 +9,7 @@ from typing import Any, Mapping, NamedTuple
 from . import NO_MESSAGES, VISIBLE, Test, _blank, _gradescope
 from ._gradescope import to_visibility
 from ._loader import WRAPPERS, Loader
-from ._python import Entry, Suite, dotted
+from ._python import Entry, Suite, name_parts
 
 DECORATORS = {"weight", "partial_credit", "visibility", "hide_errors", "number", "tags", "leaderboard"}
 OPERATORS = {ast.Add: operator.add, ast.Sub: operator.sub, ast.Mult: operator.mul, ast.Div: operator.truediv}
@@ -19,7 +19,7 @@ POINTS_MAX = 1000  # of a row
 UNKNOWN = object()
 
 
-class Claim(NamedTuple):
+class StaticFacts(NamedTuple):
     """The facts about a test that its source settles, so that a submission cannot change them."""
     weight: float | None = None  # None: only the run can tell
     may_score: bool = True       # a decorator may set its score
@@ -27,7 +27,7 @@ class Claim(NamedTuple):
     labels: Mapping[str, Any] = {}  # "title", "number" and "hide_errors"
 
 
-def to_row(points: object) -> float | None:
+def storable_points(points: object) -> float | None:
     """None unless a row can hold the value exactly."""
     return points if isinstance(points, (int, float)) and 0 <= points <= POINTS_MAX and round(points, 3) == points \
         else None
@@ -46,7 +46,7 @@ class Reader:
         is_wrapped = False
         for decorator in entry.node.decorator_list:
             name, value = self._read(decorator, self.suite.files[entry.path])
-            is_wrapped |= name not in DECORATORS and self.wrappers.isdisjoint(dotted(decorator))
+            is_wrapped |= name not in DECORATORS and self.wrappers.isdisjoint(name_parts(decorator))
             if name in ("weight", "partial_credit"):
                 values.setdefault("weight", UNKNOWN if is_wrapped else value)
             values.setdefault(name, value)
@@ -58,12 +58,12 @@ class Reader:
         points = 0 if "leaderboard" in values else values.get("weight", 0)
         if values.get("visibility") and str(values["visibility"]).strip().lower() not in _gradescope.VISIBILITIES:
             self.unsure.add(entry.name)
-        return Test(entry.name, to_row(points) if self.has_weights else None,
+        return Test(entry.name, storable_points(points) if self.has_weights else None,
                     choose_visibility(values.get("visibility"), values.get("hide_errors"), self.default))
 
     def _read(self, decorator: ast.expr, module: ast.Module) -> tuple[str, Any]:
         """Its name before any `as`, and its argument, which may be a constant of the module."""
-        name = dotted(decorator)[-1]
+        name = name_parts(decorator)[-1]
         name = next((alias.name for node in module.body if isinstance(node, ast.ImportFrom) for alias in node.names
                      if alias.asname == name), name)
         if name not in DECORATORS or not isinstance(decorator, ast.Call):
@@ -86,7 +86,7 @@ def choose_visibility(value: object, hides_errors: object, default: str) -> str:
     return NO_MESSAGES if hides_errors and visibility == VISIBLE else visibility
 
 
-class Claims(Reader):
+class FactReader(Reader):
     """For the modules at `paths`, which unittest loads."""
     wrappers = WRAPPERS
 
@@ -98,27 +98,28 @@ class Claims(Reader):
         self.sets = sorted(self.uses & {"__weight__", "__score__"})  # attributes that may be set without a decorator
         self.is_redefined = any(REDEFINES.search(loader.tree.text(path)) for path in loader.own)
         self.unreported: set[str] = set()  # tests whose weight nobody can earn
-        self.by_path = {path: {entry.name: self._claim(path, entry) for entry in loader.list_tests(path)}
+        self.by_path = {path: {entry.name: self._read_facts(path, entry) for entry in loader.list_tests(path)}
                         for path in paths}
 
-    def _claim(self, path: str, entry: Entry) -> Claim:
+    def _read_facts(self, path: str, entry: Entry) -> StaticFacts:
         outer = self.loader.list_class_decorators(path, entry)
-        if not entry.is_certain or self.is_redefined or any(WRAPPERS.isdisjoint(dotted(each)) for each in outer):
-            return Claim()
+        if not entry.is_certain or self.is_redefined or any(WRAPPERS.isdisjoint(name_parts(each)) for each in outer):
+            return StaticFacts()
         values, is_wrapped = self.read_all(entry)
         is_named = entry.node.name in self.uses
         is_open = is_wrapped or (self.generates and (is_named or "weight" not in values))
         weight = 0 if "leaderboard" in values else values.get("weight", UNKNOWN if is_open or is_named else 0)
-        if weight and any(dotted(each)[-1] in ("skip", "expectedFailure") and "mark" not in dotted(each)
+        if weight and any(name_parts(each)[-1] in ("skip", "expectedFailure") and "mark" not in name_parts(each)
                           for each in outer + entry.node.decorator_list):
             self.unreported.add(entry.name)
             weight = 0
         title = (ast.get_docstring(entry.node) or "").strip().split("\n")[0].strip()
         labels = {"title": UNKNOWN if self.uses & {"__doc__", "shortDescription"} else title,
                   **{name: values.get(name) for name in ("number", "hide_errors")}}
-        return Claim(weight if isinstance(weight, (int, float)) else None,
-                     is_open or "partial_credit" in values, is_named,
-                     {name: value for name, value in labels.items() if value is not UNKNOWN and (value or not is_open)})
+        return StaticFacts(weight if isinstance(weight, (int, float)) else None,
+                           is_open or "partial_credit" in values, is_named,
+                           {name: value for name, value in labels.items()
+                            if value is not UNKNOWN and (value or not is_open)})
 
     def _evaluate(self, node: ast.expr | None, module: ast.Module) -> Any:
         """Also `10 / 3`."""

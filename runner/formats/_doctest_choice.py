@@ -10,14 +10,14 @@ from typing import Callable, Iterable, Iterator, NamedTuple
 
 from . import Tree, load_tests
 from ._doctest_settings import Settings
-from ._python import FUNCTIONS, Suite, dotted, parse, stem_of
+from ._python import FUNCTIONS, Suite, name_parts, parse, stem_of
 
 ENDINGS = (".py", ".txt", ".rst", ".md", ".doctest")
-ALWAYS = ("test*.txt", "*.doctest")
+TEST_PATTERNS = ("test*.txt", "*.doctest")
 PROSE = re.compile(r"(?i).*\.(txt|rst|md)")
 ONLY_IF_NAMED = re.compile(r"(?i)(.*/)?readme[^/]*|.*\.md")
 PROMPT = re.compile(r"(?m)^\s*>>> ")
-NAME_IT = "name it in testmesh.ini with doctests ="
+NAMING_ADVICE = "name it in testmesh.ini with doctests ="
 
 
 class Choice:
@@ -25,7 +25,7 @@ class Choice:
 
     def __init__(self, tree: Tree, suite: Suite) -> None:
         self.tree, self.suite = tree, suite
-        certain, self.others = (list_named(tree), []) if "doctests" in tree.options else recognise(tree, suite)
+        certain, self.others = (list_named(tree), []) if "doctests" in tree.options else classify_files(tree, suite)
         self.is_fallback = not certain and not tree.modules
         self.chosen = [path for path in self.others if not is_helper(tree, suite, path) and (
             path in suite.files or not ONLY_IF_NAMED.fullmatch(path))] if self.is_fallback else certain
@@ -41,12 +41,12 @@ class Choice:
         self.calls = {path: list(list_calls(module, stem_of(path))) for path, module in suite.files.items()}
         self.copies = set(self.chosen)  # Python files that may stand for the student's
         if "doctests" not in tree.options:
-            self._follow(settings)
+            self._apply_settings(settings)
         for path in self.chosen:
             if path in suite.files:
                 self._choose_start(path, settings.collects(path))
 
-    def _follow(self, settings: Settings) -> None:
+    def _apply_settings(self, settings: Settings) -> None:
         """Applies pytest's settings and the calls of testmod(). Gradescope's runner would use neither."""
         tree, usual = self.tree, self.chosen
         code = "\n".join(map(tree.text, self.suite.files))
@@ -63,11 +63,11 @@ class Choice:
             runs_anyway |= any(call.is_in_test and caller in tree.modules for caller, call in calls)
             if path not in usual and (runs_anyway or not self._has_examples(path, is_collected)):
                 continue
-            is_asked = (is_collected or bool(calls)) and name != "conftest.py" and "gradescope_utils" not in code
+            is_requested = (is_collected or bool(calls)) and name != "conftest.py" and "gradescope_utils" not in code
             has_other_globs = settings.globs or (self.is_fallback and settings.has_modules)
             is_usual = path in usual and ((path in self.suite.files and not self.is_fallback) or (
                 settings.reaches(path) and not has_other_globs))
-            (self.chosen if is_asked or is_usual else self.others).append(path)
+            (self.chosen if is_requested or is_usual else self.others).append(path)
             self.flags[path] = ("ELLIPSIS " if is_collected else "") + " ".join(call.options for _, call in calls)
             if any(caller != path for caller, _ in calls):
                 self.copies.add(path)
@@ -90,7 +90,7 @@ class Choice:
             if path in self.copies:
                 return
             self.warnings.append("the examples of %s run against your own file; to run them against each student's "
-                                 "file of that name, %s" % (path, NAME_IT))
+                                 "file of that name, %s" % (path, NAMING_ADVICE))
         is_script = not (is_collected or is_module) and any(call.target == stem_of(path) for call in self.calls[path])
         self.starts[path] = "script" if is_script else "import"
         self.kept.add(path)
@@ -105,8 +105,9 @@ class Call(NamedTuple):
 
 def list_calls(node: ast.AST, stem: str, is_in_test: bool = False) -> Iterator[Call]:
     """`stem` is that of the file with this code."""
-    if isinstance(node, ast.Call) and dotted(node)[-1] == "testmod":
-        named = [dotted(each)[-1] for each in node.args[:1] + [word.value for word in node.keywords if word.arg == "m"]]
+    if isinstance(node, ast.Call) and name_parts(node)[-1] == "testmod":
+        named = [name_parts(each)[-1]
+                 for each in node.args[:1] + [word.value for word in node.keywords if word.arg == "m"]]
         yield Call("".join(named) or stem, ast.dump(node), is_in_test)
     is_in_test |= isinstance(node, FUNCTIONS) and node.name.startswith("test")
     for child in ast.iter_child_nodes(node):
@@ -154,21 +155,21 @@ def list_named(tree: Tree) -> list[str]:
     return sorted(named)
 
 
-def recognise(tree: Tree, suite: Suite) -> tuple[list[str], list[str]]:
+def classify_files(tree: Tree, suite: Suite) -> tuple[list[str], list[str]]:
     """The files that are tests in any case, and the other files with examples. A text file that Python code names is
     that code's business."""
     code = "\n".join(map(tree.text, suite.files))
-    asked = {name for module in suite.files.values() for name in load_tests.list_docstring_modules(module)}
+    in_suites = {name for module in suite.files.values() for name in load_tests.list_docstring_modules(module)}
     certain: list[str] = []
     others: list[str] = []
     for path in tree.paths:
         name = posixpath.basename(path)
         if path in suite.files:
-            is_certain = stem_of(path) in asked
+            is_certain = stem_of(path) in in_suites
             has_examples = path not in tree.modules and name != "conftest.py" and any(
                 PROMPT.search(text) for _, _, text in list_docstrings(suite.files[path], ""))
         else:
-            is_certain = any(fnmatch.fnmatch(name.lower(), pattern) for pattern in ALWAYS)
+            is_certain = any(fnmatch.fnmatch(name.lower(), pattern) for pattern in TEST_PATTERNS)
             has_examples = bool((is_certain or PROSE.fullmatch(name)) and name not in code
                                 and PROMPT.search(tree.text(path)))
         if has_examples:

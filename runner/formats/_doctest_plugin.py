@@ -24,7 +24,7 @@ class Examples(Case, DoctestItem):  # type: ignore[misc]
         return str(excinfo.value) or excinfo.typename
 
 
-class Reached(BaseException):
+class TestmodReached(BaseException):
     """Ends a script at its call of testmod(). The argument has the names that its examples see."""
 
 
@@ -32,7 +32,7 @@ def run_until_testmod(path: str) -> dict[str, Any]:
     def testmod(m: Any = None, *_: Any, globs: Any = None, extraglobs: Any = None, **__: Any) -> Any:
         if m is None and sys._getframe(1).f_globals.get("__name__") != "__main__":  # in an imported module
             return doctest.TestResults(0, 0)
-        raise Reached({**(vars(sys.modules["__main__"]) if globs is None else globs), **(extraglobs or {})})
+        raise TestmodReached({**(vars(sys.modules["__main__"]) if globs is None else globs), **(extraglobs or {})})
 
     sys.path.insert(0, os.path.dirname(path))
     patch = MonkeyPatch()
@@ -40,7 +40,7 @@ def run_until_testmod(path: str) -> dict[str, Any]:
     patch.setattr(sys, "argv", [path])
     try:
         return runpy.run_path(path, run_name="__main__")
-    except Reached as reached:
+    except TestmodReached as reached:
         return dict(reached.args[0])
     finally:
         patch.undo()

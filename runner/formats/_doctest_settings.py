@@ -7,7 +7,7 @@ import os
 import posixpath
 
 from . import Refusal, Tree
-from ._python import Suite, dotted
+from ._python import Suite, name_parts
 
 
 class Settings:
@@ -22,18 +22,18 @@ class Settings:
         projects = [Project(tree.root, folder) for folder in ["", *folders]]
         project = next((each for each in projects if describe_tests.find_pytest_settings(each)[0]), projects[0])
         settings = describe_tests.pytest_settings(project)
-        self.words = describe_tests.pytest_words(settings["addopts"])
+        self.addopts = describe_tests.split_setting(settings["addopts"])
         self.encoding = str(describe_tests.find_pytest_settings(project)[2].get("doctest_encoding", ""))
-        self.has_modules = "--doctest-modules" in self.words
+        self.has_modules = "--doctest-modules" in self.addopts
         self.globs = self._list_values("--doctest-glob")
         self.skipped_folders = settings["norecursedirs"]
-        self.starts = join(project.folder, describe_tests.start_points(project, settings))
-        self.ignored = join(project.folder, self._list_values("--ignore")) + list_ignored(suite, "collect_ignore")
-        self.ignored_globs = join(project.folder, self._list_values("--ignore-glob")) + list_ignored(
+        self.starts = join_paths(project.folder, describe_tests.start_points(project, settings))
+        self.ignored = join_paths(project.folder, self._list_values("--ignore")) + list_ignored(suite, "collect_ignore")
+        self.ignored_globs = join_paths(project.folder, self._list_values("--ignore-glob")) + list_ignored(
             suite, "collect_ignore_glob")
 
     def _list_values(self, option: str) -> list[str]:
-        return [word.partition("=")[2] or after for word, after in zip(self.words, self.words[1:] + [""])
+        return [word.partition("=")[2] or after for word, after in zip(self.addopts, self.addopts[1:] + [""])
                 if word.partition("=")[0] == option]
 
     def reaches(self, path: str) -> bool:
@@ -45,7 +45,7 @@ class Settings:
             if step != path and any(self.matches(pattern, step) for pattern in self.skipped_folders):
                 return False
             step = posixpath.dirname(step) or "."
-        return not {"no:doctest", "-pno:doctest"}.intersection(self.words)
+        return not {"no:doctest", "-pno:doctest"}.intersection(self.addopts)
 
     def collects(self, path: str) -> bool:
         name = posixpath.basename(path)
@@ -68,13 +68,13 @@ class Settings:
             raise Refusal("%s cannot be read with doctest_encoding = %s: %s" % (path, self.encoding, error)) from None
 
 
-def join(folder: str, paths: list[str]) -> list[str]:
+def join_paths(folder: str, paths: list[str]) -> list[str]:
     return [posixpath.normpath(posixpath.join(folder, path)) for path in paths]
 
 
 def list_ignored(suite: Suite, variable: str) -> list[str]:
     """The literal paths in a list at the top level of a conftest.py."""
     return [ignored for path, module in suite.files.items() if posixpath.basename(path) == "conftest.py"
-            for node in module.body if isinstance(node, ast.Assign) and dotted(node.targets[0]) == [variable]
+            for node in module.body if isinstance(node, ast.Assign) and name_parts(node.targets[0]) == [variable]
             for item in getattr(node.value, "elts", ()) if isinstance(item, ast.Constant)
-            for ignored in join(posixpath.dirname(path), [str(item.value)])]
+            for ignored in join_paths(posixpath.dirname(path), [str(item.value)])]

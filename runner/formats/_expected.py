@@ -7,12 +7,13 @@ import posixpath
 import re
 
 from . import Tree, _gradescope, _shell
-from ._decorators import POINTS_MAX, Claims
+from ._decorators import POINTS_MAX, FactReader
 from ._loader import Loader, is_library
 
 # Commands of run_autograder that neither choose tests nor give points.
-NEUTRAL = re.compile(r"(set|export|echo|ls|pwd|cd|mkdir|chmod|exit|true|test|\[+|fi|make|cmake|gcc|g\+\+|cc|clang\+*|"
-                     r"javac|dos2unix|pip3?)( |$)|(cp|mv|ln)( -\S+)*( \S*submission\S*)+ \S+$")
+NEUTRAL_COMMAND = re.compile(
+    r"(set|export|echo|ls|pwd|cd|mkdir|chmod|exit|true|test|\[+|fi|make|cmake|gcc|g\+\+|cc|clang\+*|"
+    r"javac|dos2unix|pip3?)( |$)|(cp|mv|ln)( -\S+)*( \S*submission\S*)+ \S+$")
 CLEANS_UP = re.compile(r"[tT]earDown\b|Cleanup\(|enterContext\(")
 TEST_ID = r"\w+ \([\w.]+\)"  # unittest's name for a test without a docstring
 
@@ -22,15 +23,15 @@ class Expected:
         self.tree, self.runner, loader = tree, _gradescope.read_runner(tree), Loader(tree)
         self.texts = {path: tree.text(path) for path in loader.own}
         paths = [*self.runner.modules, *self.runner.packages] if self.runner.modules else list(loader.own)
-        claims = Claims(loader, paths)
-        self.generates = claims.generates
-        self.claims = [claim for each in claims.by_path.values() for claim in each.values()]
+        facts = FactReader(loader, paths)
+        self.generates = facts.generates
+        self.facts = [fact for each in facts.by_path.values() for fact in each.values()]
 
     def find_maximum(self, script: str) -> float | None:
         """The sum of the weights. None unless they are constants, and the only source of the script's points."""
         runner = self.runner
-        weights = [claim.weight for claim in self.claims if claim.weight is not None]
-        if (not runner.modules or runner.more or self.generates or len(weights) < len(self.claims)
+        weights = [fact.weight for fact in self.facts if fact.weight is not None]
+        if (not runner.modules or runner.deviation or self.generates or len(weights) < len(self.facts)
                 or any(map(is_library, self.tree.paths))  # a copy of gradescope-utils may score differently
                 or self.tree.text(runner.path).count(".run(") != 1
                 or any(re.search(r"results\.json|JSONTest", text) for path, text in self.texts.items()
@@ -47,7 +48,7 @@ class Expected:
             return []
         if self.generates:  # a suite that is built by hand may have a method several times, with other parameters
             return [] if re.search(r"TestSuite|addTest", text) else [TEST_ID]
-        titles = collections.Counter(claim.labels.get("title") for claim in self.claims)
+        titles = collections.Counter(fact.labels.get("title") for fact in self.facts)
         return [TEST_ID] + [re.escape(title) for title, count in titles.items()
                             if title and count == 1 and None not in titles]
 
@@ -56,7 +57,7 @@ def only_starts(script: str, runner: str) -> bool:
     """Whether a shell script ends by starting the Python file `runner`, and otherwise only prepares the submission."""
     lines = [" ".join(words) for words in _shell.split_commands(script)]
     starts = re.compile(r"(timeout \S+ )?(\S*/)?python[\d.]*( -[uB])* (\S*/)?" + re.escape(runner))
-    others = [at for at, line in enumerate(lines) if not NEUTRAL.match(line)]
+    others = [at for at, line in enumerate(lines) if not NEUTRAL_COMMAND.match(line)]
     return (len(others) == 1 and bool(starts.fullmatch(lines[others[0]]))
             and all(re.match(r"(echo|exit|fi|true)\b", line) for line in lines[others[0] + 1:])
             and not any(re.match(r"[^#]*results\.json", line) and runner not in line for line in script.split("\n")))

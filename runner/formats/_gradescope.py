@@ -15,7 +15,7 @@ import shlex
 from typing import Any, Collection, NamedTuple
 
 from . import AFTER_PUBLISHED, HIDDEN, VISIBLE, Refusal, Tree, _shell
-from ._python import dotted, parse
+from ._python import name_parts, parse
 
 KEY = "gradescope"
 SCRIPT, TESTS = "run_autograder", "tests"  # the values of KEY
@@ -30,7 +30,7 @@ PLAIN_IMPORTS = {"unittest", "gradescope_utils", "os", "sys", "json", "__future_
 PLAIN_COMMAND = re.compile(r"""(set\s+[-+][\w\s-]+ | (echo|ls|pwd)\b[^>|;&`(]*
                                 | mkdir\s+(-p\s+)?/autograder/results/? | cd\s+/autograder/source/?)""", re.VERBOSE)
 # Commands of setup.sh that read_setup() accounts for, or that have no lasting effect.
-NEEDLESS = re.compile(r"(echo|cd|set|apt(-get)?( -\S+)* (update|install|clean))\b|" + _shell.PIP.pattern)
+HANDLED_COMMAND = re.compile(r"(echo|cd|set|apt(-get)?( -\S+)* (update|install|clean))\b|" + _shell.PIP.pattern)
 SHOWN_MAX = 80
 
 
@@ -63,7 +63,7 @@ class Runner(NamedTuple):
     modules: list[str] | None = None  # None: they are not known
     visibility: str = VISIBLE
     is_buffered: bool = True
-    more: str = ""  # the first thing that it does beyond the template
+    deviation: str = ""  # the first thing that it does beyond the template
     note: str = ""  # on a value that was not understood
     pattern: str = "test*.py"
     top: str = ""  # the folder from which it imports the modules, in the form of `folder`
@@ -76,9 +76,9 @@ def read_runner(tree: Tree) -> Runner:
     path = min(paths, key=lambda path: (posixpath.basename(path) != "run_tests.py", path.count("/")), default="")
     module = parse(tree.read(path)) if path else None
     if not module:
-        return Runner(path, more="%s cannot be read" % path if path else "")
+        return Runner(path, deviation="%s cannot be read" % path if path else "")
     lines = tree.text(path).split("\n")
-    odd = [node for node in ast.walk(module) if not is_plain(node)]
+    unusual = [node for node in ast.walk(module) if not is_template_code(node)]
     calls = [node for node in ast.walk(module) if isinstance(node, ast.Call)]
     settings = read_arguments(calls, "JSONTestRunner", ("stream", "descriptions", "verbosity", "failfast", "buffer"))
     search = read_arguments(calls, "discover", ("start_dir", "pattern", "top_level_dir"))
@@ -97,15 +97,15 @@ def read_runner(tree: Tree) -> Runner:
             top = top if runner.folder.startswith(top) else ""
         packages = discover(tree, runner.folder, "__init__.py", top + "__init__.py") if runner.modules else []
         runner = runner._replace(pattern=pattern, top=top, packages=tuple(packages))
-    if odd:
-        line = min(getattr(node, "lineno", 1) for node in odd)
-        return runner._replace(more="%s, line %d, has %s" % (path, line, shorten(lines[line - 1].strip())))
-    return runner._replace(more="" if runner.modules else "%s does not name one folder of tests" % path)
+    if unusual:
+        line = min(getattr(node, "lineno", 1) for node in unusual)
+        return runner._replace(deviation="%s, line %d, has %s" % (path, line, shorten(lines[line - 1].strip())))
+    return runner._replace(deviation="" if runner.modules else "%s does not name one folder of tests" % path)
 
 
-def is_plain(node: ast.AST) -> bool:
+def is_template_code(node: ast.AST) -> bool:
     if isinstance(node, ast.Call):
-        name = dotted(node)[-1]
+        name = name_parts(node)[-1]
         values = [word for word in node.keywords if name == "JSONTestRunner" and word.arg != "stream"]
         return name in PLAIN_CALLS and all(isinstance(word.value, ast.Constant) and not (
             word.arg == "failfast" and word.value.value) for word in values)
@@ -119,7 +119,7 @@ def is_plain(node: ast.AST) -> bool:
 
 def read_arguments(calls: list[ast.Call], function: str, names: tuple[str, ...]) -> dict[str, Any]:
     """Of the only call of `function`. The value of an argument that is not a constant is its syntax tree."""
-    found = [call for call in calls if dotted(call)[-1] == function]
+    found = [call for call in calls if name_parts(call)[-1] == function]
     if len(found) != 1:
         return {}
     nodes = {**dict(zip(names, found[0].args)), **{word.arg or "": word.value for word in found[0].keywords}}
@@ -147,22 +147,22 @@ class Route(NamedTuple):
 
 
 def choose_route(tree: Tree) -> Route:
-    asked = tree.options.get(KEY, "").lower()
-    if asked not in ("", SCRIPT, TESTS):
+    setting = tree.options.get(KEY, "").lower()
+    if setting not in ("", SCRIPT, TESTS):
         tree.refuse(KEY, "must be %s or %s" % (TESTS, SCRIPT))
     scripts = [path for path in tree.paths if posixpath.basename(path) == SCRIPT
                and not {path[:-len(SCRIPT)] + name for name in ("otter_config.json", "run_otter.py")} & set(tree.paths)]
     # One that has test modules outside of its folder is only kept beside them.
-    around = [path for path in scripts if all(module.startswith(path[:-len(SCRIPT)]) for module in tree.modules)]
-    if len(scripts) > 1 and SCRIPT not in scripts and not asked and around:
+    enclosing = [path for path in scripts if all(module.startswith(path[:-len(SCRIPT)]) for module in tree.modules)]
+    if len(scripts) > 1 and SCRIPT not in scripts and not setting and enclosing:
         raise Refusal("the tests have several autograders, such as %s and %s; send one of them" % (*scripts[:2],))
-    script = min(around or (scripts if asked == SCRIPT else []), key=len, default="")
-    if asked == SCRIPT and not script:
+    script = min(enclosing or (scripts if setting == SCRIPT else []), key=len, default="")
+    if setting == SCRIPT and not script:
         tree.refuse(KEY, "is %s, but the tests have no such file" % SCRIPT)
     if not script:
         return Route()
     route = read_script(tree, script)
-    return route._replace(why={SCRIPT: "testmesh.ini says so", TESTS: ""}.get(asked, route.why))
+    return route._replace(why={SCRIPT: "testmesh.ini says so", TESTS: ""}.get(setting, route.why))
 
 
 def read_script(tree: Tree, script: str) -> Route:
@@ -172,12 +172,13 @@ def read_script(tree: Tree, script: str) -> Route:
         return Route(script, "it has no tests for gradescope-utils")
     if script != SCRIPT:
         return Route(script, "it is not at the top of the tests")
-    reasons = [runner.more]
+    reasons = [runner.deviation]
     replaced: list[str] = []
     starts = r"(\S*/)?python[\d.]*\s+(-[uB]\s+)*(/autograder/source/|\./)?%s(\s*>\s*\S*/results\.json)?" % re.escape(
         runner.path)
-    own = [path for path in tree.paths if path.endswith(".py") and path != runner.path
-           and path not in (runner.modules or ()) and not path.startswith((runner.folder or "/", "gradescope_utils/"))]
+    helpers = [path for path in tree.paths if path.endswith(".py") and path != runner.path
+               and path not in (runner.modules or ()) and
+               not path.startswith((runner.folder or "/", "gradescope_utils/"))]
     lines = list(map(str.strip, re.sub(r"(^|\s)#.*", "", tree.text(script), flags=re.MULTILINE).split("\n")))
     route = follow_script(Route(script), lines, starts)
     for line in lines:
@@ -186,9 +187,10 @@ def read_script(tree: Tree, script: str) -> Route:
             reasons.insert(0, "it has the line %s" % shorten(line))
             route = Route(script)
             break
-        replaced += [name for name in copied if name in own or (
+        replaced += [name for name in copied if name in helpers or (
             tree.has_real_runners and name in tree.paths and not name.endswith(".py"))]
-        reasons += ["%s may replace %s" % (shorten(line), path) for name in copied if name not in own for path in own
+        reasons += ["%s may replace %s" % (shorten(line), path) for name in copied if name not in helpers
+                    for path in helpers
                     if fnmatch.fnmatchcase(path.split("/")[0], name) and ("/" not in path or name != "*")]
     if not re.search(starts, tree.text(script)):
         reasons.append("it does not start %s" % runner.path)
@@ -292,7 +294,7 @@ def read_setup(tree: Tree, script: str) -> tuple[list[str], list[str]]:
         warnings.append("setup.sh is not run, so these are missing unless the nodes have them: " + ", ".join(skipped))
     rest = [line.strip() for line in setup.replace("\\\n", " ").split("\n") if not re.match(r"\s*(#|$)", line)
             and not (">" not in re.sub(r"[12&]?> */dev/null|2>&1|>=|'[^']*'", "", line)
-                     and all(NEEDLESS.match(" ".join(words)) for words in _shell.split_commands(line)))]
+                     and all(HANDLED_COMMAND.match(" ".join(words)) for words in _shell.split_commands(line)))]
     if rest:
         warnings.append("these lines of setup.sh are not run: " + ", ".join(map(shorten, rest)))
     if any(b"submission_metadata" in tree.read(path) for path in tree.paths

@@ -1,7 +1,7 @@
 """Commands of a course that install the student's project, such as `pip install -e .`.
 
 The survey turns them into the requirement line "-e .", for which the node builds the project before the tests
-(runner/describe/describe_asked.py). It refuses every other form. A job gives the build to the commands, and notices
+(runner/describe/describe_request.py). It refuses every other form. A job gives the build to the commands, and notices
 installations that the survey could not see, such as those of a Makefile.
 """
 from __future__ import annotations
@@ -14,7 +14,7 @@ from typing import Iterator, Sequence
 
 from . import Refusal, Tree, _gradescope, _shell
 
-BUILT = ".testmesh"  # as PLACE in runner/harness/installer.py
+BUILD_FOLDER = ".testmesh"  # as PLACE in runner/harness/installer.py
 SITE = "/work/.site"  # as in runner/harness/payload.py
 PROJECT = re.compile(r"(?:(?:-e|--editable)[ =]*)?(?:file:)?\./?(\[[\w,. -]*\])?")
 EDITABLE = re.compile(r"-[A-Za-z]?e|--editable")
@@ -26,7 +26,7 @@ OTHER_TOOL = re.compile(r"(python[\d.]* (-m )?|pipx run )?((\S*/)?setup\.py (.* 
 ADVICE = ("testmesh installs a project only for `pip install -e .` or `pip install .` at the top of the repository, "
           "and packages only by their names")
 # Replaces the stand-in of _shell.py. It logs its calls, and fails like pip if the project cannot be installed.
-STAND_IN = """import os, sys
+PIP_STUB = """import os, sys
 with open(%a, "ab") as log:
     log.write(os.fsencode("\\0".join([os.getcwd(), "pip", *sys.argv[1:]]).replace("\\n", " ") + "\\n"))
 problem = %a
@@ -53,7 +53,7 @@ def list_targets(tree: Tree, words: Sequence[str], folder: str) -> list[str]:
     return targets
 
 
-def follow(tree: Tree, script: str, base: str, folder: str, read: set[str]) -> Iterator[tuple[str, list[str]]]:
+def walk_commands(tree: Tree, script: str, base: str, folder: str, read: set[str]) -> Iterator[tuple[str, list[str]]]:
     """Each command with its folder, also those of the shell scripts below `base` that are not in `read` yet."""
     for words in _shell.split_commands(re.sub(r"\$\{?CLASSROOM50_BUNDLE_DIR\}?/(?=\S+\.(sh|txt))", "", script)):
         yield folder, words
@@ -62,19 +62,19 @@ def follow(tree: Tree, script: str, base: str, folder: str, read: set[str]) -> I
         for path in (posixpath.normpath(posixpath.join(base, folder, word)) for word in words[:2]):
             if path.endswith(".sh") and path in tree.paths and path not in read:
                 read.add(path)
-                yield from follow(tree, tree.text(path), base, folder, read)
+                yield from walk_commands(tree, tree.text(path), base, folder, read)
 
 
 def read_script(tree: Tree, place: str, script: str, base: str = "", start: str = ".") -> list[str]:
     """The words with which a script that starts in the folder `start` installs the project; each matches PROJECT.
     Raises Refusal, which names `place`, for an installation that the node cannot make."""
     found = []
-    for folder, words in follow(tree, script, base, posixpath.normpath(start), set()):
+    for folder, words in walk_commands(tree, script, base, posixpath.normpath(start), set()):
         line = " ".join([posixpath.basename(words[0]), *words[1:]])
         targets = list_targets(tree, words, base + folder)
-        odd = [each for each in targets if not (PROJECT.fullmatch(each) and folder == "." and PIP.match(line))]
-        if odd or OTHER_TOOL.match(line):
-            listed = " (%s)" % odd[0] if odd and odd[0] not in line else ""
+        unsupported = [each for each in targets if not (PROJECT.fullmatch(each) and folder == "." and PIP.match(line))]
+        if unsupported or OTHER_TOOL.match(line):
+            listed = " (%s)" % unsupported[0] if unsupported and unsupported[0] not in line else ""
             raise Refusal("%s: `%.200s`%s%s is not supported; %s" % (
                 place, " ".join(words), listed, " in " + folder if folder != "." else "", ADVICE))
         found += targets
@@ -91,7 +91,7 @@ class Installation:
     def __init__(self, root: str, env: dict[str, str], lines: Sequence[str]) -> None:
         """Changes `env`, which is that of _shell.make_environment(). `lines` are the requirement lines for which the
         node was asked to build the project."""
-        modules, site = env["PYTHONPATH"].split(os.pathsep)[0], os.path.join(root, BUILT, "site")
+        modules, site = env["PYTHONPATH"].split(os.pathsep)[0], os.path.join(root, BUILD_FOLDER, "site")
         self.root, self.log = root, os.path.join(modules, "pip.log")
         self.honoured = {"-e .", *lines}
         self.why, problem = "a command of the tests must state it directly. " + ADVICE, ""
@@ -103,7 +103,7 @@ class Installation:
             os.makedirs(SITE, exist_ok=True)
             with open(SITE + "/project.pth", "a", encoding="ascii") as file:
                 file.write("import site; site.addsitedir(%a)\n" % site)
-            env["PATH"] = env["PATH"].replace(os.pathsep, ":%s/%s/bin:" % (root, BUILT), 1)
+            env["PATH"] = env["PATH"].replace(os.pathsep, ":%s/%s/bin:" % (root, BUILD_FOLDER), 1)
         elif _gradescope.has_home():  # a sandbox
             self.honoured.clear()
             self.why = problem = "the project could not be built; its notes have the reason"
@@ -112,7 +112,7 @@ class Installation:
             self.why = "a build needs a node with a sandbox"
             env["PYTHONPATH"] += os.pathsep + os.path.join(root, "src")
         with open(os.path.join(modules, "pip.py"), "w", encoding="ascii") as file:
-            file.write(STAND_IN % (self.log, problem))
+            file.write(PIP_STUB % (self.log, problem))
 
     def explain_dropped(self) -> str:
         """A sentence on the first local installation that pip was asked for and the node has not made; else ""."""

@@ -20,7 +20,7 @@ from IPython.core.interactiveshell import InteractiveShell
 from traitlets.config import Config
 
 from . import Job, _cells
-from ._cells import CELL, Outcome, remember
+from ._cells import CELL, Outcome, register_source
 
 STDERR_KEPT = 2000
 
@@ -32,14 +32,14 @@ class Compiler(CachingCompiler):
 
     def cache(self, transformed_code: str, number: int = 0, raw_code: str | None = None) -> str:
         self.offset = self.source.count("\n", 0, max(self.source.find((raw_code or "").strip()), 0))
-        remember(self.name, self.source)
+        register_source(self.name, self.source)
         return self.name
 
     def ast_parse(self, source: str, filename: str = "<unknown>", symbol: str = "exec") -> Any:
         return super().ast_parse("\n" * self.offset + source, filename, symbol)
 
 
-class Value(DisplayHook):
+class ValueHook(DisplayHook):
     """Keeps the text of a cell's last expression, and prints nothing."""
     text: str | None = None
 
@@ -53,7 +53,7 @@ class Value(DisplayHook):
 class NoDisplay(DisplayPublisher):
     """In Jupyter, display() and clear_output() do not write to the standard streams."""
 
-    def publish(self, *args: Any, **words: Any) -> None:
+    def publish(self, *args: Any, **kwargs: Any) -> None:
         pass
 
     def clear_output(self, wait: bool = False) -> None:
@@ -64,7 +64,7 @@ class Shell(InteractiveShell):
     """Has no terminal and no windows, and keeps errors instead of printing them."""
     error: BaseException | None = None
 
-    def showtraceback(self, *args: Any, **words: Any) -> None:
+    def showtraceback(self, *args: Any, **kwargs: Any) -> None:
         self.error = self.error or sys.exc_info()[1]
 
     showsyntaxerror = showindentationerror = showtraceback
@@ -112,7 +112,7 @@ class Session:
             for category in (DeprecationWarning, PendingDeprecationWarning, ImportWarning, ResourceWarning):
                 warnings.simplefilter("ignore", category)
             Shell.clear_instance()
-            self.shell = Shell.instance(user_module=module, compiler_class=Compiler, displayhook_class=Value,
+            self.shell = Shell.instance(user_module=module, compiler_class=Compiler, displayhook_class=ValueHook,
                                         display_pub_class=NoDisplay, xmode="Minimal",
                                         config=Config({"HistoryManager": {"enabled": False}}))
             self.filters = list(warnings.filters)
@@ -145,7 +145,7 @@ class Session:
             sys.stderr.write(text)
 
 
-class Imitation:
+class InProcessKernel:
     """Takes the place of _kernel.Kernel for stored tests: the notebook runs as a program, in its own folder."""
     death = ""
 
@@ -175,5 +175,5 @@ class Imitation:
         libraries = (("random", "getstate", "setstate"), ("numpy.random", "get_state", "set_state"))
         self.generators = [(getattr(sys.modules[library], put), getattr(sys.modules[library], get)())
                            for library, get, put in libraries if hasattr(sys.modules.get(library), get)]
-        text = "" if error is None else _cells.explain(error, self.job.root, "%s%s%d" % (self.path, CELL, number))
+        text = "" if error is None else _cells.format_error(error, self.job.root, "%s%s%d" % (self.path, CELL, number))
         return Outcome(text, self.session.shell.displayhook.text, self.session.stderr.text)

@@ -13,12 +13,12 @@ from . import PACKAGE, TWIN, VAULT, Job, Module, Test
 
 # What a job keeps of the vault. Plain data, as a fresh interpreter gets it through marshal.
 State = Any
-Call = Callable[..., None]
+Callback = Callable[..., None]
 
 PR_SET_DUMPABLE = 4
 
 
-def read_vault(root: str, modules: Sequence[str], has_vault: bool, more: Sequence[str],
+def read_vault(root: str, modules: Sequence[str], has_vault: bool, project_formats: Sequence[str],
                has_real_runners: bool = True, is_complete: bool = False) -> State:
     """Reads the parts of `modules`, and writes their files. `more`: formats of this project. With `is_complete`, it
     also reads the hidden parts of their complete run."""
@@ -33,11 +33,11 @@ def read_vault(root: str, modules: Sequence[str], has_vault: bool, more: Sequenc
     parts = [(name, part) for each in stored.values() for name, part in each["parts"].items()]
     for _, part in parts:
         for path, content in part.pop("files").items():
-            write(os.path.join(root, path), base64.b64decode(content))
+            write_file(os.path.join(root, path), base64.b64decode(content))
     parts = join_parts([(name, part) for name, part in parts if part["path"] in paths])
     own = {part["path"]: name for name, part in parts if not part["is_ordinary"]}
     is_isolated = len(own) == len(paths) and all(index["formats"][name]["is_isolated"] for name in own.values())
-    active = {**dict.fromkeys(more), **{name: each["data"] for name, each in index["formats"].items()}}
+    active = {**dict.fromkeys(project_formats), **{name: each["data"] for name, each in index["formats"].items()}}
     return {"formats": {name: data for name, data in active.items() if not is_isolated or name in own.values()},
             "parts": parts, "own": own, "given": index["given"], "notes": [], "has_real_runners": has_real_runners,
             "hidden": {untwin(path): each["hidden"] for path, each in stored.items()},
@@ -69,7 +69,7 @@ def untwin(path: str) -> str:
     return path[len(TWIN):] if path.startswith(TWIN) else path
 
 
-def write(path: str, content: bytes) -> None:
+def write_file(path: str, content: bytes) -> None:
     """Replaces a link, and does not follow it."""
     os.makedirs(os.path.dirname(path), exist_ok=True)
     if os.path.lexists(path):
@@ -78,7 +78,7 @@ def write(path: str, content: bytes) -> None:
         file.write(content)
 
 
-def list_jobs(root: str, state: State, grades: Any, restart_clock: Call) -> Iterator[tuple[str, Any, Job]]:
+def list_jobs(root: str, state: State, grades: Any, restart_clock: Callback) -> Iterator[tuple[str, Any, Job]]:
     """The name, the Python module and the job of each active format. `grades` is runner/harness/grades.py."""
     for name, data in state["formats"].items():
         modules = [Module(**part)._replace(tests=[Test(*test) for test in part["tests"]])
@@ -89,7 +89,7 @@ def list_jobs(root: str, state: State, grades: Any, restart_clock: Call) -> Iter
 
 
 def prepare(root: str, state: State) -> None:
-    def too_early(*arguments: Any, **words: Any) -> None:
+    def too_early(*arguments: Any, **kwargs: Any) -> None:
         raise RuntimeError("there are no tests yet")
 
     for _, code, job in list_jobs(root, state, SimpleNamespace(tell=too_early, withhold=too_early), too_early):

@@ -17,9 +17,9 @@ from ._cells import CELL, INTERRUPTED, Outcome
 if TYPE_CHECKING:
     from ._kernel_client import Client
 
-LISTS = re.compile(r"(?i)(^|/)(requirements[^/]*\.txt|pyproject\.toml|Pipfile|environment\.ya?ml)$")
+PACKAGE_LISTS = re.compile(r"(?i)(^|/)(requirements[^/]*\.txt|pyproject\.toml|Pipfile|environment\.ya?ml)$")
 
-waiting: list[Kernel] = []
+unstarted: list[Kernel] = []
 
 
 class Starter:
@@ -27,8 +27,8 @@ class Starter:
     and no test, and a busy machine is no reason to repeat a failure."""
 
     def pytest_runtestloop(self, session: Any) -> None:
-        while waiting and session.items:
-            waiting.pop().start(session.config)
+        while unstarted and session.items:
+            unstarted.pop().start(session.config)
 
 
 class Kernel:
@@ -38,14 +38,14 @@ class Kernel:
     content and the text that was printed since the previous call.
     """
 
-    def __init__(self, job: Job, path: str, seed: int, listen: Callable[[Any, str], None] | None = None) -> None:
-        self.job, self.path, self.seed, self.listen = job, path, seed, listen
+    def __init__(self, job: Job, path: str, seed: int, listener: Callable[[Any, str], None] | None = None) -> None:
+        self.job, self.path, self.seed, self.listener = job, path, seed, listener
         self.client: Client | None = None
         self.item: Any = None
         self.overruns = 0  # time limits that the running cell has used up
         self.fault = ""    # why there is no client
         self.death = ""    # where and why it ended; the error of all later cells
-        waiting.append(self)
+        unstarted.append(self)
 
     def run(self, item: Any, number: int, source: str, scope: str = "") -> Outcome:
         """Runs a cell on the clock of the test `item`; number 0 is for our own code. A cell with a `scope` gets its
@@ -62,7 +62,7 @@ class Kernel:
         self.job.restart_clock(item, may_interrupt=True)
         try:
             with warnings.catch_warnings(record=True):  # pytest would report Jupyter's warnings as the project's
-                outcome = self.client.run(source, place, scope, is_ours=not number)
+                outcome = self.client.run(source, place, scope, is_internal=not number)
         except Exception as error:  # the original graders stop here, too
             self.client, self.fault = None, "%s: nbclient failed, so there is no mark: %r" % (place, error)
             self.job.withhold(item)
@@ -85,12 +85,13 @@ class Kernel:
         try:
             from ._kernel_client import Client
 
-            client = Client(self._hear)
+            client = Client(self._on_message)
             config.add_cleanup(client.close)
             client.start(self.job.root, os.path.dirname(os.path.join(self.job.root, self.path)), self.seed)
             self.client = client
         except Exception as error:
-            own = [path for path in Tree(self.job.root).paths if LISTS.search(path) and path not in self.job.given]
+            own = [path for path in Tree(self.job.root).paths
+                   if PACKAGE_LISTS.search(path) and path not in self.job.given]
             self.fault = "the Jupyter kernel could not be started%s, so there is no mark: %s" % (
                 " with the packages of the project's own " + own[0] if own else "", error)
         gc.freeze()
@@ -104,8 +105,8 @@ class Kernel:
         self.job.restart_clock(self.item, may_interrupt=True)
         self.client.send_signal(signal.SIGINT if self.overruns == 1 else signal.SIGKILL)
 
-    def _hear(self, content: Any, printed: str) -> None:
-        if self.listen:
+    def _on_message(self, content: Any, printed: str) -> None:
+        if self.listener:
             self.overruns = 0
             self.job.restart_clock(self.item, may_interrupt=True)
-            self.listen(content, printed)
+            self.listener(content, printed)

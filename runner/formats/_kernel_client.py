@@ -20,7 +20,7 @@ from nbformat import NotebookNode
 from nbformat.v4 import nbbase
 
 from . import PACKAGE
-from ._cells import OURS, Outcome
+from ._cells import MESSAGE_KEY, Outcome
 
 START_S = 120
 NEVER_S = 10**6   # the node's clock applies instead, which allows for a busy machine
@@ -50,12 +50,12 @@ class Client(NotebookClient):
     km: Any
     kc: Any
 
-    def __init__(self, hear: Callable[[Any, str], None]) -> None:
-        quiet = logging.Logger(OURS, logging.CRITICAL)
+    def __init__(self, on_message: Callable[[Any, str], None]) -> None:
+        quiet = logging.Logger(MESSAGE_KEY, logging.CRITICAL)
         super().__init__(NotebookNode(cells=[]), allow_errors=True, iopub_timeout=NEVER_S, record_timing=False,
                          log=quiet)
         nbbase.validate = lambda *_, **__: None  # no output is saved, and the schema takes 60 ms to compile
-        self.hear = hear
+        self.on_message = on_message
         self.printed = ""
         self.process: Any = None
         self.loop = asyncio.new_event_loop()
@@ -88,17 +88,17 @@ class Client(NotebookClient):
         await self.kc.wait_for_ready(timeout=START_S)
         self.kc.allow_stdin = False
 
-    def run(self, source: str, place: str, scope: str, is_ours: bool) -> Outcome | None:
+    def run(self, source: str, place: str, scope: str, is_internal: bool) -> Outcome | None:
         """Returns None if the kernel has ended."""
         if not source.strip():
             return Outcome()
         cell = NotebookNode(cell_type="code", source=source, metadata={})
         self.nb.cells.append(cell)
         self.printed = ""
-        self.kc.session.metadata[OURS] = [place, scope]
+        self.kc.session.metadata[MESSAGE_KEY] = [place, scope]
         try:
             self.loop.run_until_complete(
-                self.async_execute_cell(cell, len(self.nb.cells) - 1, store_history=not is_ours))
+                self.async_execute_cell(cell, len(self.nb.cells) - 1, store_history=not is_internal))
         except DeadKernelError:
             return None
         assert self.task_poll_for_reply
@@ -114,9 +114,9 @@ class Client(NotebookClient):
     def output(self, outs: list[Any], msg: dict[str, Any], display_id: str | None, cell_index: int) -> Any:
         """nbclient calls it for each message that it has no other use for. Keeps little of an endless output."""
         kind, content = msg["msg_type"], msg["content"]
-        if kind == OURS:
+        if kind == MESSAGE_KEY:
             printed, self.printed = self.printed, ""
-            return self.hear(content, printed)
+            return self.on_message(content, printed)
         if kind == "display_data":
             content["data"] = {}
         if kind != "stream":

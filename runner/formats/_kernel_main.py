@@ -15,7 +15,7 @@ from types import SimpleNamespace
 from typing import Any, Iterator
 
 from . import _cells, _generators
-from ._cells import CELL, OURS
+from ._cells import CELL, MESSAGE_KEY
 
 hooks: Hooks  # main() sets it
 
@@ -48,11 +48,11 @@ class Hooks:
         kernel._cancel_on_sigint = self._watch_task
         kernel.init_metadata, kernel.finish_metadata = self._begin, self._end
 
-    def tell(self, **content: object) -> None:
+    def send_report(self, **content: object) -> None:
         """See `listen` of _kernel.Kernel."""
         with contextlib.suppress(ValueError):  # the notebook has closed it
             self.stdout.flush()
-        self.kernel.session.send(self.kernel.iopub_socket, OURS, content, parent=self.request)
+        self.kernel.session.send(self.kernel.iopub_socket, MESSAGE_KEY, content, parent=self.request)
 
     @contextlib.contextmanager
     def limit(self, scope: str) -> Iterator[None]:
@@ -68,7 +68,7 @@ class Hooks:
 
     def _begin(self, request: Any) -> dict[str, Any]:
         self.request = request
-        self.place, scope = request["metadata"][OURS]
+        self.place, scope = request["metadata"][MESSAGE_KEY]
         self.running.enter_context(self.limit(scope))
         return {}
 
@@ -98,12 +98,12 @@ class Hooks:
             cell = self.request["content"]["code"]
             skipped = cell[:max(cell.find(source.strip()), len(cell) - len(cell.lstrip()))]
             source = "\n" * skipped.count("\n") + source
-            _cells.remember(filename, source)
+            _cells.register_source(filename, source)
         return self.parse(source, filename, symbol)
 
     def _show_error(self, kind: type, error: Any, lines: list[str]) -> None:
         if isinstance(error, BaseException):
-            lines = [_cells.explain(error, self.root, self.place)]
+            lines = [_cells.format_error(error, self.root, self.place)]
         self.show(kind, error, lines)
 
 

@@ -5,12 +5,12 @@ import ast
 import functools
 from typing import Iterator
 
-from ._python import DEPTH_MAX, FUNCTIONS, Definition, Entry, Names, Suite, dotted, is_wrapped_only
+from ._python import DEPTH_MAX, FUNCTIONS, Definition, Entry, Names, Suite, name_parts, is_wrapped_only
 
-CASES = {"TestCase", "IsolatedAsyncioTestCase"}
+CASE_CLASSES = {"TestCase", "IsolatedAsyncioTestCase"}
 EMPTY_BASES = {"object", "ABC"}
 WRAPPERS = {"patch", "mark", "skip", "skipIf", "skipUnless", "expectedFailure"}  # they keep tests and their attributes
-MAKERS = {"setattr", "globals", "locals", "vars", "exec", "new_class", "__dict__", "load_tests"}
+DYNAMIC_NAMES = {"setattr", "globals", "locals", "vars", "exec", "new_class", "__dict__", "load_tests"}
 
 
 def is_library(path: str) -> bool:
@@ -29,20 +29,20 @@ class Loader(Suite):
 
     def list_class_decorators(self, path: str, entry: Entry) -> list[ast.expr]:
         """For a test of the module at `path`."""
-        lineage, _ = self._trace(self._names_of(path)[entry.name.partition("::")[0]])
+        lineage, _ = self._trace_bases(self._names_of(path)[entry.name.partition("::")[0]])
         return [decorator for each in lineage for decorator in each.node.decorator_list]
 
     def generates(self, paths: list[str]) -> bool:
         """Whether the modules at `paths` may have more tests than list_tests() finds. In doubt, they may."""
-        classes = {name: self._trace(each) for path in paths if path in self.files
+        classes = {name: self._trace_bases(each) for path in paths if path in self.files
                    for name, each in self._names_of(path).items() if isinstance(each.node, ast.ClassDef)}
         classes = {name: (lineage, bases) for name, (lineage, bases) in classes.items()
                    if bases - EMPTY_BASES - {"Exception", "NamedTuple", "Enum"}}
         nodes = [each.node for lineage, _ in classes.values() for each in lineage]
         names = {*classes, *(node.name for node in nodes)}
         return (not set(paths) <= set(self.files)
-                or any(bases - CASES - EMPTY_BASES for _, bases in classes.values())
-                or any(getattr(node, "keywords", None) or any(WRAPPERS.isdisjoint(dotted(part))
+                or any(bases - CASE_CLASSES - EMPTY_BASES for _, bases in classes.values())
+                or any(getattr(node, "keywords", None) or any(WRAPPERS.isdisjoint(name_parts(part))
                                                               for part in node.decorator_list) for node in nodes)
                 or any(makes_tests(module, names) for module in self.own.values()))
 
@@ -52,27 +52,27 @@ class Loader(Suite):
         return {path: module for path, module in self.files.items() if not is_library(path)}
 
     def _is_base(self, entry: Entry) -> bool:
-        return any(dotted(base)[-1] == entry.name.partition("::")[0] for module in self.own.values()
+        return any(name_parts(base)[-1] == entry.name.partition("::")[0] for module in self.own.values()
                    for node in ast.walk(module) for base in getattr(node, "bases", ()))
 
-    def _trace(self, of: Definition, depth: int = 0) -> tuple[list[Definition], set[str]]:
+    def _trace_bases(self, cls: Definition, depth: int = 0) -> tuple[list[Definition], set[str]]:
         """A class behind all of its known bases, each behind those that it overrides; and the names of other bases."""
         lineage: list[Definition] = []
         others: set[str] = set()
-        for *modules, name in map(dotted, reversed(getattr(of.node, "bases", []))):
-            base = (self._names_in(modules[-1], of.path) if modules else self._names_of(of.path)).get(name)
-            if base and isinstance(base.node, ast.ClassDef) and base.node is not of.node and depth < DEPTH_MAX:
-                inherited, more = self._trace(base, depth + 1)
+        for *modules, name in map(name_parts, reversed(getattr(cls.node, "bases", []))):
+            base = (self._names_in(modules[-1], cls.path) if modules else self._names_of(cls.path)).get(name)
+            if base and isinstance(base.node, ast.ClassDef) and base.node is not cls.node and depth < DEPTH_MAX:
+                inherited, more = self._trace_bases(base, depth + 1)
                 lineage += [each for each in inherited if each not in lineage]
                 others |= more
             else:
                 others.add(name)
-        return [*lineage, of], others
+        return [*lineage, cls], others
 
     def _list_cases(self, path: str) -> Iterator[Entry]:
         named = {node.asname or node.name for node in ast.walk(self.files[path]) if isinstance(node, ast.alias)}
         for title, found in self._names_of(path).items():
-            lineage, bases = self._trace(found)
+            lineage, bases = self._trace_bases(found)
             members: Names = {}
             if bases - EMPTY_BASES:
                 for each in lineage:
@@ -90,19 +90,20 @@ def makes_tests(module: ast.Module, classes: set[str]) -> bool:
     """Whether a file may make tests other than by `def` in one of `classes`, or hands such a class to other code."""
     plain = {part for node in ast.walk(module) for part in (
         node.bases if isinstance(node, ast.ClassDef) and node.name in classes else
-        node.args if isinstance(node, ast.Call) and dotted(node) == ["super"] else
+        node.args if isinstance(node, ast.Call) and name_parts(node) == ["super"] else
         [node.value] if isinstance(node, ast.Attribute) else ())}
     for node in ast.walk(module):
         name = getattr(node, "id", None) or getattr(node, "attr", None) or getattr(node, "name", None) or ""
-        if name in MAKERS or (isinstance(node, ast.Call) and dotted(node) == ["type"] and len(node.args) == 3):
+        if name in DYNAMIC_NAMES or (isinstance(node, ast.Call) and name_parts(node) == ["type"] and
+                                     len(node.args) == 3):
             return True
-        if isinstance(node, (ast.Name, ast.Attribute)) and name in classes | CASES and node not in plain:
+        if isinstance(node, (ast.Name, ast.Attribute)) and name in classes | CASE_CLASSES and node not in plain:
             return True
         if isinstance(node, FUNCTIONS) and not is_wrapped_only(node):
             return True
-        if isinstance(node, ast.alias) and "Test" in name and name not in {"JSONTestRunner", *classes, *CASES}:
+        if isinstance(node, ast.alias) and "Test" in name and name not in {"JSONTestRunner", *classes, *CASE_CLASSES}:
             return True
-        if isinstance(node, ast.Attribute) and isinstance(node.ctx, ast.Store) and dotted(node.value) != ["self"] \
+        if isinstance(node, ast.Attribute) and isinstance(node.ctx, ast.Store) and name_parts(node.value) != ["self"] \
                 and name.startswith("test"):
             return True
         if isinstance(node, ast.ClassDef) and any(

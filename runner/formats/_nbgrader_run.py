@@ -13,10 +13,10 @@ from typing import Any, Iterator
 from . import Case, Failure, Job, Module, Test, _cells, _job, _notebook
 from ._cells import Outcome
 from ._kernel import Kernel
-from .nbgrader import find_notebook, id_of, merge, read_score
+from .nbgrader import find_notebook, id_of, merge_cells, read_score
 
 
-def place_usable(folder: str, name: str, locked: dict[str, str], text: str | None) -> None:
+def write_helper_notebook(folder: str, name: str, locked: dict[str, str], text: str | None) -> None:
     """Prepares a notebook for `%run`. The student's own copy counts, with the instructor's text in its locked cells."""
     if os.path.lexists(os.path.join(folder, name)):
         try:
@@ -28,7 +28,7 @@ def place_usable(folder: str, name: str, locked: dict[str, str], text: str | Non
                  for cell in own.cells]
         text = None if cells == own.cells else _notebook.dump(own._replace(cells=cells))
     if text:
-        _job.write(os.path.join(folder, name), text.encode())
+        _job.write_file(os.path.join(folder, name), text.encode())
 
 
 class Run:
@@ -40,7 +40,7 @@ class Run:
         self.tested = set(module.data["ids"].values())
         student = _notebook.read(job.root, self.path)
         skipped = {cell.number for cell in student.cells if job.has_real_runners and cell.is_skipped}
-        self.pending = [(number, name, source) for number, name, source in merge(student, module.data["cells"])
+        self.pending = [(number, name, source) for number, name, source in merge_cells(student, module.data["cells"])
                         if number not in skipped or name in self.tested]
         self.numbers = {name: number for number, name, _ in self.pending}
         self.outcomes: dict[str, Outcome] = {}
@@ -56,17 +56,17 @@ class Run:
                 shutil.copy(os.path.join(job.root, path), os.path.join(job.root, folder, path))
         os.environ["NBGRADER_EXECUTION"] = "autograde"
         if not job.has_real_runners:
-            from ._ipython import Imitation
+            from ._ipython import InProcessKernel
 
-            return Imitation(job, self.path)
+            return InProcessKernel(job, self.path)
         for name in job.data["usable"].keys() - {own}:
-            place_usable(os.path.join(job.root, folder), name, **job.data["usable"][name])
+            write_helper_notebook(os.path.join(job.root, folder), name, **job.data["usable"][name])
         return Kernel(job, self.path, random.getrandbits(64))
 
     def place(self, number: int) -> str:
         return "%s, cell %d" % (self.path, number)
 
-    def reach(self, name: str, item: Any) -> Outcome:
+    def run_until(self, name: str, item: Any) -> Outcome:
         """Runs the cells up to that of this id, which gets the seed of `item`. Other locked cells are seeded by their
         id, so the student's cells do not shift their random numbers."""
         while name not in self.outcomes:
@@ -86,19 +86,19 @@ class Run:
                            error)
         return bool(lines) and "shown" in self.data and int(lines[-1]) not in self.data["shown"][name]
 
-    def judge(self, name: str, test: Test, item: Any) -> None:
+    def grade_cell(self, name: str, test: Test, item: Any) -> None:
         if name not in self.numbers:
             text = '%s has no test cell "%s": it was deleted, or has lost its metadata' % (self.path, name)
             self.job.note(text)
             raise Failure(text)
-        outcome, place = self.reach(name, item), self.place(self.numbers[name])
+        outcome, place = self.run_until(name, item), self.place(self.numbers[name])
         print(outcome.stdout, end="")
         if outcome.error:
             print(outcome.stderr if self.job.has_real_runners else "", end="", file=sys.stderr)
             if test.name == name or not self.is_hidden_error(name, outcome.error):
                 locked = [re.escape(self.place(number)) for other, number in self.numbers.items()
                           if other and self.data["cells"][other][1]]
-                raise Failure(outcome.error + _cells.recall(self.errors), "|".join(locked), self.errors)
+                raise Failure(outcome.error + _cells.list_earlier_errors(self.errors), "|".join(locked), self.errors)
         if outcome.stderr:
             raise Failure("%s: nbgrader gives no points to a test cell that writes to standard error\n\n%s"
                           % (place, outcome.stderr.replace(self.job.root + os.sep, "")))
@@ -121,7 +121,7 @@ def cases(job: Job, module: Module) -> Iterator[Case]:
             tests.sort(key=lambda test: (numbers.get(ids[test.name], 0), test.name))
 
     def run(test: Test, item: Any) -> None:
-        start().judge(ids[test.name], test, item)
+        start().grade_cell(ids[test.name], test, item)
 
     for test in tests:
         yield test.name, functools.partial(run, test)

@@ -14,10 +14,11 @@ IPYTHON = "ipython"
 KERNEL = ("ipykernel", "nbclient")
 # Courses that use notebooks rarely list their packages. Only these are installed for an import: any other name on
 # an index may be a stranger's package.
-USUAL = {**{name: name for name in "datascience ipywidgets matplotlib networkx numpy openpyxl pandas plotchecker "
-                                   "plotly requests scipy seaborn statsmodels sympy tqdm".split()},
-         "bs4": "beautifulsoup4", "mpl_toolkits": "matplotlib", "nose": "pynose", "PIL": "pillow",
-         "pylab": "matplotlib", "skimage": "scikit-image", "sklearn": "scikit-learn", "yaml": "pyyaml"}
+KNOWN_PACKAGES = {
+    **{name: name for name in "datascience ipywidgets matplotlib networkx numpy openpyxl pandas plotchecker "
+                     "plotly requests scipy seaborn statsmodels sympy tqdm".split()},
+    "bs4": "beautifulsoup4", "mpl_toolkits": "matplotlib", "nose": "pynose", "PIL": "pillow",
+    "pylab": "matplotlib", "skimage": "scikit-image", "sklearn": "scikit-learn", "yaml": "pyyaml"}
 IMPORT = re.compile(r"(?m)(?:^|;|>>>)[ \t]*(?:from[ \t]+(\w+)[\w.]*[ \t]+import\b|import[ \t]+(\w[\w., \t]*)"
                     r"|%(matplotlib|pylab)\b)")
 SETTINGS = ("testmesh.ini", "requirements.txt", "conftest.py", "pytest.ini")
@@ -32,7 +33,7 @@ class Cell(NamedTuple):
     @property
     def is_skipped(self) -> bool:
         """By nbclient."""
-        return "skip-execution" in listed(self.metadata.get("tags"))
+        return "skip-execution" in as_list(self.metadata.get("tags"))
 
 
 class Notebook(NamedTuple):
@@ -56,7 +57,7 @@ def table(value: object, *keys: str) -> dict[str, Any]:
     return value if isinstance(value, dict) else {}
 
 
-def listed(value: object) -> list[Any]:
+def as_list(value: object) -> list[Any]:
     return value if isinstance(value, list) else []
 
 
@@ -145,14 +146,14 @@ def make_starter(job: Job) -> object | None:
 
 def find_packages(sources: Iterable[str]) -> list[str]:
     """The usual packages that this code imports."""
-    packages = {USUAL[name] for name in list_imports(sources) if name in USUAL}
+    packages = {KNOWN_PACKAGES[name] for name in list_imports(sources) if name in KNOWN_PACKAGES}
     return sorted(packages | ({"matplotlib"} if "pandas" in packages else set()))  # for DataFrame.plot()
 
 
 def warn_of_unknown(tree: Tree, sources: Iterable[str]) -> list[str]:
     """For tests without a list of packages. Python before 3.10 cannot name its own modules."""
     own = {posixpath.splitext(part)[0] for path in tree.paths for part in path.split("/")}
-    unknown = list_imports(sources) - own - {*USUAL, *list_runners(tree), "IPython", "otter", "pytest"}
+    unknown = list_imports(sources) - own - {*KNOWN_PACKAGES, *list_runners(tree), "IPython", "otter", "pytest"}
     names = sorted(unknown.difference(getattr(sys, "stdlib_module_names", unknown)))
     return ["the tests import %s; unless the students send these, name their packages in a requirements.txt, with "
             "all others" % ", ".join(names)] if names else []

@@ -24,10 +24,10 @@ VERSION = "7.0.0"  # of otter-grader, whose rules these are
 checker: Checker  # of a kernel; start_in_kernel() sets it
 
 
-def install_stand_in(check: Callable[[str, dict[str, Any]], None]) -> None:
+def install_otter_stub(check: Callable[[str, dict[str, Any]], None]) -> None:
     """The parts of the package `otter` that notebooks and tests use. While grading, only check() does anything."""
     class Notebook:
-        def __init__(self, *args: Any, **words: Any) -> None:
+        def __init__(self, *args: Any, **kwargs: Any) -> None:
             pass
 
         def check(self, question: str, global_env: dict[str, Any] | None = None) -> None:
@@ -36,7 +36,7 @@ def install_stand_in(check: Callable[[str, dict[str, Any]], None]) -> None:
         check_all = export = to_pdf = run_plugin = add_plugin_files = __init__
 
     package, files = ModuleType("otter"), ModuleType("otter.test_files")
-    vars(files).update(test_case=lambda *args, **words: lambda function: function)
+    vars(files).update(test_case=lambda *args, **kwargs: lambda function: function)
     vars(package).update(Notebook=Notebook, test_files=files, __path__=[])
     sys.modules.update({"otter": package, "otter.test_files": files})
 
@@ -60,9 +60,10 @@ class Checker:
     The message is "" before, and None after a pass."""
 
     def __init__(self, root: str, questions: dict[str, Question], variables: dict[str, Any],
-                 limit: Callable[[str, Check], ContextManager[None]], tell: Callable[..., None]) -> None:
-        self.root, self.questions, self.variables, self.limit, self.tell = root, questions, variables, limit, tell
-        install_stand_in(self.check)
+                 limit: Callable[[str, Check], ContextManager[None]], send_report: Callable[..., None]) -> None:
+        self.root, self.questions, self.variables, self.limit, self.send_report = \
+            root, questions, variables, limit, send_report
+        install_otter_stub(self.check)
 
     def seed(self, seed: int, name: str | None) -> None:
         if name:
@@ -79,20 +80,20 @@ class Checker:
             raise FileNotFoundError("Test %s does not exist" % key)
         functions: dict[str, Any] = {}
         for check in self.questions[key].checks:
-            self.tell(key=key, number=check.number, message="")
+            self.send_report(key=key, number=check.number, message="")
             try:
                 with self.limit(key, check):
                     message = self._run(key, check, functions, self.variables if variables is None else variables)
             except BaseException as error:  # the submission may exit, or be interrupted
-                message = _cells.explain(error, self.root, self.questions[key].name)
-            self.tell(key=key, number=check.number, message=message)
+                message = _cells.format_error(error, self.root, self.questions[key].name)
+            self.send_report(key=key, number=check.number, message=message)
 
     def _run(self, key: str, check: Check, functions: dict[str, Any], variables: dict[str, Any]) -> str | None:
         question, path = self.questions[key], os.path.join(self.root, "tests", key + ".py")
         if question.source is None:
             return run_doctest(question.name, check.code, variables)
         if check.code not in functions:
-            _cells.remember(path, question.source)
+            _cells.register_source(path, question.source)
             exec(compile(question.source, path, "exec", dont_inherit=True), functions)
         function = functions[check.code]
         function(**{name: variables if name == "env" else variables.get(name)
@@ -108,7 +109,7 @@ def start_in_kernel(questions: Any, secret: int) -> None:
     def limit(key: str, check: Check) -> ContextManager[None]:
         return hooks.limit(ascii((key, check.number, check.is_hidden and secret)))
 
-    checker = Checker(hooks.root, load_questions(questions), hooks.kernel.shell.user_ns, limit, hooks.tell)
+    checker = Checker(hooks.root, load_questions(questions), hooks.kernel.shell.user_ns, limit, hooks.send_report)
     vars(sys.modules["otter"])["__version__"] = VERSION
     checker.variables["sys"] = sys  # as after the cells that otter puts first
     sys.path.append(os.getcwd())

@@ -15,7 +15,7 @@ from typing import Any, Iterator
 
 from . import PACKAGE, Case, Failure, Job, Module, Tree, _cells, _notebook
 from ._kernel import Kernel
-from ._notebook import Cell, listed
+from ._notebook import Cell, as_list
 from ._otter_tests import load_questions
 
 # In a kernel, the package has the name of its folder.
@@ -45,10 +45,10 @@ def read_cells(job: Job, path: str) -> list[Cell]:
     if wanted and name != wanted:
         raise Failure("%s belongs to the assignment %r, not to %r" % (path, name, wanted))
     return [cell for cell in notebook.cells if not _notebook.table(cell.metadata, "otter").get("ignore") and
-            "otter_ignore" not in listed(cell.metadata.get("tags"))]
+            "otter_ignore" not in as_list(cell.metadata.get("tags"))]
 
 
-def match_given(job: Job, path: str, cells: list[Cell]) -> str:
+def given_code_pattern(job: Job, path: str, cells: list[Cell]) -> str:
     """For Failure.given_code: the tests, and the cells that import only what the instructor's notebook does."""
     known = set(job.data.get("imports", ()))
     given = [re.escape("%s, cell %d" % (path, cell.number)) for cell in cells
@@ -66,16 +66,16 @@ class Run:
         self.errors: list[str] = []
         path = find_submission(job)
         self.cells = read_cells(job, path)
-        self.given_code = match_given(job, path, self.cells)
+        self.given_code = given_code_pattern(job, path, self.cells)
         if job.has_real_runners:
-            self.kernel: Any = Kernel(job, path, random.getrandbits(64), self.hear)
+            self.kernel: Any = Kernel(job, path, random.getrandbits(64), self.on_report)
             return
-        from ._ipython import Imitation
+        from ._ipython import InProcessKernel
         from ._otter_checks import Checker
 
-        self.kernel = Imitation(job, path)
+        self.kernel = InProcessKernel(job, path)
         self.checker = Checker(job.root, self.questions, self.kernel.session.shell.user_ns,
-                               lambda *_: self.kernel.limit(self.item), lambda **told: self.hear(told, ""))
+                               lambda *_: self.kernel.limit(self.item), lambda **report: self.on_report(report, ""))
 
     def run_all(self, item: Any) -> None:
         """On the clock of `item`."""
@@ -90,20 +90,20 @@ class Run:
             if cell.kind == "code" and not (self.job.has_real_runners and cell.is_skipped):
                 self.seed(cell)
                 self.execute(cell.number, cell.source)
-            for key in listed(_notebook.table(cell.metadata, "otter").get("tests")):
+            for key in as_list(_notebook.table(cell.metadata, "otter").get("tests")):
                 if str(key) in self.questions:
                     self.seed(cell)
-                    self.call("check", str(key))
+                    self.call_checker("check", str(key))
         for key in self.questions:
             if key not in self.results:
-                self.call("check", key)
+                self.call_checker("check", key)
 
     def execute(self, number: int, source: str) -> None:
         error = self.kernel.run(self.item, number, source).error
         if error and not self.kernel.death:
             self.errors.append(error)
 
-    def call(self, method: str, *arguments: object) -> None:
+    def call_checker(self, method: str, *arguments: object) -> None:
         """A method of _otter_checks.Checker."""
         if self.job.has_real_runners:
             self.execute(0, "%schecker.%s%a" % (CHECKS, method, arguments))
@@ -112,22 +112,22 @@ class Run:
 
     def seed(self, cell: Cell) -> None:
         if self.job.data["seed"] is not None and not cell.source.startswith("%%"):
-            self.call("seed", self.job.data["seed"], self.job.data["seed_variable"])
+            self.call_checker("seed", self.job.data["seed"], self.job.data["seed_variable"])
 
-    def hear(self, told: dict[str, Any], printed: str) -> None:
+    def on_report(self, report: dict[str, Any], printed: str) -> None:
         """A new check of a question replaces the previous one."""
-        key, number, message = told["key"], told["number"], told["message"]
+        key, number, message = report["key"], report["number"], report["message"]
         if number == self.questions[key].checks[0].number:
             self.results[key] = {}
         self.results[key][number] = message, "" if message == "" else printed
 
-    def judge(self, key: str, numbers: list[int]) -> None:
+    def grade_cases(self, key: str, numbers: list[int]) -> None:
         for check in (check for check in self.questions[key].checks if check.number in numbers):
             message, printed = self.results.get(key, {}).get(check.number, ("", ""))
             print(printed, end="")
             if message is not None:
                 message = message.rstrip() or self.kernel.death or "the check was interrupted"
-                text = "\n".join(filter(None, (check.message, message))) + _cells.recall(self.errors)
+                text = "\n".join(filter(None, (check.message, message))) + _cells.list_earlier_errors(self.errors)
                 raise Failure(text.replace(self.job.root + os.sep, ""), self.given_code, self.errors)
 
 
@@ -144,7 +144,7 @@ def cases(job: Job, module: Module) -> Iterator[Case]:
             job.tell(item, points=sum(check.points for check in questions[key].checks if check.number in numbers))
         if start().item is None:
             start().run_all(item)
-        start().judge(key, numbers)
+        start().grade_cases(key, numbers)
 
     for name, (key, numbers) in module.data["tests"].items():
         yield name, functools.partial(run, key, numbers)

@@ -26,8 +26,8 @@ class Question(NamedTuple):
 
     def without_hidden(self) -> Question:
         """The other lines keep their numbers."""
-        gone = {at for check in self.checks if check.is_hidden for at in range(check.lines[0], check.lines[1] + 1)}
-        source = self.source and "\n".join("" if at in gone else line
+        removed = {at for check in self.checks if check.is_hidden for at in range(check.lines[0], check.lines[1] + 1)}
+        source = self.source and "\n".join("" if at in removed else line
                                            for at, line in enumerate(self.source.split("\n"), 1))
         return self._replace(checks=[check for check in self.checks if not check.is_hidden], source=source)
 
@@ -38,20 +38,20 @@ def load_questions(stored: dict[str, Any]) -> dict[str, Question]:
             for key, (name, checks, *rest) in stored.items()}
 
 
-def share_points(total: Any, own: list[Any]) -> list[float]:
+def share_points(total: Any, case_points: list[Any]) -> list[float]:
     """The points of each case, by otter's rules, from those of the question and of the cases. None: not given."""
     if isinstance(total, list):
-        if len(total) != len(own):
-            raise ValueError("it lists points for %d cases, but has %d" % (len(total), len(own)))
-        total, own = None, total
-    if not all(value is None or type(value) in (int, float) and value >= 0 for value in (total, *own)):
+        if len(total) != len(case_points):
+            raise ValueError("it lists points for %d cases, but has %d" % (len(total), len(case_points)))
+        total, case_points = None, total
+    if not all(value is None or type(value) in (int, float) and value >= 0 for value in (total, *case_points)):
         raise ValueError("its points must be numbers that are not negative")
-    given = sum(value or 0 for value in own)
+    given = sum(value or 0 for value in case_points)
     if total is None:
         total = given or 1
     if given > total + 1e-9:
         raise ValueError("its cases have more points than the question")
-    return [max(total - given, 0) / own.count(None) if value is None else value for value in own]
+    return [max(total - given, 0) / case_points.count(None) if value is None else value for value in case_points]
 
 
 def from_spec(spec: Any) -> Question:
@@ -65,7 +65,7 @@ def from_spec(spec: Any) -> Question:
     return Question(str(spec["name"]), checks, bool(spec.get("all_or_nothing")), None)
 
 
-def literal(node: ast.expr) -> Any:
+def evaluate_literal(node: ast.expr) -> Any:
     try:
         return ast.literal_eval(node)
     except ValueError:
@@ -80,24 +80,25 @@ def from_source(source: str) -> Question:
     tree = ast.parse(source)
     values = {target.id: node.value for node in tree.body if isinstance(node, ast.Assign)
               for target in node.targets if isinstance(target, ast.Name)}
-    if "test" in values and "OK_FORMAT" not in values or literal(values["OK_FORMAT"]):
+    if "test" in values and "OK_FORMAT" not in values or evaluate_literal(values["OK_FORMAT"]):
         if sum(isinstance(node, ast.Name) and node.id == "test" for node in ast.walk(tree)) > 1:
             raise ValueError("it changes `test` after defining it")
-        return from_spec(literal(values["test"]))
+        return from_spec(evaluate_literal(values["test"]))
     marked = [(node, mark) for node in tree.body if isinstance(node, ast.FunctionDef)
               for mark in node.decorator_list if isinstance(mark, ast.Call) and is_case_mark(mark)]
     if len(marked) != sum(map(is_case_mark, ast.walk(tree))):
         raise ValueError("test_case() must be the decorator of a function at the top level")
     if len({node.name for node, _ in marked}) < len(marked):
         raise ValueError("two cases have the same function name")
-    rows = [{**dict(zip(("name", "points", "hidden", "success_message", "failure_message"), map(literal, mark.args))),
-             **{str(word.arg): literal(word.value) for word in mark.keywords}} for _, mark in marked]
-    total, is_whole = (literal(values[key]) if key in values else None for key in ("points", "all_or_nothing"))
+    rows = [{**dict(zip(("name", "points", "hidden", "success_message", "failure_message"),
+                        map(evaluate_literal, mark.args))),
+             **{str(word.arg): evaluate_literal(word.value) for word in mark.keywords}} for _, mark in marked]
+    total, is_whole = (evaluate_literal(values[key]) if key in values else None for key in ("points", "all_or_nothing"))
     points = share_points(total, [row.get("points") for row in rows])
     checks = [Check(at + 1, points[at], bool(row.get("hidden")), str(row.get("failure_message") or ""), node.name,
                     (node.decorator_list[0].lineno, node.end_lineno or node.lineno))
               for at, (row, (node, _)) in enumerate(zip(rows, marked))]
-    return Question(str(literal(values["name"])), checks, bool(is_whole), source)
+    return Question(str(evaluate_literal(values["name"])), checks, bool(is_whole), source)
 
 
 def read(place: str, test: object) -> Question:

@@ -27,9 +27,9 @@ class Case(pytest.Item):
     def repr_failure(self, excinfo: Any, style: Any = None) -> Any:
         if isinstance(excinfo.value, Failure):
             return str(excinfo.value)
-        ours = [at for at, entry in enumerate(excinfo.traceback) if entry.name == "runtest"]
-        if ours and ours[0] + 1 < len(excinfo.traceback):
-            excinfo.traceback = excinfo.traceback[ours[0] + 1:]
+        runtest_frames = [at for at, entry in enumerate(excinfo.traceback) if entry.name == "runtest"]
+        if runtest_frames and runtest_frames[0] + 1 < len(excinfo.traceback):
+            excinfo.traceback = excinfo.traceback[runtest_frames[0] + 1:]
         return super().repr_failure(excinfo, "short")
 
     def reportinfo(self) -> tuple[str, int, str]:
@@ -52,15 +52,15 @@ class File(pytest.File):
 class Frame:
     """Paths that pytest is given must exist, so a missing module is an empty file until pytest has found it."""
 
-    def __init__(self, root: str, state: _job.State, grades: Any, restart_clock: _job.Call) -> None:
+    def __init__(self, root: str, state: _job.State, grades: Any, restart_clock: _job.Callback) -> None:
         self.root, self.state = root, state
         self.jobs = list(_job.list_jobs(root, state, grades, restart_clock))
         self.restart_clock = restart_clock
-        self.own = {os.path.join(root, module.path): (code, job, module)
-                    for _, code, job in self.jobs for module in job.modules if not module.is_ordinary}
-        self.stand_ins = {path for path in self.own if not os.path.exists(path)}
-        for path in self.stand_ins:
-            _job.write(path, b"")
+        self.custom_modules = {os.path.join(root, module.path): (code, job, module)
+                               for _, code, job in self.jobs for module in job.modules if not module.is_ordinary}
+        self.placeholders = {path for path in self.custom_modules if not os.path.exists(path)}
+        for path in self.placeholders:
+            _job.write_file(path, b"")
         self.replayed: set[int] = set()
         self.order: list[pytest.Item] = []
 
@@ -78,15 +78,15 @@ class Frame:
         """pytest would take a .py or .txt file that it is given for a module or for doctests."""
         result = yield
         path, = map(str, place.values())
-        if path in self.own:
-            code, job, module = self.own[path]
+        if path in self.custom_modules:
+            code, job, module = self.custom_modules[path]
             file = File.from_parent(parent, **place)
             file.cases = lambda: self._list_cases(code, job, module)
             result.force_result([file])
 
     def _list_cases(self, code: Any, job: Any, module: Any) -> Any:
-        while self.stand_ins:
-            os.unlink(self.stand_ins.pop())
+        while self.placeholders:
+            os.unlink(self.placeholders.pop())
         return code.cases(job, module)
 
     if int(pytest.__version__.split(".")[0]) < 7:

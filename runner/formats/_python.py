@@ -33,12 +33,12 @@ class Entry(NamedTuple):
     is_certain: bool  # pytest will collect it under this name
 
 
-def dotted(node: ast.AST) -> list[str]:
+def name_parts(node: ast.AST) -> list[str]:
     """["a", "b"] for `a.b` and `a.b(1)`."""
     if isinstance(node, ast.Call):
-        return dotted(node.func)
+        return name_parts(node.func)
     if isinstance(node, ast.Attribute):
-        return dotted(node.value) + [node.attr]
+        return name_parts(node.value) + [node.attr]
     return [node.id] if isinstance(node, ast.Name) else [""]
 
 
@@ -57,12 +57,12 @@ def stem_of(path: str) -> str:
     return posixpath.basename(folder) if name == "__init__.py" else name[:-len(".py")]
 
 
-def has_hook(module: ast.Module) -> bool:
+def has_load_tests(module: ast.Module) -> bool:
     return any(getattr(node, "name", None) == "load_tests" for node in ast.walk(module))
 
 
 def is_wrapped_only(node: Function | ast.ClassDef) -> bool:
-    return not any(GENERATOR.search(".".join(parts)) for parts in map(dotted, node.decorator_list)
+    return not any(GENERATOR.search(".".join(parts)) for parts in map(name_parts, node.decorator_list)
                    if "mark" not in parts)
 
 
@@ -79,7 +79,7 @@ class Suite:
         if path not in self.files:
             return []
         is_certain = b"__test__" not in self.tree.read(path)
-        return list(self._list(self._names_of(path), "", is_certain, False))
+        return list(self._list_entries(self._names_of(path), "", is_certain, False))
 
     def list_imported(self, path: str) -> set[str]:
         """The files that `path` may import."""
@@ -116,33 +116,35 @@ class Suite:
             else:
                 self._bind(node, path, names, False)
 
-    def _members(self, of: Definition, depth: int = 0) -> tuple[Names, bool]:
+    def _members(self, cls: Definition, depth: int = 0) -> tuple[Names, bool]:
         """The names of a class with those that it inherits, and whether it is a TestCase."""
-        assert isinstance(of.node, ast.ClassDef)
+        assert isinstance(cls.node, ast.ClassDef)
         names: Names = {}
         is_unittest = False
-        for *modules, name in map(dotted, reversed(of.node.bases)):
-            base = (self._names_in(modules[-1], of.path) if modules else self._names_of(of.path)).get(name)
-            if base and isinstance(base.node, ast.ClassDef) and base.node is not of.node and depth < DEPTH_MAX:
+        for *modules, name in map(name_parts, reversed(cls.node.bases)):
+            base = (self._names_in(modules[-1], cls.path) if modules else self._names_of(cls.path)).get(name)
+            if base and isinstance(base.node, ast.ClassDef) and base.node is not cls.node and depth < DEPTH_MAX:
                 inherited, is_case = self._members(base, depth + 1)
                 names.update(inherited)
                 is_unittest |= is_case
             else:
                 is_unittest |= name.endswith("TestCase")
-        self._bind(of.node, of.path, names, not of.node.keywords)
+        self._bind(cls.node, cls.path, names, not cls.node.keywords)
         return names, is_unittest
 
-    def _list(self, names: Names, prefix: str, is_certain: bool, is_unittest: bool) -> Iterator[Entry]:
+    def _list_entries(self, names: Names, prefix: str, is_certain: bool, is_unittest: bool) -> Iterator[Entry]:
         for name, each in names.items():
             if not isinstance(each.node, ast.ClassDef):
-                if name.startswith("test") and not any("fixture" in dotted(part) for part in each.node.decorator_list):
+                if name.startswith("test") and not any("fixture" in name_parts(part)
+                                                       for part in each.node.decorator_list):
                     yield Entry(prefix + name, each.path, each.node,
                                 is_certain and each.is_certain and (is_unittest or not self.has_own_patterns))
             elif not is_unittest and prefix.count("::") < DEPTH_MAX:
                 members, is_case = self._members(each)
                 is_collected = is_case or (name.startswith("Test") and not {"__init__", "__new__"} & set(members))
                 # An unknown base class, or the settings, may make it a class of tests.
-                may_be = self.has_own_patterns or any(dotted(base) != ["object"] for base in each.node.bases)
-                if is_collected or may_be:
-                    yield from self._list(members, prefix + name + "::",
-                                          is_certain and each.is_certain and is_collected, is_case)
+                may_be_collected = self.has_own_patterns or any(name_parts(base) != ["object"]
+                                                                for base in each.node.bases)
+                if is_collected or may_be_collected:
+                    yield from self._list_entries(members, prefix + name + "::",
+                                                  is_certain and each.is_certain and is_collected, is_case)

@@ -42,11 +42,11 @@ def read(data: bytes) -> list[Result]:
         raise ValueError("it has no score")
     default = to_visibility(top.get("visibility"), VISIBLE)
     results, ids = [], {TOTAL}
-    for place, test in enumerate(tests, 1):
-        name = str(test.get("name") or "test %s" % (test.get("number") or place))
+    for position, test in enumerate(tests, 1):
+        name = str(test.get("name") or "test %s" % (test.get("number") or position))
         stem = each = " ".join(re.sub(r"[\0-\x1f\[\]]|::+", " ", name).split())[:ID_MAX] or "test"
         while each in ids:
-            each = "%s (%d)" % (stem if each == stem else each, place)
+            each = "%s (%d)" % (stem if each == stem else each, position)
         ids.add(each)
         points, score = max(read_number(test, "max_score") or 0, 0), read_number(test, "score")
         has_passed = test["status"] == "passed" if test.get("status") else (score or 0) >= points
@@ -89,9 +89,9 @@ def add_unreported(results: Sequence[Result], maximum: float) -> list[Result]:
     return [*results, Result(UNREPORTED, UNREPORTED, rest, 0, False, text, AFTER_PUBLISHED)]
 
 
-def read_number(of: dict[str, Any], key: str) -> float | None:
+def read_number(table: dict[str, Any], key: str) -> float | None:
     """Scripts often write numbers in quotes."""
-    value = of.get(key)
+    value = table.get(key)
     if value is None:
         return None
     try:

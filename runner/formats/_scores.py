@@ -12,7 +12,7 @@ import sys
 import unittest
 from typing import Any, Callable, Sequence
 
-from ._decorators import Claim
+from ._decorators import StaticFacts
 
 RUNNER = "gradescope_utils.autograder_utils.json_test_runner"
 
@@ -80,9 +80,10 @@ class Scorer:
     """Is created before any code of the submission runs. `is_submitted` takes the path of a file. `sets` has the
     attributes that the instructor's code sets without a decorator: they count as they are."""
 
-    def __init__(self, is_submitted: Callable[[str], bool], sets: Sequence[str], note: Callable[[str], None]) -> None:
-        self.is_submitted, self.sets, self.note = is_submitted, sets, note
-        self.claims: dict[int, Claim] = {}  # by id() of the test
+    def __init__(self, is_submitted: Callable[[str], bool], set_directly: Sequence[str],
+                 note: Callable[[str], None]) -> None:
+        self.is_submitted, self.set_directly, self.note = is_submitted, set_directly, note
+        self.facts_by_id: dict[int, StaticFacts] = {}  # by id() of the test
         self.scores: dict[Any, Any] = {}    # by function with @partial_credit: the last argument of its set_score()
         self.runner = importlib.import_module(RUNNER).JSONTestRunner(stream=io.StringIO())
         installed = self.runner.resultclass
@@ -91,10 +92,10 @@ class Scorer:
             "getWeight": self.weight_of, "getScore": self._get_score})
         self.result = self.runner._makeResult()
 
-    def adopt(self, test: Any, claim: Claim) -> None:
+    def register_test(self, test: Any, facts: StaticFacts) -> None:
         """Fixes the weight of a test that has just been loaded, and watches its set_score()."""
-        weight = self._read_weight(test) if claim.weight is None else claim.weight
-        self.claims[id(test)] = claim._replace(weight=weight)
+        weight = self._read_weight(test) if facts.weight is None else facts.weight
+        self.facts_by_id[id(test)] = facts._replace(weight=weight)
         function = function_of(test)
         names = getattr(getattr(function, "__code__", None), "co_freevars", ())
         if "set_score" not in names or function in self.scores:
@@ -102,17 +103,17 @@ class Scorer:
         cell = function.__closure__[names.index("set_score")]
         original = cell.cell_contents
 
-        def set_score(*arguments: Any, **words: Any) -> None:
-            original(*arguments, **words)
+        def set_score(*arguments: Any, **kwargs: Any) -> None:
+            original(*arguments, **kwargs)
             if not self.is_submitted(sys._getframe(1).f_code.co_filename):
                 self.scores[function] = getattr(function, "__score__", None)
 
         self.scores[function], cell.cell_contents = None, set_score
 
     def weight_of(self, test: Any) -> Any:
-        if "__weight__" in self.sets or id(test) not in self.claims:
+        if "__weight__" in self.set_directly or id(test) not in self.facts_by_id:
             return self._read_weight(test)
-        return self.claims[id(test)].weight
+        return self.facts_by_id[id(test)].weight
 
     def take_points(self, test: Any) -> tuple[Any, Any]:
         """The weight and the score of the test that has just run. A repeated entry of results.json counts once, and a
@@ -120,9 +121,9 @@ class Scorer:
         entries = self.runner.json_data["tests"]
         entry = entries[-1] if entries else {}
         entries.clear()
-        asked = self._get_score(test)
+        score = self._get_score(test)
         return (entry.get("max_score", self.weight_of(test)),
-                entry.get("score", 0 if asked is None or isinstance(asked, numbers.Number) else asked))
+                entry.get("score", 0 if score is None or isinstance(score, numbers.Number) else score))
 
     def _read_weight(self, test: Any) -> Any:
         is_leaderboard = getattr(function_of(test), "__leaderboard_column__", None)
@@ -130,9 +131,10 @@ class Scorer:
 
     def _get_score(self, test: Any) -> Any:
         found = self.copy.getScore(self.result, test)
-        if "__score__" in self.sets:
+        if "__score__" in self.set_directly:
             return found
-        score = self.scores.get(function_of(test), found if self.claims.get(id(test), Claim()).may_score else None)
+        score = self.scores.get(function_of(test),
+                                found if self.facts_by_id.get(id(test), StaticFacts()).may_score else None)
         if score is not found:
             self.note("a score that the instructor's code did not set is ignored")
         return score

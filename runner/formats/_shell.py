@@ -29,10 +29,10 @@ REQUIREMENT = re.compile(r"(?!.*\.(whl|zip|gz|txt)$)[A-Za-z0-9][\w.-]*(\[[\w,. -
 SYSTEM = re.compile(r"apt(?:-get)?(?: -\S+)* install (.*)")
 
 # The node has installed the packages already, and a job has neither a network nor root.
-NOTHING = "#!/bin/sh\nexit 0\n"
+NO_OP_SCRIPT = "#!/bin/sh\nexit 0\n"
 PIP_SCRIPT = '#!/bin/sh\nexec python -m pip "$@"\n'
-STAND_INS = {
-    "pip": PIP_SCRIPT, "pip3": PIP_SCRIPT, "apt": NOTHING, "apt-get": NOTHING,
+STUBS = {
+    "pip": PIP_SCRIPT, "pip3": PIP_SCRIPT, "apt": NO_OP_SCRIPT, "apt-get": NO_OP_SCRIPT,
     "sudo": '#!/bin/sh\nwhile [ "${1#-}" != "$1" ]; do shift; done\nexec env "$@"\n',
     "pipx": '#!/bin/sh\n[ "$1" = run ] || exit 0\nshift\nexec "$@"\n',
     "modules/pip.py": "import sys\nif 'install' not in sys.argv:\n    print('pip is off', file=sys.stderr)\n",
@@ -129,7 +129,7 @@ class Result(NamedTuple):
     out: str
     err: str
 
-    def say_end(self) -> str:
+    def describe_exit(self) -> str:
         return "exits with %d" % self.code if self.code >= 0 else "is ended by signal %d" % -self.code
 
 
@@ -139,7 +139,7 @@ def make_environment(root: str) -> dict[str, str]:
     tools = tempfile.mkdtemp(prefix="tools-")
     python = '#!/bin/sh\nexec %s "$@"\n' % shlex.quote(sys.executable)
     os.mkdir(os.path.join(tools, "modules"))
-    for name, text in {**STAND_INS, "python": python, "python3": python}.items():
+    for name, text in {**STUBS, "python": python, "python3": python}.items():
         with open(os.open(os.path.join(tools, name), os.O_WRONLY | os.O_CREAT, 0o755), "w", encoding="utf-8") as file:
             file.write(text)
     paths = [path for path in os.environ.get("PYTHONPATH", "").split(os.pathsep)
@@ -153,10 +153,10 @@ def run(arguments: Sequence[str], folder: str, text: str = "", env: Mapping[str,
         poll: Callable[[], None] = lambda: None) -> Result:
     """Runs a program with `text` as its input. The node keeps the time. The streams are files, so a server that the
     program leaves behind neither blocks the test nor dies. `poll` is called every 50 ms."""
-    with tempfile.TemporaryFile() as given, tempfile.TemporaryFile() as out, tempfile.TemporaryFile() as err:
-        given.write(text.encode("utf-8", "replace"))
-        given.seek(0)
-        process = subprocess.Popen(arguments, cwd=folder, env=env, stdin=given, stdout=out, stderr=err,
+    with tempfile.TemporaryFile() as stdin, tempfile.TemporaryFile() as out, tempfile.TemporaryFile() as err:
+        stdin.write(text.encode("utf-8", "replace"))
+        stdin.seek(0)
+        process = subprocess.Popen(arguments, cwd=folder, env=env, stdin=stdin, stdout=out, stderr=err,
                                    start_new_session=True)
         while process.returncode is None:
             with contextlib.suppress(subprocess.TimeoutExpired):
@@ -173,30 +173,30 @@ def run(arguments: Sequence[str], folder: str, text: str = "", env: Mapping[str,
 
 # Messages
 
-def plain(text: str) -> str:
+def strip_colours(text: str) -> str:
     """Without colours."""
     return re.sub(r"\x1b\[[\d;]*m", "", text)
 
 
-def show(title: str, text: str, is_end: bool = False) -> str:
+def format_section(title: str, text: str, is_end: bool = False) -> str:
     """A section of a message with the first lines of `text`, or with as much of its end as feedback has room for; ""
     for an empty text."""
-    text = plain(text).rstrip()
+    text = strip_colours(text).rstrip()
     if is_end:
         lines = ["(%d more characters)" % (len(text) - SHOWN_END)] if len(text) > SHOWN_END else []
         lines += text[-SHOWN_END:].splitlines()
     else:
-        every = text.splitlines()
-        lines = [line[:SHOWN_WIDTH] + ("..." if len(line) > SHOWN_WIDTH else "") for line in every[:SHOWN_LINES]]
-        if len(every) > SHOWN_LINES:
-            lines.append("(%d more lines)" % (len(every) - SHOWN_LINES))
+        all_lines = text.splitlines()
+        lines = [line[:SHOWN_WIDTH] + ("..." if len(line) > SHOWN_WIDTH else "") for line in all_lines[:SHOWN_LINES]]
+        if len(all_lines) > SHOWN_LINES:
+            lines.append("(%d more lines)" % (len(all_lines) - SHOWN_LINES))
     return "\n    ".join(["\n%s:" % title, *lines]) if lines else ""
 
 
-def say_crash(what: str, result: Result) -> str:
+def describe_crash(subject: str, result: Result) -> str:
     """One line: how a program ended, with the last thing that it said."""
-    last = plain(result.err.strip() or result.out.strip()).rpartition("\n")[2].strip(" =")
-    return "%s %s%s" % (what, result.say_end(), ": " + last[:SHOWN_WIDTH] if last else "")
+    last = strip_colours(result.err.strip() or result.out.strip()).rpartition("\n")[2].strip(" =")
+    return "%s %s%s" % (subject, result.describe_exit(), ": " + last[:SHOWN_WIDTH] if last else "")
 
 
 def quote(text: str, start: int = 0) -> str:
@@ -205,17 +205,17 @@ def quote(text: str, start: int = 0) -> str:
     return ("..." if start > 0 else "") + repr(text[start:end]) + ("..." if len(text) > end else "")
 
 
-def say_difference(number: int, expected: str | None, actual: str | None) -> str:
+def describe_difference(number: int, expected: str | None, actual: str | None) -> str:
     """One line about line `number`, from 1; None stands for the end of the output."""
     start = max(len(os.path.commonprefix([expected or "", actual or ""])) - QUOTED_WIDTH // 2, 0)
     want, got = ("the end of the output" if line is None else quote(line, start) for line in (expected, actual))
     return "line %d: expected %s, got %s" % (number, want, got)
 
 
-def say_input(text: str) -> str:
+def describe_input(text: str) -> str:
     """For the front of a message's first line, which is all that the feedback shows."""
     return "input %s: " % quote(text.rstrip("\r\n")) if text else ""
 
 
-def name_some(names: Sequence[str]) -> str:
+def abbreviate_list(names: Sequence[str]) -> str:
     return ", ".join(names[:5]) + (" and %d more" % (len(names) - 5) if len(names) > 5 else "")

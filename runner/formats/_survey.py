@@ -38,7 +38,7 @@ FORMATS = {name: importlib.import_module("." + name, PACKAGE)
 KEYS = sorted({key for each in FORMATS.values() for key in getattr(each, "KEYS", ())})
 
 
-def ask_formats(tree: Tree) -> dict[str, Found]:
+def run_surveys(tree: Tree) -> dict[str, Found]:
     """An exclusive format also silences the refusals of the others."""
     found: dict[str, Found] = {}
     refusals = []
@@ -55,10 +55,10 @@ def ask_formats(tree: Tree) -> dict[str, Found]:
     if refusals:
         raise refusals[0]
     has_modules = any(each.modules and not each.is_fallback for each in found.values())
-    return {name: name_unused(each) if each.is_fallback and has_modules else each for name, each in found.items()}
+    return {name: warn_of_unused(each) if each.is_fallback and has_modules else each for name, each in found.items()}
 
 
-def name_unused(fallback: Found) -> Found:
+def warn_of_unused(fallback: Found) -> Found:
     paths = sorted({module.path for module in fallback.modules})
     return Found("", warnings=["there are other tests, so these files are not run as %s: %s%s" % (
         fallback.title, ", ".join(paths[:10]), " and others" if len(paths) > 10 else "")])
@@ -70,9 +70,9 @@ def list_titles(found: Mapping[str, Found]) -> list[str]:
 
 def name_modules(found: Mapping[str, Found]) -> dict[str, dict[str, Module]]:
     """By the path that the results have, and by format. Only an ordinary module can belong to several formats."""
-    every = [module for each in found.values() for module in each.modules]
+    entries = [module for each in found.values() for module in each.modules]
     shown = {module.path: module.visibility
-             for module in sorted(every, key=lambda module: -VISIBILITIES.index(module.visibility))}
+             for module in sorted(entries, key=lambda module: -VISIBILITIES.index(module.visibility))}
     named: dict[str, dict[str, Module]] = {}
     for name, each in found.items():
         for module in each.modules:
@@ -86,10 +86,11 @@ def name_modules(found: Mapping[str, Found]) -> dict[str, dict[str, Module]]:
 
 def list_runs(found: Mapping[str, Found], named: Iterable[str]) -> list[list[str]]:
     """The modules of each complete run. A file has both of its parts there, whichever format made them."""
-    homes = {module.path: (name, module.run) for name, each in found.items() for module in each.modules if module.run}
+    run_keys = {module.path: (name, module.run) for name, each in found.items()
+                for module in each.modules if module.run}
     runs: dict[tuple[str, str], list[str]] = {}
-    for path, home in homes.items():
-        runs.setdefault(home, []).extend(part for part in (path, TWIN + path) if part in named)
+    for path, run_key in run_keys.items():
+        runs.setdefault(run_key, []).extend(part for part in (path, TWIN + path) if part in named)
     for run in runs.values():
         if len(run) > RUN_MODULES_MAX or len(os.fsencode("".join(run))) > RUN_BYTES_MAX:
             raise Refusal("the tests must run in one process, which takes at most %d modules whose paths have %d bytes"
@@ -183,33 +184,33 @@ def fill_vault(files: Files, found: Mapping[str, Found], named: Mapping[str, Map
                     "has_real_runners": has_real_runners,
                     "packages": [line for each in found.values() for line in each.packages]})
     for number, (path, parts) in enumerate(named.items()):
-        twin = named.get(path if path.startswith(TWIN) else TWIN + path, {})
+        hidden_part = named.get(path if path.startswith(TWIN) else TWIN + path, {})
         put(number, {"parts": {name: store_module(module) for name, module in parts.items()},
-                     "hidden": [test.name for module in twin.values() for test in module.tests]})
+                     "hidden": [test.name for module in hidden_part.values() for test in module.tests]})
 
 
-def answer(tree: Tree, found: Mapping[str, Found], out: int) -> dict[str, Any]:
-    every = list(found.values())
+def write_results(tree: Tree, found: Mapping[str, Found], out: int) -> dict[str, Any]:
+    entries = list(found.values())
     named = name_modules(found)
-    files = Files(tree, every)
-    dropped = {path for each in every for path in each.not_modules}
+    files = Files(tree, entries)
+    dropped = {path for each in entries for path in each.not_modules}
     modules = {path for path in tree.modules if path in files.sources and path not in dropped}.union(named)
     runs = {path: number for number, run in enumerate(list_runs(found, named), 1) for path in run}
     if any(SECOND + path in modules for path in runs):
         raise Refusal("the name %s is reserved: rename that folder of the tests" % SECOND)
     python = [path for path in files.list_given() if path.lower().endswith(".py") and path not in modules]
     parts = [(path, module) for path in named for module in named[path].values()]
-    totals = [(ALL, Module(ALL, points=each.maximum)) for each in every]
-    solution = {path: content for each in every for path, content in each.solution.items()}
+    totals = [(ALL, Module(ALL, points=each.maximum)) for each in entries]
+    solution = {path: content for each in entries for path, content in each.solution.items()}
     report = {"formats": list_titles(found),
               "modules": sorted(modules, key=os.fsencode),
               "runs": runs,
               "files": sorted(python, key=os.fsencode),
               "points": [row for path, module in parts + totals for row in list_points(path, module)],
               "hidden": [row for path, module in parts for row in list_hidden(path, module)],
-              "test_timeout_ms": round(max(each.seconds or 0 for each in every) * 1000),
-              "submission": next((each.submission for each in every if each.submission), None),
-              "starters": [path for each in every for path in each.starters],
+              "test_timeout_ms": round(max(each.seconds or 0 for each in entries) * 1000),
+              "submission": next((each.submission for each in entries if each.submission), None),
+              "starters": [path for each in entries for path in each.starters],
               "has_solution": bool(solution)}
     fill_vault(files, found, named, tree.has_real_runners)
     files.write(out)
@@ -218,7 +219,7 @@ def answer(tree: Tree, found: Mapping[str, Found], out: int) -> dict[str, Any]:
     return report
 
 
-def explain(tree: Tree, error: Exception) -> dict[str, str]:
+def report_error(tree: Tree, error: Exception) -> dict[str, str]:
     """The report of a survey that raised: a refusal if the tests are the cause, else a fault of ours."""
     if isinstance(error, Refusal):
         return {"refusal": str(error)}
@@ -239,15 +240,15 @@ def survey(root: str, question: Mapping[str, Any], out: int) -> dict[str, Any]:
     """If any format is found, writes tests.tar and perhaps solution.tar into the open folder `out`."""
     tree = Tree(root, **question)
     try:
-        found = ask_formats(tree)
+        found = run_surveys(tree)
         warnings = [text for each in found.values() for text in each.warnings]
         used = {key for name in found for key in getattr(FORMATS[name], "KEYS", ())}
         found = {name: each for name, each in found.items() if each.title}
-        report = answer(tree, found, out) if found else {}
+        report = write_results(tree, found, out) if found else {}
         with contextlib.suppress(RecursionError):  # pytest may still run such a file
             report["functions"] = list_functions(tree, report.get("modules", tree.modules), name_modules(found))
     except Exception as error:
-        return explain(tree, error)
+        return report_error(tree, error)
     warnings += ["%s, line %d: %s has no effect on these tests" % (tree.settings_path, tree.lines[key], key)
                  for key in KEYS if key in tree.options and key not in used]
     return dict(report, keys=KEYS, warnings=warnings)
@@ -257,9 +258,9 @@ def name_formats(root: str, question: Mapping[str, Any]) -> dict[str, Any]:
     """For `testmesh inspect`."""
     tree = Tree(root, **question)
     try:
-        return {"formats": list_titles(ask_formats(tree))}
+        return {"formats": list_titles(run_surveys(tree))}
     except (Refusal, RecursionError, MemoryError) as error:
-        return explain(tree, error)
+        return report_error(tree, error)
 
 
 def survey_project(root: str, has_real_runners: bool = True) -> tuple[list[str], list[str], list[str]]:

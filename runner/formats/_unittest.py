@@ -19,9 +19,9 @@ from typing import Any, Iterator
 import pytest
 
 from . import PACKAGE, Failure, Job, _gradescope, _plugin
-from ._decorators import Claim, choose_visibility
+from ._decorators import StaticFacts, choose_visibility
 from ._scores import Events, Scorer, function_of
-from .load_tests import doctest_of, flatten, name_test, public
+from .load_tests import doctest_of, flatten, name_test, public_state
 
 RUNNER_FRAMES = 8  # of run_tests.py and unittest's suites, below a test
 FIXTURE_FAILED = ("the set-up or teardown of a class or module of tests raised an exception; Gradescope would give no "
@@ -38,7 +38,7 @@ def name_tests(module: Any, tests: list[Any]) -> list[str]:
     for test, key in zip(tests, keys):
         classes = [name for name, value in bound if value is type(test) and "::" in key[1]]
         if len(classes) == counts[key] and not (
-                hasattr(module, "load_tests") and public(test) != public(type(test)(test._testMethodName))):
+                hasattr(module, "load_tests") and public_state(test) != public_state(type(test)(test._testMethodName))):
             names.append("%s::%s" % (classes[seen[key]], test._testMethodName))
         else:
             names.append(key[1] + ("[%d]" % seen[key] if classes or counts[key] > 1 else ""))
@@ -88,7 +88,7 @@ class Plugin:
         self.job = job._replace(note=functools.lru_cache(None)(job.note))  # each note once
         self.modules = {os.path.join(job.root, module.path): module for module in job.modules}
         self.given = {os.path.join(job.root, path) for path in job.given}
-        self.places: dict[Any, int] = {}  # of the items in unittest's order, which no other plugin may change
+        self.positions: dict[Any, int] = {}  # of the items in unittest's order, which no other plugin may change
         self.extra_frames = 0  # of pytest; they must not count against the recursion limit
         self.suite: Any = unittest.TestSuite()
         self.fixtures: Events | None = None  # of the set-up of the current class
@@ -182,52 +182,52 @@ class Plugin:
         if os.path.realpath(module.__file__ or "") != os.path.realpath(_plugin.path_of(file)):
             raise ImportError("the name %s belongs to %s" % (module.__name__, module.__file__))
         tests = list(flatten(unittest.defaultTestLoader.loadTestsFromModule(module, pattern=self.job.data["pattern"])))
-        claims = {name: Claim(*claim) for name, claim in described.data["claims"].items()}
+        facts_by_name = {name: StaticFacts(*facts) for name, facts in described.data["claims"].items()}
         items = []
         for name, test in zip(name_tests(module, tests), tests):
             if type(test).__name__ == "_FailedTest":
                 raise test._exception
-            claim = claims.get(name.partition("[")[0])
-            if claim or not self._is_foreign(name, test, claims):
+            facts = facts_by_name.get(name.partition("[")[0])
+            if facts or not self._is_foreign(name, test, facts_by_name):
                 items.append(self._make_item(file, name, test))
-                self._describe(items[-1], claim or Claim())
+                self._describe(items[-1], facts or StaticFacts())
         if len(items) < len(tests):  # no names: the submission chooses them, and could quote hidden tests
             self.job.note("%s: tests that the instructor's files do not define are ignored" % described.path)
         loaded = {item.name.partition("[")[0] for item in items}
         return items + [self._make_item(file, name) for name in listed
                         if name not in loaded and described.data["has_hook"]]
 
-    def _is_foreign(self, name: str, test: Any, claims: dict[str, Claim]) -> bool:
+    def _is_foreign(self, name: str, test: Any, facts_by_name: dict[str, StaticFacts]) -> bool:
         """For a test that the survey has not seen: whether the submission has added it."""
         if not self.job.data["generates"]:
             return True
         function = function_of(test)
         first = getattr(function, "__name__", "")
-        claim = claims.get("%s::%s" % (name.partition("::")[0], first))
-        if claim and not claim.is_named and getattr(type(test), first, None) is function:
+        facts = facts_by_name.get("%s::%s" % (name.partition("::")[0], first))
+        if facts and not facts.is_named and getattr(type(test), first, None) is function:
             return True
         return any(map(self.is_submitted, filter(None, (
             getattr(getattr(inspect.unwrap(function), "__code__", None), "co_filename", None),
             getattr(sys.modules.get(type(test).__module__), "__file__", None),
             getattr(doctest_of(test), "filename", None)))))
 
-    def _describe(self, item: Item, claim: Claim) -> None:
+    def _describe(self, item: Item, facts: StaticFacts) -> None:
         test, function = item.test, function_of(item.test)
-        self.scorer.adopt(test, claim)
+        self.scorer.register_test(test, facts)
         values = {name: getattr(function, "__%s__" % name, None) for name in ("number", "visibility", "hide_errors")}
-        values = {"title": test.shortDescription(), **values, **claim.labels}
+        values = {"title": test.shortDescription(), **values, **facts.labels}
         self.job.tell(item, name=values["title"] or None, number=values["number"], hint=values["hide_errors"] or None,
                       visibility=choose_visibility(values["visibility"], values["hide_errors"],
                                                    self.job.data["visibility"]))
         with contextlib.suppress(Failure):  # run() reports it
-            self._tell_points(item, self.scorer.weight_of(test), None)
+            self._record_points(item, self.scorer.weight_of(test), None)
         for owner in (function, type(test), sys.modules.get(type(test).__module__)):
             marks = getattr(owner, "pytestmark", [])
             for mark in marks if isinstance(marks, list) else [marks]:
                 if mark.name not in ("skip", "skipif", "xfail"):  # the others serve time limits and `-m`
                     item.own_markers.append(mark.mark if hasattr(mark, "mark") else mark)
 
-    def _tell_points(self, item: Item, weight: Any, score: Any) -> None:
+    def _record_points(self, item: Item, weight: Any, score: Any) -> None:
         if not self.job.data["has_weights"]:
             return
         try:
@@ -240,17 +240,17 @@ class Plugin:
     @pytest.hookimpl(trylast=True)
     def pytest_collection_modifyitems(self, config: Any, items: list[Any]) -> None:
         dropped = [item for item in items if isinstance(item, Item) and item.test is None and not self.fault]
-        items[:] = sorted((item for item in items if item not in dropped), key=lambda item: self.places.get(item, 0))
+        items[:] = sorted((item for item in items if item not in dropped), key=lambda item: self.positions.get(item, 0))
         if dropped:
             config.hook.pytest_deselected(items=dropped)
 
     def pytest_itemcollected(self, item: Any) -> None:
-        self.places[item] = len(self.places)
+        self.positions[item] = len(self.positions)
 
     # Running
 
     @contextlib.contextmanager
-    def listen(self) -> Iterator[Events]:
+    def capture_events(self) -> Iterator[Events]:
         result = self.scorer.result
         events = result.events = Events()
         with self.use_streams():
@@ -271,7 +271,7 @@ class Plugin:
             self.extra_frames = len(list(traceback.walk_stack(sys._getframe()))) - RUNNER_FRAMES
             sys.setrecursionlimit(min(sys.getrecursionlimit() + self.extra_frames, 2**31 - 1))
         result = self.scorer.result
-        with self.listen() as self.fixtures:
+        with self.capture_events() as self.fixtures:
             self.suite._handleModuleFixture(item.test, result)
             self.suite._handleClassSetUp(item.test, result)
         result._previousTestClass = type(item.test)
@@ -283,11 +283,11 @@ class Plugin:
         assert self.fixtures
         if self.fixtures.errors:
             self.job.note(FIXTURE_FAILED)
-        conclude(self.fixtures)
-        with self.listen() as events:
+        raise_outcome(self.fixtures)
+        with self.capture_events() as events:
             item.test(self.scorer.result)
-        self._tell_points(item, *self.scorer.take_points(item.test))
-        conclude(events)
+        self._record_points(item, *self.scorer.take_points(item.test))
+        raise_outcome(events)
 
     @pytest.hookimpl(trylast=True)
     def pytest_runtest_teardown(self, item: Any, nextitem: Any) -> None:
@@ -296,7 +296,7 @@ class Plugin:
         if not self.fixtures or type(following) is type(item.test):
             return
         result = self.scorer.result
-        with self.listen() as events:
+        with self.capture_events() as events:
             self.suite._tearDownPreviousClass(following, result)
             if type(following).__module__ != type(item.test).__module__:
                 self.suite._handleModuleTearDown(result)
@@ -308,7 +308,7 @@ class Plugin:
             raise events.errors[0]
 
 
-def conclude(events: Events) -> None:
+def raise_outcome(events: Events) -> None:
     """Raises the outcome for pytest, unless it is a pass."""
     if events.errors:
         raise events.errors[0]

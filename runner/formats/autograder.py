@@ -64,7 +64,7 @@ def cases(job: Job, module: Module) -> Iterator[Case]:
     try:
         if not _gradescope.has_home():
             raise ValueError(_gradescope.NO_SANDBOX)
-        lay_out(job, module)
+        lay_out_home(job, module)
         done = run_script(job)
         log = done.out + done.err
         results = read_results(done)
@@ -76,7 +76,8 @@ def cases(job: Job, module: Module) -> Iterator[Case]:
     except Failure as failure:  # a limit
         results = [_results.Result(_results.TOTAL, _results.TOTAL, 0, 0, False, str(failure), AFTER_PUBLISHED)]
     except ValueError as error:
-        yield _results.TOTAL, functools.partial(withhold, job, str(error) + _shell.show("its output", log, is_end=True))
+        yield _results.TOTAL, functools.partial(
+            withhold_mark, job, str(error) + _shell.format_section("its output", log, is_end=True))
         return
     finally:
         job.data["log"] = log
@@ -84,7 +85,7 @@ def cases(job: Job, module: Module) -> Iterator[Case]:
         job.note("results.json: " + note)
     job.data["results"] = {result.id: result for result in results}
     for result in results:
-        yield result.id, functools.partial(report, job, result)
+        yield result.id, functools.partial(report_result, job, result)
 
 
 def plugin(job: Job) -> object:
@@ -97,25 +98,27 @@ def plugin(job: Job) -> object:
 
         def pytest_terminal_summary(self, terminalreporter: Any) -> None:
             """The log of a hidden module is only for the instructor."""
-            terminalreporter.write(_shell.show("the output of run_autograder", job.data.get("log", ""), is_end=True))
+            terminalreporter.write(
+                _shell.format_section("the output of run_autograder", job.data.get("log", ""), is_end=True))
 
     return Results()
 
 
-def report(job: Job, result: _results.Result, item: Any) -> None:
+def report_result(job: Job, result: _results.Result, item: Any) -> None:
     job.tell(item, score=result.score)
     if not result.has_passed or result.score < result.points:
-        raise Failure(_shell.plain(result.output).strip() or "earned %g of %g points" % (result.score, result.points))
-    print(_shell.plain(result.output), end="")
+        raise Failure(_shell.strip_colours(result.output).strip() or
+                      "earned %g of %g points" % (result.score, result.points))
+    print(_shell.strip_colours(result.output), end="")
 
 
-def withhold(job: Job, why: str, item: Any) -> NoReturn:
+def withhold_mark(job: Job, why: str, item: Any) -> NoReturn:
     job.tell(item, points=0, visibility=HIDDEN)
     job.withhold(item)
     raise Failure(why)
 
 
-def lay_out(job: Job, module: Module) -> None:
+def lay_out_home(job: Job, module: Module) -> None:
     """Moves the files to where Gradescope has them. Folders are no links, which `find` and `cp -r` would not enter."""
     _gradescope.make_home(os.path.basename(job.root), module.points)
     submission, source = os.path.join(job.root, SUBMISSION), os.path.join(job.root, os.path.dirname(module.path))
@@ -127,10 +130,10 @@ def lay_out(job: Job, module: Module) -> None:
     with open(os.path.join(HOME, "source", SCRIPT), "rb") as file:
         script = file.read()
     with open(os.open(os.path.join(HOME, SCRIPT), os.O_WRONLY | os.O_CREAT, 0o755), "wb") as copy:
-        copy.write(script if script.startswith(b"\x7fELF") else mend(script))
+        copy.write(script if script.startswith(b"\x7fELF") else normalise_script(script))
 
 
-def mend(script: bytes) -> bytes:
+def normalise_script(script: bytes) -> bytes:
     """With Unix line ends, and for Bash unless it names an interpreter. Only the Python of the tests has packages."""
     text = decode(script)
     text = re.sub(r"\A#! */usr/(local/)?bin/(?=python)", "#!/usr/bin/env ", text)
@@ -157,7 +160,7 @@ def run_script(job: Job) -> _shell.Result:
 
 def find_first_error(done: _shell.Result) -> str:
     """One line, or "". Indented lines quote source code."""
-    lines = _shell.plain(done.err + "\n" + done.out).splitlines()
+    lines = _shell.strip_colours(done.err + "\n" + done.out).splitlines()
     return next((line.strip()[:_shell.SHOWN_WIDTH] for line in lines if line[:1].strip() and ERROR.search(line)
                  and "warning:" not in line.lower()), "")
 
@@ -165,7 +168,7 @@ def find_first_error(done: _shell.Result) -> str:
 def read_results(done: _shell.Result) -> list[_results.Result]:
     """run_tests.py leaves an empty file if it crashes."""
     if not os.path.isfile(RESULTS) or not os.path.getsize(RESULTS):
-        end = _shell.say_crash("run_autograder writes no results.json, and", done)
+        end = _shell.describe_crash("run_autograder writes no results.json, and", done)
         first = find_first_error(done)
         raise ValueError(end if first in end else "%s; its first error: %s" % (end, first))
     try:

@@ -20,7 +20,7 @@ from typing import Any, Sequence
 
 from . import PACKAGE, Case, Failure, Found, Job, Module, Refusal, Test, Tree, _installation, _shell
 from . import _classroom_files as files
-from ._classroom_files import ACTION, FIFTY, IO, JSON, PREPARE, PYTEST, RUN, Step
+from ._classroom_files import ACTION, CLASSROOM50, IO, JSON, PREPARE, PYTEST, RUN, Step
 
 KEYS = ("classroom", "assignment")
 BUNDLE = ".classroom50-bundle"  # in the tree; a job moves it out
@@ -37,7 +37,7 @@ BUILDS = re.compile(r"(gcc|g\+\+|cc|clang\+*|javac|rustc|cmake|chmod) [^;&|\n]*|
 # The packages in the image of the action python-grader. Its pytest does not support Python 3.12.
 IMAGE = {"pytest": ['~=7.2.2; python_version < "3.12"', '<9; python_version >= "3.12"'],
          "pytest-subtests": ["~=0.11.0"], "timeout-decorator": ["~=0.5.0"], "black": ["<=22.3.0"]}
-IMITATED_FIELDS = Step._fields.index("folder")  # nodes with the earlier rules know only the fields before this one
+LEGACY_FIELDS = Step._fields.index("folder")  # nodes with the earlier rules know only the fields before this one
 
 
 # The survey
@@ -45,25 +45,25 @@ IMITATED_FIELDS = Step._fields.index("folder")  # nodes with the earlier rules k
 def survey(tree: Tree) -> Found | None:
     classic = [path for path in tree.paths if posixpath.basename(path).lower() == "autograding.json"]
     workflows = [path for path in tree.paths if re.search(r"(?i)(^|/)(workflows/[^/]+|classroom)\.ya?ml$", path)]
-    fifty = [path for path in tree.paths if is_fifty(tree, path)]
-    if not (classic or workflows or fifty):
+    classroom50 = [path for path in tree.paths if is_classroom50(tree, path)]
+    if not (classic or workflows or classroom50):
         return None
     if _shell.read_flag(tree, "classroom") is False:
         return Found("")
-    if tree.has_real_runners and not fifty:
+    if tree.has_real_runners and not classroom50:
         for path in workflows:
             files.refuse_other_graders(tree, path)
     workflows = [path for path in workflows if files.GRADER.search(tree.text(path))]
-    if not (classic or workflows or fifty):
+    if not (classic or workflows or classroom50):
         return None
-    fifty = [path for path in fifty if path.endswith("assignments.json")] or fifty
-    for paths in (classic, workflows, fifty):
+    classroom50 = [path for path in classroom50 if path.endswith("assignments.json")] or classroom50
+    for paths in (classic, workflows, classroom50):
         if len(paths) > 1:
-            raise Refusal("the tests are described in several files; send only one of " + _shell.name_some(paths))
-    return survey_fifty(tree, fifty[0]) if fifty else survey_github(tree, classic, workflows)
+            raise Refusal("the tests are described in several files; send only one of " + _shell.abbreviate_list(paths))
+    return survey_classroom50(tree, classroom50[0]) if classroom50 else survey_github(tree, classic, workflows)
 
 
-def is_fifty(tree: Tree, path: str) -> bool:
+def is_classroom50(tree: Tree, path: str) -> bool:
     if not path.lower().endswith(("tests.json", "assignments.json")):
         return False
     text = tree.text(path)
@@ -84,7 +84,7 @@ def survey_github(tree: Tree, classic: list[str], workflows: list[str]) -> Found
         raise Refusal(path + " has no tests")
     base, github, _ = ("/" + path).partition("/.github/")
     base = (base + "/")[1:] if github else ""
-    found = describe(tree, path, steps, base, warnings)._replace(removed=classic + workflows)
+    found = describe_steps(tree, path, steps, base, warnings)._replace(removed=classic + workflows)
     return add_template(tree, found, base, steps) if github else found
 
 
@@ -104,12 +104,13 @@ def add_template(tree: Tree, found: Found, base: str, steps: Sequence[Step]) -> 
     code = [path for path in paths + named if re.fullmatch(r"\w[\w ./-]*\.py", path) and not is_test(path)]
     folder = posixpath.commonpath([posixpath.dirname(path) for path in code]) if code else ""
     shown = [path for path in starters if not path.startswith(".")]
-    notes = ["these are taken for starter files, and used only where a student has none: " + _shell.name_some(shown)]
+    notes = ["these are taken for starter files, and used only where a student has none: " +
+             _shell.abbreviate_list(shown)]
     return found._replace(moved={base + path: path for path in paths if base}, starters=starters, submission=folder,
                           warnings=[*found.warnings, *(notes if shown else [])])
 
 
-def survey_fifty(tree: Tree, path: str) -> Found:
+def survey_classroom50(tree: Tree, path: str) -> Found:
     """Of a classroom's folder only the files of one assignment are kept: the others have the roster and the scores."""
     bundle = posixpath.join(posixpath.dirname(path), "")
     entry = files.load_json(tree, path)
@@ -121,14 +122,14 @@ def survey_fifty(tree: Tree, path: str) -> Found:
     warnings: list[str] = []
     fixtures: set[str] = set()
     entry = entry if isinstance(entry, dict) else {"tests": entry}
-    steps = files.read_fifty(tree, path, entry, bundle, fixtures, warnings)
+    steps = files.read_classroom50(tree, path, entry, bundle, fixtures, warnings)
     commands = "\n".join(step.setup + "\n" + step.command for step in steps)
     answers = {path, bundle + "tests.json", *(file for file in fixtures if posixpath.basename(file) not in commands)}
     others = [each for each in tree.paths
               if each not in (tree.settings_path, posixpath.join(posixpath.dirname(path), "requirements.txt"))]
     moved = {each: BUNDLE + "/" + each[len(bundle):] for each in others
              if each.startswith(bundle) and each not in answers}
-    found = describe(tree, path, steps, bundle, warnings)
+    found = describe_steps(tree, path, steps, bundle, warnings)
     return found._replace(moved=moved, removed=[each for each in others if each not in moved])
 
 
@@ -150,7 +151,7 @@ def list_packages(tree: Tree, commands: list[list[str]], base: str, warnings: li
                if not (tree.has_real_runners and _installation.PROJECT.fullmatch(each))]
     if skipped:
         warnings.append("the commands would install these, which testmesh does not: " +
-                        _shell.name_some(list(dict.fromkeys(skipped))))
+                        _shell.abbreviate_list(list(dict.fromkeys(skipped))))
     reports = ["pytest-json-report" for words in commands if "--json-report" in words]
     return list(dict.fromkeys(installs.packages + reports))
 
@@ -190,7 +191,7 @@ def check_commands(tree: Tree, path: str, steps: Sequence[Step], commands: list[
                         "counts; send the whole template repository")
     elif unused and not runs_pytest:
         warnings.append("only the commands of %s give points, and none names %s; classroom = no in testmesh.ini runs "
-                        "the test modules instead" % (path, _shell.name_some(unused)))
+                        "the test modules instead" % (path, _shell.abbreviate_list(unused)))
 
 
 def name_tests(steps: Sequence[Step]) -> list[Step]:
@@ -208,7 +209,7 @@ def name_tests(steps: Sequence[Step]) -> list[Step]:
     return named
 
 
-def describe(tree: Tree, path: str, steps: Sequence[Step], base: str, warnings: list[str]) -> Found:
+def describe_steps(tree: Tree, path: str, steps: Sequence[Step], base: str, warnings: list[str]) -> Found:
     """`base` is the folder in which the commands find the instructor's files."""
     commands = list_commands(tree, steps, base)
     check_commands(tree, path, steps, commands, warnings)
@@ -229,11 +230,11 @@ def describe(tree: Tree, path: str, steps: Sequence[Step], base: str, warnings: 
     last = [step.name for step in steps
             if any(step.name == key or fnmatch.fnmatchcase(step.name, key) for key in hidden)]
     tests = [Test(step.name, step.points, seconds=step.seconds) for step in steps if step.kind != PREPARE]
-    title = FIFTY if steps[0].grader == FIFTY else "GitHub Classroom, " + posixpath.basename(path)
+    title = CLASSROOM50 if steps[0].grader == CLASSROOM50 else "GitHub Classroom, " + posixpath.basename(path)
     modules = [module[len(base):] for module in tree.paths if module.startswith(base) and (
         module in tree.modules or module.endswith("_test.py"))]
     module = Module(posixpath.basename(path), tests, data={
-        "steps": [step if tree.has_real_runners else step[:IMITATED_FIELDS] for step in steps], "last": last,
+        "steps": [step if tree.has_real_runners else step[:LEGACY_FIELDS] for step in steps], "last": last,
         "modules": modules, "builds": builds})
     return Found(title, [module], not_modules=tree.modules, packages=packages, seconds=min(seconds, SECONDS_MAX),
                  warnings=warnings, is_exclusive=True, is_isolated=True)
@@ -241,34 +242,36 @@ def describe(tree: Tree, path: str, steps: Sequence[Step], base: str, warnings: 
 
 # Judging
 
-def trim(step: Step, output: str) -> str:
+def trim_output(step: Step, output: str) -> str:
     """The output as the step's grader compares it."""
-    if step.grader == FIFTY:
+    if step.grader == CLASSROOM50:
         output = re.sub(r"\r\n?", "\n", output)
         return output.strip() if step.comparison == "exact" else output
     return (output.replace("\r\n", "\n") if step.grader == JSON else output).strip(files.JS_SPACE)
 
 
 def find_difference(step: Step, output: str) -> str | None:
-    actual = trim(step, output)
-    said = "the output %s does not " % _shell.quote(_shell.plain(actual))
+    actual = trim_output(step, output)
+    prefix = "the output %s does not " % _shell.quote(_shell.strip_colours(actual))
     if step.comparison == "regex":
-        return None if re.search(step.pattern, actual) else said + "match " + _shell.quote(step.expected)
+        return None if re.search(step.pattern, actual) else prefix + "match " + _shell.quote(step.expected)
     if step.comparison == "included":
-        return None if step.expected in actual else said + "contain " + _shell.quote(step.expected)
-    pairs = itertools.zip_longest(trim(step, step.expected).split("\n"), actual.split("\n"))
-    return next((_shell.say_difference(number, a, b) for number, (a, b) in enumerate(pairs, 1) if a != b), None)
+        return None if step.expected in actual else prefix + "contain " + _shell.quote(step.expected)
+    pairs = itertools.zip_longest(trim_output(step, step.expected).split("\n"), actual.split("\n"))
+    return next((_shell.describe_difference(number, a, b) for number, (a, b) in enumerate(pairs, 1) if a != b), None)
 
 
-def explain(step: Step, kind: str, summary: str, result: _shell.Result) -> Failure:
+def make_failure(step: Step, kind: str, summary: str, result: _shell.Result) -> Failure:
     """`kind` is the summary for a step that must not reveal what is expected."""
     if step.details == "none":
         return Failure(kind)
-    output = _shell.show("output", result.out, step.kind != IO) + _shell.show("error output", result.err, is_end=True)
+    output = _shell.format_section("output", result.out, step.kind != IO) + \
+        _shell.format_section("error output", result.err, is_end=True)
     if step.details == "actual-only":
         return Failure(kind + output)
-    return Failure(_shell.say_input(step.input) + summary + _shell.show("command", step.command) +
-                   _shell.show("input", step.input) + _shell.show("expected", step.expected) + output)
+    return Failure(_shell.describe_input(step.input) + summary + _shell.format_section("command", step.command) +
+                   _shell.format_section("input", step.input) + _shell.format_section("expected", step.expected) +
+                   output)
 
 
 def count_cases(report: str, counts_skips: bool) -> tuple[int, int]:
@@ -296,14 +299,14 @@ class Runner:
         self.installation = _installation.Installation(job.root, self.env, builds) if job.has_real_runners else None
         self.folder = tempfile.mkdtemp(prefix="classroom-")
         bundle = os.path.join(self.folder, "bundle")
-        if steps[0].grader != FIFTY:
+        if steps[0].grader != CLASSROOM50:
             self.env.update(FORCE_COLOR="true", DOTNET_CLI_HOME=self.folder, DOTNET_NOLOGO="true")
             return
         os.makedirs(os.path.join(job.root, BUNDLE), exist_ok=True)
         shutil.move(os.path.join(job.root, BUNDLE), bundle)
         self.env["CLASSROOM50_BUNDLE_DIR"] = bundle
 
-    def call(self, command: str, text: str = "") -> _shell.Result:
+    def run_command(self, command: str, text: str = "") -> _shell.Result:
         return _shell.run(["/bin/sh", "-c", command], self.job.root, text, self.env)
 
     def catch_up(self, at: int, item: Any) -> None:
@@ -314,16 +317,16 @@ class Runner:
                 continue
             self.begun.add(number)
             if step.kind == PREPARE:
-                result = self.call(step.command)
+                result = self.run_command(step.command)
                 if result.code:
-                    self.broken = explain(step._replace(command=step.setup), "", _shell.say_crash(
+                    self.broken = make_failure(step._replace(command=step.setup), "", _shell.describe_crash(
                         'the step "%s"' % step.name, result), result)
             else:
                 builds = step.kind == RUN and (step.name == "setup" or BUILDS.fullmatch(step.command))
                 for command in (step.setup, step.command if builds else ""):
                     if command not in replayed:
                         replayed.add(command)
-                        self.call(command)
+                        self.run_command(command)
             self.job.restart_clock(item)
         if self.broken:
             raise self.broken
@@ -347,22 +350,22 @@ class Runner:
             self.run_python_grader(step, item)
             return
         if step.setup:
-            result = self.call(step.setup)
+            result = self.run_command(step.setup)
             if result.code and not step.is_python_grader:
-                raise explain(step._replace(command=step.setup, input="", expected=""), "the setup failed",
-                              _shell.say_crash("the setup", result), result)
+                raise make_failure(step._replace(command=step.setup, input="", expected=""), "the setup failed",
+                                   _shell.describe_crash("the setup", result), result)
             if step.grader != JSON:  # there both share the limit
                 self.job.restart_clock(item)
         if step.kind == PYTEST and "--json-report" not in step.command:
             self.run_pytest(step, item)
             return
-        result = self.call(step.command, step.input)
-        if result.code != step.exit_code and (step.grader, step.kind) != (FIFTY, IO):
+        result = self.run_command(step.command, step.input)
+        if result.code != step.exit_code and (step.grader, step.kind) != (CLASSROOM50, IO):
             wanted = " (expected: %d)" % step.exit_code if step.exit_code else ""
-            raise explain(step, "wrong exit code", _shell.say_crash("the command", result) + wanted, result)
+            raise make_failure(step, "wrong exit code", _shell.describe_crash("the command", result) + wanted, result)
         difference = find_difference(step, result.out) if step.kind == IO else None
         if difference:
-            raise explain(step, "wrong output", difference, result)
+            raise make_failure(step, "wrong output", difference, result)
 
     def run_python_grader(self, step: Step, item: Any) -> None:
         """As bin/run.sh of the action: one shell runs the setup, ignores its exit code, and starts the tests with the
@@ -391,11 +394,12 @@ class Runner:
             with open(report, "rb") as file:
                 counts = json.load(file)
         except (OSError, ValueError):
-            raise explain(step, "", _shell.say_crash("no result: " + ("pytest" if has_begun else "the setup"), result),
-                          result) from None
+            raise make_failure(step, "",
+                               _shell.describe_crash("no result: " + ("pytest" if has_begun else "the setup"), result),
+                               result) from None
         if counts["ignored"]:
             self.job.note("only the instructor's test files give points, so these were not run: " +
-                          _shell.name_some([os.path.relpath(path, root) for path in counts["ignored"]]))
+                          _shell.abbreviate_list([os.path.relpath(path, root) for path in counts["ignored"]]))
         self.share_points(step, item, counts["passed"], counts["total"], result)
 
     def run_pytest(self, step: Step, item: Any) -> None:
@@ -404,19 +408,20 @@ class Runner:
             path for path in self.modules if posixpath.basename(path).startswith("test_")]
         step = step._replace(command=step.command.strip() or shlex.join(["pytest", "-s", "--tb=short", *chosen]))
         report = os.path.join(tempfile.mkdtemp(dir=self.folder), "report.xml")
-        result = self.call("%s --junitxml=%s" % (step.command, shlex.quote(report)))
+        result = self.run_command("%s --junitxml=%s" % (step.command, shlex.quote(report)))
         passed, total = count_cases(report, counts_skips=step.grader == ACTION)
         if passed < total or result.code:
             self.share_points(step, item, passed, total, result)
 
     def share_points(self, step: Step, item: Any, passed: int, total: int, result: _shell.Result) -> None:
         fraction = min(passed / total, 1) if total else 0
-        if step.grader == FIFTY and step.points and fraction < 1:  # whole points, and never all
+        if step.grader == CLASSROOM50 and step.points and fraction < 1:  # whole points, and never all
             fraction = max(min(round(step.points * fraction), step.points - 1), 0) / step.points
         self.job.tell(item, fraction=fraction)
         if fraction < 1:
             summary = "%d of %d tests pass" % (passed, total) if result.code in (0, 1) and total else ""
-            raise explain(step, summary or "pytest failed", summary or _shell.say_crash("pytest", result), result)
+            raise make_failure(step, summary or "pytest failed", summary or _shell.describe_crash("pytest", result),
+                               result)
 
 
 def cases(job: Job, module: Module) -> list[Case]:

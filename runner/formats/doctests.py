@@ -19,7 +19,7 @@ import traceback
 from typing import Any, Iterator
 
 from . import VISIBLE, Case, Failure, Found, Job, Module, Refusal, Test, Tree, _blank
-from ._doctest_choice import ENDINGS, NAME_IT, Choice, is_helper, list_docstrings
+from ._doctest_choice import ENDINGS, NAMING_ADVICE, Choice, is_helper, list_docstrings
 from ._python import Suite, stem_of
 
 KEYS = ("doctests", "doctest_flags")
@@ -41,11 +41,11 @@ def survey(tree: Tree) -> Found | None:
     for name in FLAGS:
         doctest.register_optionflag(name)
     choice = Choice(tree, suite)
-    modules = [module for path in choice.chosen for module in describe(tree, suite, path, choice)]
+    modules = [module for path in choice.chosen for module in describe_file(tree, suite, path, choice)]
     if not modules and "doctests" in tree.options and choice.chosen:
         tree.refuse("doctests", "names no file with examples")
     warnings = choice.warnings + [
-        NOT_RUN % (path, "add --doctest-modules to pytest's addopts" if path in tree.modules else NAME_IT)
+        NOT_RUN % (path, "add --doctest-modules to pytest's addopts" if path in tree.modules else NAMING_ADVICE)
         for path in choice.others
         if path not in choice.chosen and (modules or tree.has_real_runners or not path.endswith(".py"))]
     if not (modules or warnings or "doctests" in tree.options):
@@ -60,12 +60,12 @@ def survey(tree: Tree) -> Found | None:
     warnings += ["a submission can read the hidden examples of %s, because that file has to be imported; move them "
                  "into a text file" % path for path in choice.starts
                  if any(test.visibility != VISIBLE for each in modules if each.path == path for test in each.tests)
-                 and (not _blank.find_row(tree.hidden, path) or is_helper(tree, suite, path))]
+                 and (not _blank.find_visibility(tree.hidden, path) or is_helper(tree, suite, path))]
     return Found("doctests" if modules else "", modules, removed=sorted(paths - choice.kept),
                  warnings=warnings, is_fallback=choice.is_fallback and bool(modules))
 
 
-def describe(tree: Tree, suite: Suite, path: str, choice: Choice) -> list[Module]:
+def describe_file(tree: Tree, suite: Suite, path: str, choice: Choice) -> list[Module]:
     """One module, or its visible and its hidden part."""
     if path in suite.files:
         # A test function may have the name of its module.
@@ -81,23 +81,24 @@ def describe(tree: Tree, suite: Suite, path: str, choice: Choice) -> list[Module
             not example.options.get(doctest.SKIP) for example in doctest.DocTestParser().get_examples(text, name))}
     except ValueError as error:
         raise Refusal("%s: %s" % (path, error)) from None
-    listed = [Test(name, visibility=_blank.find_row(tree.hidden, path, name) or VISIBLE) for name in sorted(tests)]
+    listed = [Test(name, visibility=_blank.find_visibility(tree.hidden, path, name) or VISIBLE)
+              for name in sorted(tests)]
     parts = [[test for test in listed if (test.visibility == VISIBLE) == is_shown] for is_shown in (True, False)]
     data: dict[str, Any] = {"flags": find_flags(tree, path, choice.flags.get(path, ""))}
     if path in choice.starts:
         data["start"] = choice.starts[path]
     if path in tree.modules:
         return [Module(path, listed, {**data, "tests": [tests[test.name] for test in listed]}, is_ordinary=True,
-                       visibility=_blank.find_row(tree.hidden, path) or VISIBLE)]
+                       visibility=_blank.find_visibility(tree.hidden, path) or VISIBLE)]
     return [Module(path, part, {**data, "tests": [tests[test.name] for test in part]},
-                   visibility=_blank.find_least(part, VISIBLE)) for part in parts if part]
+                   visibility=_blank.least_strict(part, VISIBLE)) for part in parts if part]
 
 
 def read_setting(tree: Tree) -> list[str] | None:
     """The names in pytest's doctest_optionflags; None if it is not set."""
-    said = [text for other in tree.paths if other.endswith(SETTINGS)
-            for text in SETTING.findall(tree.text(other))]
-    return re.findall(r"\w+", re.sub(r"[#;].*", "", "\n".join(said))) if said else None
+    configured = [text for other in tree.paths if other.endswith(SETTINGS)
+                  for text in SETTING.findall(tree.text(other))]
+    return re.findall(r"\w+", re.sub(r"[#;].*", "", "\n".join(configured))) if configured else None
 
 
 def find_flags(tree: Tree, path: str, default: str) -> list[str]:
@@ -108,9 +109,9 @@ def find_flags(tree: Tree, path: str, default: str) -> list[str]:
         if unknown:
             tree.refuse("doctest_flags", "has %s, which is none of %s" % (unknown.pop(), ", ".join(FLAGS)))
         return flags
-    said = read_setting(tree)
-    if said is not None:
-        return [flag for flag in FLAGS if flag in said]
+    configured = read_setting(tree)
+    if configured is not None:
+        return [flag for flag in FLAGS if flag in configured]
     if fnmatch.fnmatch(posixpath.basename(path), "test*.txt"):
         return ["ELLIPSIS"]
     return [flag for flag in FLAGS if flag in (default or " ".join(CALL.findall(tree.text(path))))]
@@ -131,7 +132,7 @@ def cases(job: Job, module: Module) -> Iterator[Case]:
     known = _get_flag_lookup()
     flags = sum({known[name] for name in module.data["flags"]})
     is_copy = module.path.endswith(".py") and "start" not in module.data
-    names = vars(import_students(job.root, module.path)) if is_copy else {"__name__": "__main__"}
+    names = vars(import_submitted(job.root, module.path)) if is_copy else {"__name__": "__main__"}
 
     def run(name: str, line: int, text: str, item: Any) -> None:
         more = item.dtest.globs if job.has_real_runners else {}
@@ -142,13 +143,13 @@ def cases(job: Job, module: Module) -> Iterator[Case]:
             error = failure.exc_info[1] if isinstance(failure, doctest.UnexpectedException) else None
             if job.has_real_runners and isinstance(error, pytest.skip.Exception):
                 raise error from None
-            raise Failure(explain(failure)) from None
+            raise Failure(format_failure(failure)) from None
 
     for name, line, text in module.data["tests"]:
         yield name, functools.partial(run, name, line, text)
 
 
-def import_students(root: str, path: str) -> Any:
+def import_submitted(root: str, path: str) -> Any:
     """The student's file for the instructor's `path`, and never a library of that name."""
     parts = path.split("/")
     files = (os.path.join(root, top, *parts[at:]) for at in range(len(parts)) for top in ("", "src"))
@@ -169,7 +170,7 @@ def import_students(root: str, path: str) -> Any:
     return module
 
 
-def explain(failure: doctest.DocTestFailure | doctest.UnexpectedException) -> str:
+def format_failure(failure: doctest.DocTestFailure | doctest.UnexpectedException) -> str:
     """The first line is a summary. The examples before the failing one follow, as its context."""
     test, example = failure.test, failure.example
     if isinstance(failure, doctest.DocTestFailure):

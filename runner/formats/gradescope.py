@@ -11,10 +11,10 @@ import re
 import shutil
 
 from . import VISIBLE, Found, Job, Module, Tree, _blank, _gradescope, _shell
-from ._decorators import Claims, Reader, to_row
+from ._decorators import FactReader, Reader, storable_points
 from ._gradescope import Route, Runner
 from ._loader import Loader, is_library
-from ._python import Suite, has_hook
+from ._python import Suite, has_load_tests
 
 KEYS = (_gradescope.KEY, "maximum")
 RUN = "gradescope"
@@ -22,7 +22,7 @@ HAS_WEIGHTS = re.compile(r"\b(weight|partial_credit)\s*(\(|as\b)|__weight__")
 NEEDS_HOME = re.compile(r"/autograder\b|\bcheck_submitted_files\(")
 NEEDS_PYTEST = re.compile(r"\bpytest\.(fixture|mark\.(?!timeout))|\bdef (setup|teardown)_(module|class|method)\b")
 LIBRARY = "gradescope_utils/autograder_utils/json_test_runner.py"
-ASIDE = ".testmesh/not-copied"  # for submitted files; `testmesh repro` must not delete any
+NOT_COPIED_FOLDER = ".testmesh/not-copied"  # for submitted files; `testmesh repro` must not delete any
 
 
 def is_used(tree: Tree) -> bool:
@@ -47,7 +47,7 @@ def explain_pytest(loader: Loader, runner: Runner) -> str:
         return ""
     ignored = [entry.name for entry in loader.list_ignored(paths)]
     if ignored:
-        return "unittest does not load " + _shell.name_some(ignored)
+        return "unittest does not load " + _shell.abbreviate_list(ignored)
     if not any("TestCase" in tree.text(path) for path in tree.paths if path.endswith(".py") and not is_library(path)):
         return "they have no TestCase"
     return next(("%s is written for pytest" % path for path in loader.own
@@ -69,8 +69,9 @@ def survey(tree: Tree) -> Found | None:
     has_weights = any(map(HAS_WEIGHTS.search, texts))
     found, reader = (read_for_unittest if uses_unittest(tree) else read_for_pytest)(tree, route, runner, has_weights)
     packages, warnings = _gradescope.read_setup(tree, route.script)
-    if runner.more:
-        warnings.append("%s is not run, so the marks may differ from Gradescope's: %s" % (runner.path, runner.more))
+    if runner.deviation:
+        warnings.append("%s is not run, so the marks may differ from Gradescope's: %s" % (
+            runner.path, runner.deviation))
     folders = _gradescope.explain_folders(tree, runner, route.replaced)
     if folders:
         warnings.append("a test may fail unless run_autograder runs: " + folders)
@@ -80,7 +81,7 @@ def survey(tree: Tree) -> Found | None:
         warnings.append("no test has a @weight, so each is worth one point")
     if reader.unsure:
         warnings.append("these tests are hidden because their @visibility is computed or unknown: "
-                        + _shell.name_some(sorted(reader.unsure)))
+                        + _shell.abbreviate_list(sorted(reader.unsure)))
     archives = [path for path in tree.paths if path.endswith(".zip") and b"run_autograder" in tree.read(path)]
     if "maximum" in tree.options and not tree.has_real_runners:
         warnings.append("maximum has no effect on these tests under the earlier rules of marking")
@@ -98,8 +99,8 @@ def survey(tree: Tree) -> Found | None:
 def read_for_pytest(tree: Tree, route: Route, runner: Runner, has_weights: bool) -> tuple[Found, Reader]:
     suite = Suite(tree)
     reader = Reader(suite, has_weights, runner.visibility)
-    found = _blank.split(suite, list_modules(suite, runner), reader.describe, runner.visibility,
-                         run=RUN if tree.has_real_runners else "")
+    found = _blank.split_modules(suite, list_modules(suite, runner), reader.describe, runner.visibility,
+                                 run=RUN if tree.has_real_runners else "")
     warnings = ["the tests run under pytest, and not under Gradescope's JSONTestRunner, because "
                 + explain_pytest(Loader(tree), runner)] if tree.has_real_runners else []
     return found._replace(data={"folder": runner.folder if runner.modules else None},
@@ -112,42 +113,43 @@ def read_for_unittest(tree: Tree, route: Route, runner: Runner, has_weights: boo
     packages = [path for path in runner.packages if path in loader.own]
     paths += filter(loader.list_tests, packages)
     paths.sort(key=lambda path: [part for part in path.split("/") if part != "__init__.py"])  # as discovery does
-    claims = Claims(loader, paths, runner.visibility)
-    found = _blank.split(loader, paths, claims.describe, runner.visibility, run=RUN)
+    facts = FactReader(loader, paths, runner.visibility)
+    found = _blank.split_modules(loader, paths, facts.describe, runner.visibility, run=RUN)
     lists = {"unittest does not load these tests, so they do not count":
              [entry.name for entry in loader.list_ignored(paths)] + [
                  path for path in tree.modules if path not in paths and path != runner.path and not is_library(path)],
              "these tests are worth 0, because Gradescope never reports a skipped test or an expected failure":
-             sorted(claims.unreported),
+             sorted(facts.unreported),
              "load_tests() of a package is called only with `gradescope = run_autograder`":
-             [path for path in packages if has_hook(loader.files[path]) and path not in paths]}
+             [path for path in packages if has_load_tests(loader.files[path]) and path not in paths]}
     # These keys put files where the script does not expect them.
     copies = None if {"submission", "setup"} & set(tree.options) else route.copies
     return found._replace(
-        modules=[complete(module, found, claims, runner, has_weights) for module in found.modules],
-        warnings=[*("%s: %s" % (text, _shell.name_some(names)) for text, names in lists.items() if names),
+        modules=[complete_module(module, found, facts, runner, has_weights) for module in found.modules],
+        warnings=[*("%s: %s" % (text, _shell.abbreviate_list(names)) for text, names in lists.items() if names),
                   *found.warnings],
         data={"is_unittest": True, "runner": runner.path, "command": route.command or runner.path or "run_tests.py",
               "pattern": runner.pattern, "copies": copies, "starts_at_home": route.starts_at_home,
-              "generates": claims.generates, "sets": claims.sets,
-              "library": [path[:-len(LIBRARY)] for path in tree.paths if path.endswith(LIBRARY)]}), claims
+              "generates": facts.generates, "sets": facts.sets,
+              "library": [path[:-len(LIBRARY)] for path in tree.paths if path.endswith(LIBRARY)]}), facts
 
 
-def complete(module: Module, found: Found, claims: Claims, runner: Runner, has_weights: bool) -> Module:
+def complete_module(module: Module, found: Found, facts: FactReader, runner: Runner, has_weights: bool) -> Module:
     """Adds the points, and the data for _unittest.py. A visible part learns nothing about the hidden one."""
-    loader, own = claims.loader, claims.by_path[module.path]
+    loader, own = facts.loader, facts.by_path[module.path]
     hidden = {test.name for other in found.modules if other.path == module.path and other is not module
               and module.visibility == VISIBLE for test in other.tests}
     top = runner.top if runner.modules else module.path[:module.path.rfind("/") + 1]
     while not runner.modules and top and top + "__init__.py" in loader.files:
         top = top[:top.rfind("/", 0, -1) + 1]
-    is_chosen = module.path in loader.files and has_hook(loader.files[module.path])  # a test may run twice, or never
+    is_chosen = module.path in loader.files and \
+        has_load_tests(loader.files[module.path])  # a test may run twice, or never
     return module._replace(
-        tests=[test._replace(points=to_row(own[test.name].weight) if has_weights and not is_chosen else None)
+        tests=[test._replace(points=storable_points(own[test.name].weight) if has_weights and not is_chosen else None)
                for test in module.tests],
-        points=None if own or claims.generates else 0,
+        points=None if own or facts.generates else 0,
         data={"top": top, "has_hook": is_chosen,
-              "claims": {name: claim for name, claim in own.items() if name not in hidden}})
+              "claims": {name: fact for name, fact in own.items() if name not in hidden}})
 
 
 def prepare(job: Job) -> None:
@@ -180,13 +182,13 @@ def keep_copied(job: Job) -> None:
                  if path not in given and not path.startswith(".testmesh") and "__pycache__/" not in path]
     others = [path for path in submitted if not any(_gradescope.is_copied(path, *copy) for copy in copies)]
     for path in others:
-        os.renames(os.path.join(job.root, path), os.path.join(job.root, ASIDE, path))
+        os.renames(os.path.join(job.root, path), os.path.join(job.root, NOT_COPIED_FOLDER, path))
     if others and copies:
-        job.note("run_autograder does not copy these files to the tests: " + _shell.name_some(others))
+        job.note("run_autograder does not copy these files to the tests: " + _shell.abbreviate_list(others))
     missing = [name for name, _ in copies if not re.search("[*?]", name)
                and not os.path.lexists(os.path.join(job.root, name))]
     if missing:
-        job.note("run_autograder expects these files at the top of the submission: " + _shell.name_some(missing))
+        job.note("run_autograder expects these files at the top of the submission: " + _shell.abbreviate_list(missing))
 
 
 def plugin(job: Job) -> object:

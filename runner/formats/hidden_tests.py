@@ -12,20 +12,20 @@ KEYS = ("conceal",)
 
 
 def survey(tree: Tree) -> Found | None:
-    is_asked = read_flag(tree, "conceal")
+    conceals = read_flag(tree, "conceal")
     if not tree.hidden or gradescope.is_used(tree):  # that format splits its modules itself
         return None
-    if is_asked is False:
+    if conceals is False:
         return Found("")
-    found = _blank.split(Suite(tree), tree.modules, lambda entry: Test(entry.name))
+    found = _blank.split_modules(Suite(tree), tree.modules, lambda entry: Test(entry.name))
     hidden = [module for module in found.modules if module.visibility != VISIBLE
-              and (module.files or not _blank.find_row(tree.hidden, module.path))]
+              and (module.files or not _blank.find_visibility(tree.hidden, module.path))]
     if not hidden and not found.warnings:
         return Found("")
-    if not is_asked:
+    if not conceals:
         return Found("", warnings=["a submission can read the source of hidden tests that share a file with visible "
                                    "ones, or that these import; conceal = yes in testmesh.ini removes them"])
-    parted = {module.path for module in hidden if module.replays}
+    split_paths = {module.path for module in hidden if module.replays}
     shown = [module._replace(tests=()) for module in found.modules
-             if module.path in parted and module.visibility == VISIBLE]
+             if module.path in split_paths and module.visibility == VISIBLE]
     return found._replace(title="Python tests with hidden functions", modules=shown + hidden)

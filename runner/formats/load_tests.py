@@ -15,17 +15,17 @@ import unittest
 from typing import Any, Iterator
 
 from . import Failure, Found, Job, Module, Tree, _blank, gradescope
-from ._python import Suite, dotted, has_hook, stem_of
+from ._python import Suite, name_parts, has_load_tests, stem_of
 
 
 def list_arguments(module: ast.Module, *functions: str) -> list[ast.expr]:
-    return [argument for node in ast.walk(module) if isinstance(node, ast.Call) and dotted(node)[-1] in functions
+    return [argument for node in ast.walk(module) if isinstance(node, ast.Call) and name_parts(node)[-1] in functions
             for argument in node.args]
 
 
 def list_docstring_modules(module: ast.Module) -> set[str]:
     """The last parts of the names that it gives to DocTestSuite()."""
-    return {str(node.value).rpartition(".")[2] if isinstance(node, ast.Constant) else dotted(node)[-1]
+    return {str(node.value).rpartition(".")[2] if isinstance(node, ast.Constant) else name_parts(node)[-1]
             for node in list_arguments(module, "DocTestSuite")} - {"", "__name__"}
 
 
@@ -40,16 +40,16 @@ def survey(tree: Tree) -> Found | None:
     removed: list[str] = []
     for path, code in suite.files.items():
         if path not in tree.modules:
-            if has_hook(code) and "doctest" in tree.text(path) and path.endswith("__init__.py"):
+            if has_load_tests(code) and "doctest" in tree.text(path) and path.endswith("__init__.py"):
                 warnings.append("load_tests() in %s is not called; move it into a test module" % path)
             continue
         files = find_files(tree, suite, path)
-        if has_hook(code) or files:
+        if has_load_tests(code) or files:
             removed += files.values()
             data = {"texts": {name: tree.text(file) for name, file in files.items()},
                     "copies": copies if "doctests" not in tree.options else []}
             modules.append(Module(path, data=data, is_ordinary=True,
-                                  visibility=_blank.find_row(tree.hidden, path) or Module(path).visibility))
+                                  visibility=_blank.find_visibility(tree.hidden, path) or Module(path).visibility))
         warnings += ["%s runs the docstrings of each student's %s.py, which students can change; put your own copy "
                      "beside the tests" % (path, name) for name in sorted(list_docstring_modules(code))
                      if name not in copies and name != stem_of(path)]
@@ -92,11 +92,11 @@ def name_test(test: Any) -> str:
     return "%s::%s" % (type(test).__name__, test._testMethodName)
 
 
-def public(test: Any) -> dict[str, Any]:
+def public_state(test: Any) -> dict[str, Any]:
     return {name: value for name, value in vars(test).items() if name[0] != "_"}
 
 
-def run(test: Any, item: Any) -> None:
+def run_test(test: Any, item: Any) -> None:
     import pytest
 
     result = unittest.TestResult()
@@ -142,7 +142,7 @@ class Plugin:
             if not (file and file.endswith(".py") and stem_of(file) in data["copies"]):
                 loaded.setdefault(name_test(test), []).append(test)
         for title, test in usual.items():
-            if [public(each) for each in loaded.get(title, ())] == [public(test)]:
+            if [public_state(each) for each in loaded.get(title, ())] == [public_state(test)]:
                 del loaded[title]
             else:
                 self.dropped.add(collector.nodeid + "::" + title)
@@ -151,7 +151,7 @@ class Plugin:
             for number, test in enumerate(tests):
                 is_numbered = len(tests) > 1 or title in usual
                 items.append(Case.from_parent(collector, name=title + ("[%d]" % number if is_numbered else "")))
-                items[-1].run = functools.partial(run, test)
+                items[-1].run = functools.partial(run_test, test)
         return items
 
     def pytest_collection_modifyitems(self, config: Any, items: list[Any]) -> None:

@@ -21,42 +21,42 @@ STUB = re.compile(r"# YOUR CODE HERE\s+raise NotImplementedError")
 AUTOTEST = re.compile(r"(?m)^[ \t]*#+[ \t]*(HASHED[ \t]+)?AUTOTEST\b")
 
 
-def marks_of(cell: Cell) -> dict[str, Any]:
+def metadata_of(cell: Cell) -> dict[str, Any]:
     return _notebook.table(cell.metadata, "nbgrader")
 
 
 def id_of(cell: Cell) -> str:
     """"" for a cell that nbgrader does not manage."""
-    marks = marks_of(cell)
-    is_managed = any(marks.get(key) for key in ("grade", "solution", "locked", "task"))
-    return str(marks.get("grade_id") or "") if is_managed else ""
+    metadata = metadata_of(cell)
+    is_managed = any(metadata.get(key) for key in ("grade", "solution", "locked", "task"))
+    return str(metadata.get("grade_id") or "") if is_managed else ""
 
 
 def is_locked(cell: Cell) -> bool:
-    marks = marks_of(cell)
-    return bool(marks.get("grade") or marks.get("locked")) and not marks.get("solution")
+    metadata = metadata_of(cell)
+    return bool(metadata.get("grade") or metadata.get("locked")) and not metadata.get("solution")
 
 
 def is_test(cell: Cell) -> bool:
-    return cell.kind == "code" and is_locked(cell) and bool(marks_of(cell).get("grade"))
+    return cell.kind == "code" and is_locked(cell) and bool(metadata_of(cell).get("grade"))
 
 
 def is_manual(cell: Cell) -> bool:
-    return bool(marks_of(cell).get("grade") or marks_of(cell).get("task")) and not is_test(cell)
+    return bool(metadata_of(cell).get("grade") or metadata_of(cell).get("task")) and not is_test(cell)
 
 
 # ---------------------------------------------------------------- the survey
 
-def refuse(path: str, cell: Cell, why: str) -> Refusal:
+def make_refusal(path: str, cell: Cell, why: str) -> Refusal:
     return Refusal("%s, cell %d: %s" % (path, cell.number, why))
 
 
 def points_of(path: str, cell: Cell) -> float:
-    value = marks_of(cell).get("points") or 0
+    value = metadata_of(cell).get("points") or 0
     try:
         return float(value)
     except (TypeError, ValueError, OverflowError):
-        raise refuse(path, cell, "its points are not a number: %r" % (value,)) from None
+        raise make_refusal(path, cell, "its points are not a number: %r" % (value,)) from None
 
 
 def list_outside(path: str, cell: Cell, region: str, stub: str = "") -> list[tuple[int, str]]:
@@ -73,20 +73,21 @@ def list_outside(path: str, cell: Cell, region: str, stub: str = "") -> list[tup
         elif not is_inside:
             lines.append((number, line))
     if is_inside:
-        raise refuse(path, cell, "BEGIN %s has no END %s" % (region, region))
+        raise make_refusal(path, cell, "BEGIN %s has no END %s" % (region, region))
     return lines
 
 
-def without(path: str, cell: Cell, region: str, stub: str = "") -> Cell:
+def remove_region(path: str, cell: Cell, region: str, stub: str = "") -> Cell:
     return cell._replace(source="\n".join(line for _, line in list_outside(path, cell, region, stub)))
 
 
-def release(path: str, cell: Cell) -> Cell:
+def student_version(path: str, cell: Cell) -> Cell:
     """The students' version of a cell, as `nbgrader generate_assignment` writes it."""
     stub = "# YOUR CODE HERE\nraise NotImplementedError()" if cell.kind == "code" else "YOUR ANSWER HERE"
-    if marks_of(cell).get("solution") and "BEGIN SOLUTION" not in cell.source:
+    if metadata_of(cell).get("solution") and "BEGIN SOLUTION" not in cell.source:
         return cell._replace(source=stub)
-    return without(path, without(path, without(path, cell, "SOLUTION", stub), HIDDEN_TESTS), "MARK SCHEME")
+    return remove_region(path, remove_region(path, remove_region(path, cell, "SOLUTION", stub), HIDDEN_TESTS),
+                         "MARK SCHEME")
 
 
 def check_cells(path: str, notebook: Notebook) -> None:
@@ -96,15 +97,16 @@ def check_cells(path: str, notebook: Notebook) -> None:
     for cell in notebook.cells:
         name = id_of(cell)
         if is_test(cell) and not re.fullmatch(r"[^\[\]:*\n]+", name):
-            raise refuse(path, cell, "a test cell needs an id of letters, digits, - and _")
+            raise make_refusal(path, cell, "a test cell needs an id of letters, digits, - and _")
         if name and name in seen:
-            raise refuse(path, cell, 'another cell has the id "%s", too' % name)
+            raise make_refusal(path, cell, 'another cell has the id "%s", too' % name)
         seen.add(name)
         if is_test(cell) and AUTOTEST.search(cell.source):
-            raise refuse(path, cell, "nbgrader's AUTOTEST lines are not supported; use the notebook that "
+            raise make_refusal(path, cell, "nbgrader's AUTOTEST lines are not supported; use the notebook that "
                                      "`nbgrader generate_assignment --source_with_tests` writes")
         if cell.kind == "code" and is_locked(cell) and "BEGIN SOLUTION" in cell.source:
-            raise refuse(path, cell, "BEGIN SOLUTION is in a locked cell, which would run in every student's notebook")
+            raise make_refusal(path, cell,
+                               "BEGIN SOLUTION is in a locked cell, which would run in every student's notebook")
 
 
 def list_modules(path: str, notebook: Notebook, has_real_runners: bool) -> Iterator[Module]:
@@ -112,7 +114,7 @@ def list_modules(path: str, notebook: Notebook, has_real_runners: bool) -> Itera
     complete run it has "shown", too: by id of a cell with hidden tests, the numbers of its visible lines."""
     managed = [cell for cell in notebook.cells if id_of(cell)]
     whole = {id_of(cell): cell.source for cell in managed if cell.kind == "code" and is_locked(cell)}
-    shown = {id_of(cell): without(path, cell, HIDDEN_TESTS).source for cell in managed if id_of(cell) in whole}
+    shown = {id_of(cell): remove_region(path, cell, HIDDEN_TESTS).source for cell in managed if id_of(cell) in whole}
     visible: list[tuple[Test, str]] = []
     hidden: list[tuple[Test, str]] = []
     for cell in filter(is_test, managed):
@@ -135,7 +137,7 @@ def list_modules(path: str, notebook: Notebook, has_real_runners: bool) -> Itera
                          run=path if has_real_runners else "")
 
 
-def find_usable(notebooks: dict[str, Notebook], folder: str, code: list[str]) -> dict[str, str]:
+def find_helpers(notebooks: dict[str, Notebook], folder: str, code: list[str]) -> dict[str, str]:
     """The paths of the notebooks that a cell may use, by their path from `folder`. nbgrader gives students all
     notebooks of the folder itself. A notebook further down must be named in `code`."""
     names = {posixpath.relpath(path, folder or "."): path for path in notebooks}
@@ -143,19 +145,19 @@ def find_usable(notebooks: dict[str, Notebook], folder: str, code: list[str]) ->
             if "/" not in name or not name.startswith("../") and any(name in source for source in code)}
 
 
-def describe_usable(tree: Tree, path: str, notebook: Notebook) -> dict[str, Any]:
+def describe_helper(tree: Tree, path: str, notebook: Notebook) -> dict[str, Any]:
     """For place_usable(): the visible text of the locked cells by id, and the students' version of a helper notebook.
     [hidden] may name any test cell, so then their text stays out."""
-    locked = {id_of(cell): release(path, cell).source for cell in notebook.cells
+    locked = {id_of(cell): student_version(path, cell).source for cell in notebook.cells
               if id_of(cell) and cell.kind == "code" and is_locked(cell) and not (tree.hidden and is_test(cell))}
     return {"locked": locked, "text": None if any(map(is_test, notebook.cells)) else
-            _notebook.dump(notebook._replace(cells=[release(path, cell) for cell in notebook.cells]))}
+            _notebook.dump(notebook._replace(cells=[student_version(path, cell) for cell in notebook.cells]))}
 
 
 def is_release(notebook: Notebook) -> bool:
     """Whether this is the students' version, which `nbgrader generate_assignment` writes."""
-    answers = [cell for cell in notebook.cells if cell.kind == "code" and marks_of(cell).get("solution")]
-    return bool(answers) and all("checksum" in marks_of(cell) and STUB.search(cell.source) for cell in answers)
+    answers = [cell for cell in notebook.cells if cell.kind == "code" and metadata_of(cell).get("solution")]
+    return bool(answers) and all("checksum" in metadata_of(cell) and STUB.search(cell.source) for cell in answers)
 
 
 def list_warnings(path: str, notebook: Notebook) -> Iterator[str]:
@@ -190,7 +192,7 @@ def survey(tree: Tree) -> Found | None:
     for path, notebook in tested.items():
         check_cells(path, notebook)
     code = [source for notebook in tested.values() for source in notebook.code]
-    usable = find_usable(readable, folder, code) if tree.has_real_runners else {}
+    usable = find_helpers(readable, folder, code) if tree.has_real_runners else {}
     code += [source for path in usable.values() if path not in tested for source in readable[path].code]
     imported = _notebook.list_imports(code)
     helpers = [path for path in tree.modules if posixpath.basename(path)[:-len(".py")] in imported]
@@ -207,7 +209,7 @@ def survey(tree: Tree) -> Found | None:
     solved = {**usable, **{posixpath.basename(path): path for path in tested}}
     return Found("nbgrader", modules, not_modules=helpers, removed=removed, moved=moved, warnings=warnings,
                  data={"has_list": has_list, "support": [*moved.values()] if folder else support,
-                       "usable": {name: describe_usable(tree, path, readable[path]) for name, path in usable.items()}},
+                       "usable": {name: describe_helper(tree, path, readable[path]) for name, path in usable.items()}},
                  packages=[*_notebook.list_runners(tree), *([] if has_list else _notebook.find_packages(code))],
                  solution={} if any(map(is_release, tested.values())) else
                  {name: tree.read(path) for name, path in solved.items()}, is_isolated=tree.has_real_runners)
@@ -230,7 +232,7 @@ def find_notebook(root: str, name: str) -> str:
     raise Failure("%s was not submitted%s" % (name, "; the notebooks are: " + ", ".join(paths[:5]) if paths else ""))
 
 
-def merge(student: Notebook, cells: dict[str, Any]) -> list[tuple[int, str, str]]:
+def merge_cells(student: Notebook, cells: dict[str, Any]) -> list[tuple[int, str, str]]:
     """The code cells to run, in the student's order: number, id and text. Of cells with one id, the last keeps it."""
     last = {id_of(cell): cell.number for cell in student.cells}
     merged = []

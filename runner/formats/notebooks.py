@@ -69,7 +69,7 @@ class Importer:
         for cell in cells:
             error = session.run(cell.number, cell.source) if cell.kind == "code" else None
             if isinstance(error, (Exception, SystemExit)):
-                self.job.note(_cells.summarise(error, root, "%s, cell %d" % (path, cell.number)) +
+                self.job.note(_cells.summarise_error(error, root, "%s, cell %d" % (path, cell.number)) +
                               "; the rest of this cell did not run")
             elif error is not None:  # the time limit of the import
                 raise error

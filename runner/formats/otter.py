@@ -20,8 +20,8 @@ MARKED = re.compile(r"(?m)^OK_FORMAT\s*=\s*(True|False)\b")
 OK_TEST = re.compile(r"""(?ms)^test\s*=\s*\{.*["']suites["']""")  # before version 4, files have no OK_FORMAT
 ANSWERS = re.compile(r"#+ ?(?i:(BEGIN )?SOLUTION|HIDDEN|BEGIN (HIDDEN )?TESTS)\b")  # the markers of `otter assign`
 # Of the environment that otter writes: only its own machinery needs these.
-MACHINERY = re.compile(r"(?i)(python|pip|otter-grader|jupyter\S*|nb_conda_kernels|nbconvert|nbformat|ipykernel|"
-                       r"gspread|pypdf2?|dill|jinja2|tornado)($|[^\w-])")
+OTTER_INTERNAL = re.compile(r"(?i)(python|pip|otter-grader|jupyter\S*|nb_conda_kernels|nbconvert|nbformat|ipykernel|"
+                            r"gspread|pypdf2?|dill|jinja2|tornado)($|[^\w-])")
 NOT_APPLIED = {"points_possible": "set `scale` in testmesh.ini for another maximum mark",
                "score_threshold": "marks are in proportion to the points",
                "plugins": "plugins do not run"}
@@ -35,7 +35,7 @@ def find_test_files(tree: Tree, is_certain: bool) -> list[str]:
             takes_old and OK_TEST.search(text) and not (path in tree.modules and "def test" in text)]
 
 
-def one_folder(paths: Iterable[str]) -> str:
+def require_one_folder(paths: Iterable[str]) -> str:
     folder, *others = sorted({posixpath.dirname(path) for path in paths})
     if others:
         raise Refusal("there are files of otter-grader in both %s/ and %s/; send only the autograder of one assignment"
@@ -69,14 +69,14 @@ def read_packages(tree: Tree, folder: str, warnings: list[str]) -> list[str]:
             name = re.split(r"[^\w-]", str(row).rpartition("::")[2])[0]
             if isinstance(row, dict):
                 lines += map(str, row.get("pip") or ())
-            elif name in _notebook.USUAL.values():
+            elif name in _notebook.KNOWN_PACKAGES.values():
                 lines.append(name)
-            elif not MACHINERY.match(name):
+            elif not OTTER_INTERNAL.match(name):
                 warnings.append("%s: Conda's package %s is not installed; list it under `pip`" % (environment, name))
     except (yaml.YAMLError, TypeError, RecursionError) as error:
         raise Refusal("%s cannot be read: %s" % (environment, " ".join(str(error).split()))) from None
     return [line for line in map(str.strip, lines)
-            if line and not line.startswith(("#", "-r ")) and not MACHINERY.match(line)]
+            if line and not line.startswith(("#", "-r ")) and not OTTER_INTERNAL.match(line)]
 
 
 def list_tests(question: Question, is_hidden: bool) -> Iterator[tuple[Test, dict[str, list[int]]]]:
@@ -118,20 +118,20 @@ def survey(tree: Tree) -> Found | None:
     configs = [path for path in tree.paths if posixpath.basename(path) in (CONFIG, RUNNER)]
     notebooks = _notebook.read_all(tree)
     files = find_test_files(tree, bool(configs))
-    carriers = [path for path, notebook in notebooks.items() if tests_in(notebook)]
-    if not files and not carriers:
+    with_tests = [path for path, notebook in notebooks.items() if tests_in(notebook)]
+    if not files and not with_tests:
         masters = [path for path, notebook in notebooks.items()
                    if any(re.search(r"(?mi)^(# )?BEGIN QUESTION\s*$", cell.source) for cell in notebook.cells)]
         if masters and not tree.modules:
             raise Refusal("%s is a master notebook of otter-grader; run `otter assign`, and send the autograder zip "
                           "that it writes" % masters[0])
         if configs and not tree.modules:
-            read_config(tree, posixpath.join(one_folder(configs), CONFIG))
+            read_config(tree, posixpath.join(require_one_folder(configs), CONFIG))
             raise Refusal("%s belongs to otter-grader, but there are no tests in its formats" % configs[0])
         return None
-    folder = one_folder(files or carriers)
+    folder = require_one_folder(files or with_tests)
     if configs:
-        folder = one_folder(configs)
+        folder = require_one_folder(configs)
     elif files and posixpath.basename(folder) == "tests":
         folder = posixpath.dirname(folder)
     if configs:  # otter takes every Python file there for a test
@@ -139,12 +139,12 @@ def survey(tree: Tree) -> Found | None:
                   posixpath.dirname(path) == posixpath.join(folder, "tests") and not path.endswith("/__init__.py")]
     if files:
         questions = {posixpath.basename(path)[:-len(".py")]: _otter_tests.read(path, tree.text(path)) for path in files}
-    elif carriers[1:]:
-        raise Refusal("both %s and %s have tests of otter-grader; send only one" % tuple(carriers[:2]))
+    elif with_tests[1:]:
+        raise Refusal("both %s and %s have tests of otter-grader; send only one" % tuple(with_tests[:2]))
     else:
-        questions = {key: _otter_tests.read("%s, test %s," % (carriers[0], key), test)
-                     for key, test in sorted(tests_in(notebooks[carriers[0]]).items())}
-    return describe(tree, folder, files, questions, notebooks)
+        questions = {key: _otter_tests.read("%s, test %s," % (with_tests[0], key), test)
+                     for key, test in sorted(tests_in(notebooks[with_tests[0]]).items())}
+    return describe_autograder(tree, folder, files, questions, notebooks)
 
 
 def find_helpers(notebooks: dict[str, Notebook], folder: str, is_zip: bool, warnings: list[str]) -> dict[str, str]:
@@ -165,8 +165,8 @@ def find_helpers(notebooks: dict[str, Notebook], folder: str, is_zip: bool, warn
     return helpers
 
 
-def describe(tree: Tree, folder: str, files: list[str], questions: dict[str, Question],
-             notebooks: dict[str, Notebook]) -> Found:
+def describe_autograder(tree: Tree, folder: str, files: list[str], questions: dict[str, Question],
+                        notebooks: dict[str, Notebook]) -> Found:
     """`folder` is the autograder's. Its configuration is removed, too: it may hold a token for Gradescope."""
     def inside(name: str) -> str:
         return posixpath.join(folder, name)

@@ -54,21 +54,21 @@ def survey(tree: Tree) -> Found | None:
         return None
     is_wanted = is_wanted or "program" in tree.options
     if tree.modules and not is_wanted:
-        return explain_data(tree, next(iter(pairs)))
-    single = [path for name, each in files.items() if each.get(".in") not in pairs for path in each.values()
-              if not re.search(r"(?i)(manifest|requirements.*)$", name)]
+        return warn_of_unused_pairs(tree, next(iter(pairs)))
+    unpaired = [path for name, each in files.items() if each.get(".in") not in pairs for path in each.values()
+                if not re.search(r"(?i)(manifest|requirements.*)$", name)]
     warnings = ["%s has two different answers; %s counts" % (path, answers[0])
                 for path, answers in pairs.items() if len(set(map(tree.text, answers))) > 1]
-    if single:
+    if unpaired:
         warnings.append("no test is made of %s: a test needs NAME.in, and NAME.out or NAME.ans" %
-                        _shell.name_some(single))
+                        _shell.abbreviate_list(unpaired))
     return Found(TITLE, [Module(path, [Test(TEST)], data=[tree.text(path), tree.text(answers[0])])
                          for path, answers in pairs.items()],
                  removed=[*pairs, *(each[end] for each in files.values() for end in ANSWERS if end in each)],
                  data=read_rules(tree), warnings=warnings, is_isolated=True, is_fallback=not is_wanted)
 
 
-def explain_data(tree: Tree, example: str) -> Found | None:
+def warn_of_unused_pairs(tree: Tree, example: str) -> Found | None:
     """Beside other tests, pairs are their data. That needs a word only if no test seems to read them."""
     sources = [path for path in tree.paths if path.endswith(".py")]
     if any(re.search(r"""(?i)[."'](in|out|ans)["']""", tree.text(path)) for path in sources):
@@ -108,7 +108,7 @@ def find_difference(expected: str, actual: str, rules: Rules) -> str | None:
 
     for a, b in itertools.zip_longest(list_parts(want), list_parts(got)):
         if not (a and b and is_same(a[1], b[1], rules)):
-            return _shell.say_difference((b[0] if b else len(got)) + 1, a and a[1], b and b[1])
+            return _shell.describe_difference((b[0] if b else len(got)) + 1, a and a[1], b and b[1])
     return None
 
 
@@ -126,10 +126,11 @@ def find_program(job: Job, name: str) -> str:
     if wanted in named or len(named) == 1:
         return wanted if wanted in named else named[0]
     if named:
-        raise Failure("several files are named %s: %s" % (wanted, _shell.name_some(named)))
+        raise Failure("several files are named %s: %s" % (wanted, _shell.abbreviate_list(named)))
     if name or not programs:
         raise Failure("the submission has no " + (name or "Python file"))
-    raise Failure("the submission has several Python files, and none is named main.py: " + _shell.name_some(programs))
+    raise Failure("the submission has several Python files, and none is named main.py: " +
+                  _shell.abbreviate_list(programs))
 
 
 def cases(job: Job, module: Module) -> list[Case]:
@@ -145,9 +146,11 @@ def cases(job: Job, module: Module) -> list[Case]:
         if isinstance(program, Failure):
             raise program
         result = _shell.run([sys.executable, os.path.join(".", program)], job.root, given)
-        summary = _shell.say_crash(program, result) if result.code else find_difference(expected, result.out, rules)
+        summary = _shell.describe_crash(program, result) if result.code else \
+            find_difference(expected, result.out, rules)
         if summary:
-            raise Failure(_shell.say_input(given) + summary + _shell.show("input", given) +
-                          _shell.show("output", result.out) + _shell.show("error output", result.err, is_end=True))
+            raise Failure(_shell.describe_input(given) + summary + _shell.format_section("input", given) +
+                          _shell.format_section("output", result.out) +
+                          _shell.format_section("error output", result.err, is_end=True))
 
     return [(TEST, run)]

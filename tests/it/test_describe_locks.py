@@ -15,8 +15,8 @@ from poetry.core.constraints.version import Version, parse_constraint
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "runner", "describe"))
 import describe  # noqa: E402
 from describe_conda import conda_line  # noqa: E402
-from describe_locks import select  # noqa: E402
-from describe_poetry import python_marker, specifier  # noqa: E402
+from describe_locks import reduce_marker  # noqa: E402
+from describe_poetry import python_marker, to_specifier  # noqa: E402
 
 Read = Callable[..., Dict[str, Any]]
 PROJECT = '[project]\nname = "demo-x"\n'
@@ -47,7 +47,7 @@ def read(tmp_path: pathlib.Path) -> Read:
     ("^1.1 || ^3.2", ">=1.1,<4,!=2.*,!=3.0.*,!=3.1.*"), ("^1.0,!=1.2.*", ">=1.0,<2,!=1.2.*"),
     ("^1.0, != 1.5", ">=1.0,<2,!=1.5"), (">=3.6.*", ">=3.6")])
 def test_constraints_of_poetry(poetry: str, plain: str) -> None:
-    assert specifier(poetry) == (plain, True)
+    assert to_specifier(poetry) == (plain, True)
 
 
 def test_random_constraints_allow_what_poetry_allows() -> None:
@@ -64,7 +64,7 @@ def test_random_constraints_allow_what_poetry_allows() -> None:
         wanted = parse_constraint(text)
         if wanted.is_empty():
             continue
-        plain, is_exact = specifier(text)
+        plain, is_exact = to_specifier(text)
         ours, marker = SpecifierSet(plain), python_marker(text)
         is_python = Marker(marker or "os_name != ''").evaluate
         for version in versions:
@@ -150,7 +150,7 @@ def test_random_markers_keep_their_meaning() -> None:
             marker(rng.randrange(depth)) for _ in range(2))
 
     for text in (marker(3) for _ in range(200)):
-        left = select(text, {"extras": {"a"}})
+        left = reduce_marker(text, {"extras": {"a"}})
         for name, platform in itertools.product("xy", repeat=2):
             values = {"os_name": name, "sys_platform": platform}
             assert (left if isinstance(left, bool) else Marker(left).evaluate(values)) == eval(

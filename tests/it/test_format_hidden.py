@@ -38,7 +38,7 @@ def visible_text(surveyed: formats.Surveyed) -> str:
     ("test_x", True), ("Calc::test_x", True), ("test_x[2]", False), ("test_", False), ("test_b.py::test_x", False),
     ("Other::test_x", False)])
 def test_what_a_row_names(row: str, is_named: bool) -> None:
-    assert bool(formats.load("_blank").find_row({row: "hidden"}, "tests/test_a.py", "Calc::test_x")) == is_named
+    assert bool(formats.load("_blank").find_visibility({row: "hidden"}, "tests/test_a.py", "Calc::test_x")) == is_named
 
 
 def test_a_function_goes_with_its_decorators_comments_and_private_helpers(tmp_path: pathlib.Path) -> None:

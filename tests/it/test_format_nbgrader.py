@@ -77,7 +77,7 @@ def test_deleted_duplicated_and_retyped_cells() -> None:
              graded("new", "own", 9), managed("note", "code", locked=True))
     student = formats.load("_notebook").parse(notebook(*cells).encode(), "")
     known = {"a": (True, None), "b": (True, "test"), "deleted": (True, "test"), "note": (False, None)}
-    assert formats.load("nbgrader").merge(student, known) == [
+    assert formats.load("nbgrader").merge_cells(student, known) == [
         (1, "", "first"), (2, "a", "answer"), (3, "b", "test"), (4, "", "own")]
 
 
@@ -160,8 +160,8 @@ def test_a_damaged_notebook_is_read_or_refused(tmp_path: pathlib.Path) -> None:
     for number in range(600):
         (tmp_path / "a.ipynb").write_text(json.dumps(damage(json.loads(samples[number % 2]), chance)))
         try:
-            formats.load("_survey").ask_formats(package.Tree(str(tmp_path)))
-            formats.load("nbgrader").merge(reader.read(str(tmp_path), "a.ipynb"), {"mean": (True, None)})
+            formats.load("_survey").run_surveys(package.Tree(str(tmp_path)))
+            formats.load("nbgrader").merge_cells(reader.read(str(tmp_path), "a.ipynb"), {"mean": (True, None)})
         except (package.Refusal, package.Failure):
             refused += 1
     assert 60 < refused < 540

@@ -2,14 +2,14 @@
 import re
 from typing import Any, Dict, List, NamedTuple, Optional, Sequence, Tuple
 
-from describe_local import find_parts
+from describe_local import find_local_packages
 from describe_project import Project, normalise, table
-from describe_reader import choose_python, project_itself
-from describe_requirements import Lines, dependency_groups, expand_group, own_dependencies
-from describe_tools import entries, poetry_extras
+from describe_reader import choose_python, parse_self_install
+from describe_requirements import ListBuilder, dependency_groups, expand_group, own_dependencies
+from describe_tools import convert_table, poetry_extras
 
 
-class Asked(NamedTuple):
+class Request(NamedTuple):
     versions: List[str]  # of the node's interpreters
     python: str
     prefer_python: str
@@ -36,26 +36,26 @@ class Asked(NamedTuple):
     tags: List[str]      # and its commit has these tags
 
 
-def read_asked(args: Sequence[str]) -> Asked:
+def read_request(args: Sequence[str]) -> Request:
     """As put_arguments() in node/prepare/stage_describe.c writes them."""
     def values(flag: str) -> List[str]:
         return [word.partition("=")[2] for word in args if word.startswith("--%s=" % flag)]
 
-    return Asked([word for word in args if not word.startswith("--")], "".join(values("python")),
-                 "".join(values("prefer-python")), values("extra"), values("group"), "--coverage" in args,
-                 "--given" in args, next(iter(values("class-python")), None), values("here"), values("service"),
-                 "".join(values("tox")), values("path"), "--own-command" in args,
-                 "".join(values("as-of")), values("dated-python"),
-                 "".join(values("settings")), "".join(values("answers")), "--recipes" in args, "--mirror" in args,
-                 "".join(values("directory")), "--imitated" not in args,
-                 "--as-author" in args, "--url" in args, "".join(values("tags")).split())
+    return Request([word for word in args if not word.startswith("--")], "".join(values("python")),
+                   "".join(values("prefer-python")), values("extra"), values("group"), "--coverage" in args,
+                   "--given" in args, next(iter(values("class-python")), None), values("here"), values("service"),
+                   "".join(values("tox")), values("path"), "--own-command" in args,
+                   "".join(values("as-of")), values("dated-python"),
+                   "".join(values("settings")), "".join(values("answers")), "--recipes" in args, "--mirror" in args,
+                   "".join(values("directory")), "--imitated" not in args,
+                   "--as-author" in args, "--url" in args, "".join(values("tags")).split())
 
 
-def asked_python(asked: Asked, required: Optional[str]) -> str:
+def requested_python(request: Request, required: Optional[str]) -> str:
     """The node's interpreter that the request names; "" if there is none. A preferred one must suit the project."""
-    versions = [version for version in asked.versions
-                if version.split(".")[:2] == (asked.python or asked.prefer_python).split(".")]
-    if not versions or asked.python or not required:
+    versions = [version for version in request.versions
+                if version.split(".")[:2] == (request.python or request.prefer_python).split(".")]
+    if not versions or request.python or not required:
         return "".join(versions[:1])
     return choose_python(required, versions) or ""
 
@@ -63,7 +63,7 @@ def asked_python(asked: Asked, required: Optional[str]) -> str:
 def groups_of(project: Project) -> Dict[str, List[str]]:
     standard = dependency_groups(project)
     poetry = table(project.pyproject, "tool", "poetry", "group")
-    return {**{normalise(name): entries(project, table(group, "dependencies")) for name, group in poetry.items()},
+    return {**{normalise(name): convert_table(project, table(group, "dependencies")) for name, group in poetry.items()},
             **{name: own_dependencies(project).resolve(expand_group(project, standard, name)) for name in standard}}
 
 
@@ -72,27 +72,28 @@ def extras_of(project: Project) -> Dict[str, List[str]]:
     return {**poetry_extras(project), **{name: own.expand(name) for name in own.extras}}
 
 
-def take_project(project: Project, packages: List[str]) -> Tuple[List[str], bool]:
+def expand_self_install(project: Project, packages: List[str]) -> Tuple[List[str], bool]:
     """Replaces the lines such as `-e .[extra]` among the `packages` of the tests' formats by the project's
     dependencies. Also returns whether the project must be built for them. Like pip, it ignores an unknown extra."""
-    others = [line for line in packages if project_itself(line) is None]
+    others = [line for line in packages if parse_self_install(line) is None]
     if others == packages or project.folder or not any(map(project.exists, ("pyproject.toml", "setup.py"))):
         return others, False
-    extras = [line for each in packages for name in project_itself(each) or ()
+    extras = [line for each in packages for name in parse_self_install(each) or ()
               for line in extras_of(project).get(normalise(name), ())]
-    poetry = entries(project, table(project.pyproject, "tool", "poetry", "dependencies"))
+    poetry = convert_table(project, table(project.pyproject, "tool", "poetry", "dependencies"))
     return (own_dependencies(project).base or poetry) + extras + others, True
 
 
-def add_asked(project: Project, asked: Asked, lists: List[Dict[str, Any]], packages: List[str]) -> Optional[str]:
+def add_requested(project: Project, request: Request, lists: List[Dict[str, Any]],
+                  packages: List[str]) -> Optional[str]:
     """Appends the extras and groups, also of the members of a workspace, the `packages` of the tests' formats and
     pytest-cov to each list. Returns a refusal if a name is unknown."""
-    lines = Lines(project)
+    lines = ListBuilder(project)
     if packages:
         lines.put_list(packages, "the format of the tests")
-    owners = [project] + [part.inner for part in find_parts(project, lists[0]["text"])] \
-        if asked.extras or asked.groups else []
-    for kind, names, find in (("extra", asked.extras, extras_of), ("dependency group", asked.groups, groups_of)):
+    owners = [project] + [part.inner for part in find_local_packages(project, lists[0]["text"])] \
+        if request.extras or request.groups else []
+    for kind, names, find in (("extra", request.extras, extras_of), ("dependency group", request.groups, groups_of)):
         known = [find(owner) for owner in owners]
         for name in names:
             found = [rows[normalise(name)] for rows in known if normalise(name) in rows]
@@ -102,5 +103,5 @@ def add_asked(project: Project, asked: Asked, lists: List[Dict[str, Any]], packa
             lines.put_list([line for rows in found for line in rows], "%s %s" % (kind, name))
     for each in lists:
         has_cov = re.search(r"(?im)^[^\S\n]*pytest[-_.]cov\b(?![-_.])", each["text"] + lines.text())
-        each["text"] += lines.text() + ('#line 1 "coverage"\npytest-cov\n' if asked.coverage and not has_cov else "")
+        each["text"] += lines.text() + ('#line 1 "coverage"\npytest-cov\n' if request.coverage and not has_cov else "")
     return None
